@@ -2,7 +2,7 @@
 import type { FieldError } from '../meta/field-error.ts';
 import type { KubeObject } from '../meta/kube-object.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
+import { validateFinalizerDomain, validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
 import { apiVersionOf, type GroupVersionKind } from '../schema/schema.ts';
 import type { Kind } from './kind.ts';
 import { kindOf } from './lookup.ts';
@@ -13,15 +13,32 @@ function recordOf(gvk: GroupVersionKind): Kind {
   return record;
 }
 
+/** These groups take finalizers without a slash, as custom resources do. */
+const withAnyFinalizers = new Set(
+  ['admissionregistration', 'apiextensions', 'apiregistration', 'node'].map((name) => `${name}.k8s.io`),
+).add('policy');
+
+function validateNewFinalizers({ group }: GroupVersionKind, { metadata }: KubeObject, old?: KubeObject): FieldError[] {
+  if (withAnyFinalizers.has(group)) return [];
+  return (metadata?.finalizers ?? []).flatMap((finalizer, i) =>
+    old?.metadata?.finalizers?.includes(finalizer)
+      ? []
+      : validateFinalizerDomain(finalizer, `metadata.finalizers[${i}]`),
+  );
+}
+
 /** Errors of a new object: decoded, defaulted, with its name generated and its namespace set. */
 export function validateCreate(gvk: GroupVersionKind, object: KubeObject): FieldError[] {
   const { validate, info } = recordOf(gvk);
-  return validate?.(object) ?? validateObjectMeta(object.metadata, info.namespaced, nameIsDnsSubdomain);
+  const errors = validate?.(object) ?? validateObjectMeta(object.metadata, info.namespaced, nameIsDnsSubdomain);
+  return [...errors, ...validateNewFinalizers(gvk, object)];
 }
 
 /** `object` has the old resourceVersion, uid and creationTimestamp if its sender left them out. */
-export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] =>
-  recordOf(gvk).validateUpdate?.(object, old) ?? validateObjectMetaUpdate(object.metadata, old.metadata);
+export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] => [
+  ...(recordOf(gvk).validateUpdate?.(object, old) ?? validateObjectMetaUpdate(object.metadata, old.metadata)),
+  ...validateNewFinalizers(gvk, object, old),
+];
 
 /** The same through `/status`: the object has the old spec. */
 export const validateStatusUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] =>

@@ -3,7 +3,7 @@ import type { ObjectMeta, OwnerReference } from '../types/meta-v1.ts';
 import { semanticEqual } from './deep-equal.ts';
 import { forbidden, invalid, required, tooLong } from './field-error.ts';
 import type { FieldError } from './field-error.ts';
-import { goStrings } from './go-text.ts';
+import { goQuote, goStrings } from './go-text.ts';
 import { validateLabels } from './labels.ts';
 import { byteLength, isDns1123Label, isQualifiedName } from './names.ts';
 import type { NameCheck } from './names.ts';
@@ -69,13 +69,27 @@ export function validateFinalizers(finalizers: string[] | undefined, path: strin
   return errors;
 }
 
-/** Refuses names without a domain, which are reserved for Kubernetes. */
-const validateFinalizerDomain = (finalizer: string, path: string): FieldError[] =>
-  finalizer.includes('/') || standardFinalizers.has(finalizer)
-    ? []
-    : [invalid(path, finalizer, 'name is neither a standard finalizer name nor is it fully qualified')];
+const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
+const lacksDomain = (finalizer: string): boolean => !finalizer.includes('/') && !standardFinalizers.has(finalizer);
 
-/** In metadata, errors of the second rule have an index and come last. */
+/** Most built-in kinds refuse names without a slash. Custom resources only warn of them. */
+export const validateFinalizerDomain = (finalizer: string, path: string): FieldError[] =>
+  lacksDomain(finalizer)
+    ? [invalid(path, finalizer, 'name is neither a standard finalizer name nor is it fully qualified')]
+    : [];
+
+export const addedFinalizers = (meta: ObjectMeta | undefined, old: ObjectMeta | undefined): string[] =>
+  [...new Set(meta?.finalizers)].filter((finalizer) => !old?.finalizers?.includes(finalizer)).sort();
+
+/** The warnings of custom resources. `old` is absent on create. */
+export const finalizerWarnings = (meta: ObjectMeta | undefined, old: ObjectMeta | undefined): string[] =>
+  addedFinalizers(meta, old)
+    .filter(lacksDomain)
+    .map((finalizer) => {
+      const name = `a domain-qualified finalizer name${finalizer.includes('.') ? ' including a path (/)' : ''}`;
+      return `metadata.finalizers: ${goQuote(finalizer)}: prefer ${name} to avoid accidental conflicts with other finalizer writers`;
+    });
+
 function validateMetaFinalizers(finalizers: string[] | undefined, path: string): FieldError[] {
   const errors = (finalizers ?? []).flatMap((f) => isQualifiedName(f).map((message) => invalid(path, f, message)));
   if (finalizers?.includes('orphan') && finalizers.includes('foregroundDeletion')) {
@@ -84,7 +98,6 @@ function validateMetaFinalizers(finalizers: string[] | undefined, path: string):
   }
   return errors;
 }
-const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
 function validateManagedFields(meta: ObjectMeta, path: string): FieldError[] {
   const errors: FieldError[] = [];
@@ -137,7 +150,6 @@ export function validateObjectMeta(
     ...validateOwnerReferences(of.ownerReferences, `${path}.ownerReferences`),
     ...validateMetaFinalizers(of.finalizers, `${path}.finalizers`),
     ...validateManagedFields(of, `${path}.managedFields`),
-    ...(of.finalizers ?? []).flatMap((f, i) => validateFinalizerDomain(f, `${path}.finalizers[${i}]`)),
   );
   return errors;
 }
@@ -159,7 +171,7 @@ export function validateObjectMetaUpdate(
   const [of, old] = [meta ?? {}, oldMeta ?? {}];
   const errors: FieldError[] = [];
   if (old.deletionTimestamp) {
-    const extra = (of.finalizers ?? []).filter((f) => !old.finalizers?.includes(f)).sort();
+    const extra = addedFinalizers(of, old);
     if (extra.length > 0) {
       const why = `no new finalizers can be added if the object is being deleted, found new finalizers ${goStrings(extra).text}`;
       errors.push(forbidden(`${path}.finalizers`, why));
@@ -174,6 +186,7 @@ export function validateObjectMetaUpdate(
     ...validateLabels(of.labels, `${path}.labels`),
     ...validateAnnotations(of.annotations, `${path}.annotations`),
     ...validateOwnerReferences(of.ownerReferences, `${path}.ownerReferences`),
+    ...validateMetaFinalizers(of.finalizers, `${path}.finalizers`),
     ...validateManagedFields(of, `${path}.managedFields`),
   );
   return errors;

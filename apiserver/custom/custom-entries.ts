@@ -2,6 +2,7 @@
 import { CustomKind } from '../../api/crd/custom-kind.ts';
 import { isTrue } from '../../api/crd/definition-status.ts';
 import { fieldPaths } from '../../api/meta/fields.ts';
+import { finalizerWarnings } from '../../api/meta/object-meta.ts';
 import type { SchemaProps } from '../../api/crd/schema-props.ts';
 import { typedCustomSchema } from '../../api/crd/typed-custom.ts';
 import { compareVersions } from '../../api/crd/version-order.ts';
@@ -195,6 +196,7 @@ function entryOf(
     unconditionalUpdate: false,
     createOnUpdate: false,
     returnsDeleted: false,
+    warnings: (object, old) => finalizerWarnings(object.metadata, old?.metadata),
     prepareForCreate(object) {
       if (subresources?.status !== undefined) delete object['status'];
     },

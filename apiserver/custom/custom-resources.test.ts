@@ -63,6 +63,29 @@ void t.test('custom resources', async (t) => {
     });
   });
 
+  await t.test('a finalizer without a slash causes a warning when it is added', async (t) => {
+    const metadata = { name: 'held', finalizers: ['finalizers.fluxcd.io'] };
+    const created = await post(cronTab('held', { image: 'x' }, { metadata }));
+    const patch = (finalizers: string[]) =>
+      admin.request('PATCH', `${path}/held`, { ...merge, body: { metadata: { finalizers } } });
+    const changed = await patch(['finalizers.fluxcd.io', 'mine', 'example.com/a']);
+    const why = 'to avoid accidental conflicts with other finalizer writers"';
+    t.strictSame(
+      [created, changed].map(({ status, headers }) => [status, headers.get('warning')]),
+      [
+        [
+          201,
+          `299 - "metadata.finalizers: \\"finalizers.fluxcd.io\\": prefer a domain-qualified finalizer name including a path (/) ${why}`,
+        ],
+        [200, `299 - "metadata.finalizers: \\"mine\\": prefer a domain-qualified finalizer name ${why}`],
+      ],
+    );
+    t.equal((await patch(['not a name'])).status, 422);
+    await admin.request('DELETE', `${path}/held`);
+    await patch([]);
+    t.equal((await admin.request('GET', `${path}/held`)).status, 404);
+  });
+
   await t.test('errors of objects have Kubernetes’ words', async (t) => {
     const { status, json } = await post(cronTab('bad', { replicas: 'x', cronSpec: 'bad!' }));
     t.equal(status, 422);
