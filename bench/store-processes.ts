@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, createWriteStream, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, createWriteStream, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -40,7 +40,9 @@ export class StoreProcesses {
     this.#etcd = etcd;
     if (peer === 'etcd') return;
     // a copy, so that a build during the run does not change the measured program
-    this.#copy = mkdtempSync(join(root, 'node_modules', '.cache', 'bench-'));
+    const cache = join(root, 'node_modules', '.cache');
+    mkdirSync(cache, { recursive: true });
+    this.#copy = mkdtempSync(join(cache, 'bench-'));
     for (const part of ['bin', 'dist']) cpSync(join(root, part), join(this.#copy, part), { recursive: true });
   }
 

@@ -1,5 +1,5 @@
 // Bundles the dashboard's page into dist/dashboard: a small first part, and others that load when a view needs them.
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
 /** Returns the files that the first part imports. The browser loads them at once if the page names them. */
@@ -14,15 +14,14 @@ function firstFiles({ outputs }) {
   return files.slice(1).map((file) => basename(file));
 }
 
-/** @param esbuild the bundler, which the caller has loaded */
+/** Returns the page's files. `esbuild` is the bundler, which the caller has loaded. */
 export async function buildPage(esbuild, root) {
   const source = join(root, 'dashboard', 'page');
   const output = join(root, 'dist', 'dashboard');
-  const temporary = `${output}.${process.pid}`;
-  mkdirSync(temporary, { recursive: true });
-  const { metafile } = await esbuild.build({
+  const { metafile, outputFiles } = await esbuild.build({
     entryPoints: ['main.tsx', 'main.css', 'terminal.css'].map((file) => join(source, file)),
-    outdir: temporary,
+    outdir: output,
+    write: false,
     bundle: true,
     splitting: true,
     format: 'esm',
@@ -38,11 +37,11 @@ export async function buildPage(esbuild, root) {
     metafile: true,
     logLevel: 'warning',
   });
-  copyFileSync(join(source, 'icon.svg'), join(temporary, 'icon.svg'));
   const links = firstFiles(metafile).map((file) => `<link rel="modulepreload" href="${file}" />`);
   const page = readFileSync(join(source, 'index.html'), 'utf8');
-  writeFileSync(join(temporary, 'index.html'), page.replace('</head>', `${links.join('')}</head>`));
-  rmSync(output, { recursive: true, force: true });
-  renameSync(temporary, output);
-  return readdirSync(output);
+  return [
+    ...outputFiles,
+    { path: join(output, 'icon.svg'), contents: readFileSync(join(source, 'icon.svg')) },
+    { path: join(output, 'index.html'), contents: page.replace('</head>', `${links.join('')}</head>`) },
+  ];
 }

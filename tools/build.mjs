@@ -1,16 +1,19 @@
 // Bundles the `kuorum` command into dist/kuorum.cjs: one file loads several times faster than a thousand. dist/help.cjs is the small
 // part that prints help texts.
 // Does nothing when nothing changed since the last build. `node tools/build.mjs [--force]`
-import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { basename, join } from 'node:path';
+import { once } from 'node:events';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import runBundle from '../bin/run-bundle.cjs';
+import { replaceFiles, withBuildLock, writeWhole } from './build-folder.mjs';
 import { buildPage } from './build-page.mjs';
-import { copiedAlias, copiedModules, copiedPattern, copyNativeModules } from './native-modules.mjs';
+import { copiedAlias, copiedModules, copiedPattern, nativeModules } from './native-modules.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const dist = join(root, 'dist');
 const { wholeProgram, helpProgram, etcdProgram, apiserverProgram, controllersProgram, dashboardProgram } = runBundle;
 /** Programs of threads and of one process, and the package's library. Without the rest of the code they are smaller and start sooner. */
 const parts = {
@@ -23,11 +26,11 @@ const parts = {
 /** The types of the package's library: these files as one. */
 const libraryTypes = {
   from: ['types.ts', 'testkit/types.ts'].map((file) => join(root, 'library', file)),
-  to: join(root, 'dist', 'library.d.cts'),
+  to: join(dist, 'library.d.cts'),
 };
-const stamp = join(root, 'dist', 'kuorum.stamp.json');
+const stamp = join(dist, 'kuorum.stamp.json');
 /** The same for dist/help.cjs alone, which has few sources: to look at all of them would take longer than to print a help text. */
-const helpStamp = join(root, 'dist', 'help.stamp.json');
+const helpStamp = join(dist, 'help.stamp.json');
 const sourceFolders = [
   'base',
   'raft',
@@ -75,7 +78,7 @@ const allSources = () => [
 ];
 
 function isCurrent(wanted) {
-  const others = [...Object.keys(parts), 'dashboard'].map((file) => join(root, 'dist', file));
+  const others = [...Object.keys(parts), 'dashboard'].map((file) => join(dist, file));
   const programs = [wholeProgram, helpProgram, etcdProgram, apiserverProgram, controllersProgram, dashboardProgram];
   const outputs = [stamp, ...programs, libraryTypes.to, ...others];
   return outputs.every((file) => existsSync(file)) && readFileSync(stamp, 'utf8') === wanted;
@@ -92,6 +95,8 @@ export function isHelpCurrent() {
 }
 
 const options = {
+  absWorkingDir: root,
+  write: false,
   bundle: true,
   platform: 'node',
   target: 'node20',
@@ -135,28 +140,25 @@ const onlyCommand = (wanted) => ({
   },
 });
 
-/** Makes a bundle for bin/run-bundle.cjs. Returns esbuild's description of it. */
-async function bundleProgram(esbuild, source, output, wanted, plugins = []) {
-  const temporary = `${output}.${process.pid}`;
-  const { metafile } = await esbuild.build({
-    absWorkingDir: root,
+/** Left in comments and regular expressions. A file of one byte a character loads faster and takes half the memory. */
+const asAscii = (text) =>
+  text.replace(/[^\t\n\r -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** Makes a bundle for bin/run-bundle.cjs. Returns its files, and the names of its sources. */
+async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
+  const { metafile, outputFiles } = await esbuild.build({
     ...options,
-    entryPoints: [join(root, source)],
-    outfile: temporary,
+    entryPoints: [source],
+    outfile,
     metafile: true,
     plugins,
     // V8 tells sources apart by their length alone: the id names the compiled code that belongs to this very bundle
     banner: { js: `/* build ${createHash('sha256').update(wanted).digest('hex').slice(0, 16)} */` },
   });
-  renameSync(`${temporary}.map`, `${output}.map`);
-  const bundle = readFileSync(temporary, 'utf8')
-    // it names its map by the temporary name
-    .replace(/\/\/# sourceMappingURL=.*\s*$/, `//# sourceMappingURL=${basename(output)}.map\n`)
-    // left in comments and regular expressions: a file of one byte a character loads faster and takes half the memory
-    .replace(/[^\t\n\r -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
-  writeFileSync(temporary, bundle, 'latin1');
-  renameSync(temporary, output);
-  return metafile;
+  const files = outputFiles.map((file) =>
+    file.path === outfile ? { path: outfile, contents: asAscii(file.text) } : file,
+  );
+  return { files, inputs: Object.keys(metafile.inputs) };
 }
 
 /** After a `git pull`, a package may be new. esbuild would print an error for each import of it. */
@@ -169,46 +171,61 @@ function checkPackages() {
   throw Object.assign(new Error(`not installed: ${missing.join(', ')}`), { code: 'ERR_MODULE_NOT_FOUND' });
 }
 
-export async function build({ force = false } = {}) {
-  const wanted = fingerprint(allSources());
-  if (!force && isCurrent(wanted)) return false;
-  checkPackages();
+/** Returns all files of dist/ except the compiled code and the stamp. */
+async function bundleAll(wanted) {
   const esbuild = await import('esbuild');
-  mkdirSync(join(root, 'dist'), { recursive: true });
-  await copyNativeModules(esbuild, join(root, 'dist', 'native'));
+  const files = [...(await nativeModules(esbuild, join(dist, 'native'))), ...(await buildPage(esbuild, root))];
   for (const [name, source] of Object.entries(parts)) {
-    const file = join(root, 'dist', name);
-    await esbuild.build({
+    const part = await esbuild.build({
       ...options,
-      entryPoints: [join(root, source)],
-      outfile: `${file}.${process.pid}`,
+      entryPoints: [source],
+      outfile: join(dist, name),
       sourcemap: false,
     });
-    renameSync(`${file}.${process.pid}`, file);
+    files.push(...part.outputFiles);
   }
   const types = libraryTypes.from.map((file) => readFileSync(file, 'utf8').replace(/^import type .*\n/gm, ''));
-  writeFileSync(libraryTypes.to, types.join('\n'));
-  await buildPage(esbuild, root);
-  await bundleProgram(esbuild, 'cli/main.ts', wholeProgram, wanted);
-  await bundleProgram(esbuild, 'cli/main.ts', etcdProgram, wanted, [onlyCommand('../components/etcd.ts')]);
-  await bundleProgram(esbuild, 'cli/main.ts', apiserverProgram, wanted, [onlyCommand('../components/apiserver.ts')]);
-  await bundleProgram(esbuild, 'cli/main.ts', controllersProgram, wanted, [
-    onlyCommand('../components/controllers.ts'),
-  ]);
-  await bundleProgram(esbuild, 'cli/main.ts', dashboardProgram, wanted, [onlyCommand('./dashboard.ts')]);
-  const { inputs } = await bundleProgram(esbuild, 'cli/help-main.ts', helpProgram, wanted, [onlyHelp]);
-  for (const file of readdirSync(join(root, 'dist'))) {
-    if (file.endsWith('.cache')) rmSync(join(root, 'dist', file), { force: true });
+  files.push({ path: libraryTypes.to, contents: types.join('\n') });
+  for (const [program, ...plugins] of [
+    [wholeProgram],
+    [etcdProgram, onlyCommand('../components/etcd.ts')],
+    [apiserverProgram, onlyCommand('../components/apiserver.ts')],
+    [controllersProgram, onlyCommand('../components/controllers.ts')],
+    [dashboardProgram, onlyCommand('./dashboard.ts')],
+  ]) {
+    files.push(...(await bundleProgram(esbuild, 'cli/main.ts', program, wanted, plugins)).files);
   }
-  for (const program of ['whole', 'etcd', 'apiserver', 'controllers', 'dashboard', 'help']) {
-    // help texts and an expected error are for nobody
-    const stdio = program === 'whole' ? 'inherit' : 'ignore';
-    spawnSync(process.execPath, [join(root, 'tools', 'keep-compiled.cjs'), program], { stdio });
-  }
-  const ownInputs = Object.keys(inputs).filter((file) => !/^(node_modules|empty:)/.test(file));
-  writeFileSync(helpStamp, fingerprint([...ownInputs, 'package-lock.json'].map((file) => join(root, file))));
-  writeFileSync(stamp, wanted);
-  return true;
+  const help = await bundleProgram(esbuild, 'cli/help-main.ts', helpProgram, wanted, [onlyHelp]);
+  const ownInputs = help.inputs.filter((file) => !/^(node_modules|empty:)/.test(file));
+  const helpSources = fingerprint([...ownInputs, 'package-lock.json'].map((file) => join(root, file)));
+  return [...files, ...help.files, { path: helpStamp, contents: helpSources }];
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await build({ force: process.argv.includes('--force') });
+/** The test runner and the simulator keep their own bundles in dist/. */
+const isOfOthers = (name) => /^(tests-|sim\.)/.test(name);
+
+/** Returns false if the build was up to date. Of several commands at once, one builds and the others wait for it. */
+export async function build({ force = false } = {}) {
+  if (!force && isCurrent(fingerprint(allSources()))) return false;
+  checkPackages();
+  return withBuildLock(dist, async () => {
+    const wanted = fingerprint(allSources());
+    if (!force && isCurrent(wanted)) return false;
+    replaceFiles(dist, await bundleAll(wanted), isOfOthers);
+    for (const program of ['whole', 'etcd', 'apiserver', 'controllers', 'dashboard', 'help']) {
+      // help texts and an expected error are for nobody
+      const stdio = program === 'whole' ? 'inherit' : 'ignore';
+      await once(spawn(process.execPath, [join(root, 'tools', 'keep-compiled.cjs'), program], { stdio }), 'close');
+    }
+    writeWhole(stamp, wanted);
+    return true;
+  });
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  await build({ force: process.argv.includes('--force') }).catch((error) => {
+    if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
+    console.error(`Run \`npm ci\` in ${root} first (${error.message})`);
+    process.exitCode = 1;
+  });
+}

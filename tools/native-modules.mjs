@@ -1,8 +1,9 @@
 // Copies the modules with native code into dist/native/, so that the package has no dependencies with install scripts, about which npm
 // warns. Each has its builds for the systems that Kuorum supports beside it.
-import { cpSync, existsSync, mkdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
+import { filesIn } from './build-folder.mjs';
 
 export const copiedModules = ['bcrypt', 'classic-level'];
 
@@ -15,15 +16,17 @@ const nativeFolders = ['prebuilds', join('build', 'Release')];
 
 const isForSupportedSystem = (path) => !/prebuilds\/(win32|android)/.test(path);
 
-export async function copyNativeModules(esbuild, output) {
+/** Returns the files of the copies in the folder `output`. */
+export async function nativeModules(esbuild, output) {
+  const files = [];
   const require = createRequire(import.meta.url);
   for (const name of copiedModules) {
     const source = dirname(require.resolve(`${name}/package.json`));
     const target = join(output, name);
-    mkdirSync(target, { recursive: true });
-    await esbuild.build({
+    const { outputFiles } = await esbuild.build({
       entryPoints: [require.resolve(name)],
       outfile: join(target, 'index.cjs'),
+      write: false,
       bundle: true,
       platform: 'node',
       target: 'node20',
@@ -31,9 +34,9 @@ export async function copyNativeModules(esbuild, output) {
       minifySyntax: true,
       logLevel: 'warning',
     });
-    for (const part of ['LICENSE', ...nativeFolders]) {
-      const from = join(source, part);
-      if (existsSync(from)) cpSync(from, join(target, part), { recursive: true, filter: isForSupportedSystem });
-    }
+    const copied = [join(source, 'LICENSE'), ...nativeFolders.flatMap((folder) => filesIn(join(source, folder)))];
+    const copyOf = (file) => ({ path: join(target, relative(source, file)), contents: readFileSync(file) });
+    files.push(...outputFiles, ...copied.filter(isForSupportedSystem).map(copyOf));
   }
+  return files;
 }
