@@ -6,7 +6,7 @@ import t from 'tap';
 
 const { filesIn, replaceFiles, withBuildLock } = await import(String('./build-folder.mjs'));
 
-t.test('replaceFiles leaves the new files and the kept ones, and no leftovers', async (t) => {
+void t.test('replaceFiles leaves the new files and the kept ones, and no leftovers', async (t) => {
   const folder = t.testdir({
     'main.cjs': 'old',
     'main.cjs.123': 'interrupted',
@@ -23,7 +23,7 @@ t.test('replaceFiles leaves the new files and the kept ones, and no leftovers', 
   t.strictSame(found.sort(), ['main.cjs new', 'native/a/b.node new', 'page/main.js new', 'tests-5/a.js kept']);
 });
 
-t.test('builds take turns, also after one has failed', async (t) => {
+void t.test('builds take turns, also after one has failed', async (t) => {
   const folder = t.testdir();
   const steps: string[] = [];
   const build = async (): Promise<void> => {
@@ -37,7 +37,7 @@ t.test('builds take turns, also after one has failed', async (t) => {
   t.strictSame(readdirSync(folder), []);
 });
 
-t.test('the lock of a dead process, or one that nobody renews, is taken over', async (t) => {
+void t.test('the lock of a dead process, or one that nobody renews, is taken over', async (t) => {
   const folder = t.testdir();
   const lock = join(folder, 'build.lock');
   writeFileSync(lock, String(spawnSync('true').pid));
