@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemRandom } from '../../base/random.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -13,6 +12,7 @@ import type { CertificatePair } from '../../node/kubelet/certificates/request-ce
 import { RotatingCertificate } from '../../node/kubelet/certificates/rotating-certificate.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { UserError } from '../../base/user-error.ts';
+import { writeWhole } from '../../base/write-whole.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import type { Part } from '../../cluster/lifecycle/process-life.ts';
 
@@ -84,7 +84,7 @@ export async function kubeletClient(
     } finally {
       await client.close();
     }
-    await writeFile(path, kubeconfigText(config, store.currentPath), { mode: 0o600 });
+    await writeWhole(path, kubeconfigText(config, store.currentPath));
   }
   const config = configFrom(path);
   let shown: ClientPem = { ca: config.ca, ...(certificate.pair ?? { cert: config.cert, key: config.key }) };

@@ -1,6 +1,6 @@
-import { makeFolderSync } from '../../base/make-folder.ts';
-import { existsSync, writeFileSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeWholeSync } from '../../base/write-whole.ts';
 
 const daysPerYear = 365;
 
@@ -17,14 +17,15 @@ export async function selfSigned(
   names = fileNames,
 ): Promise<{ cert: string; key: string }> {
   const paths = { cert: join(dir, names.cert), key: join(dir, names.key) };
-  if (existsSync(paths.cert) && existsSync(paths.key)) return paths;
+  // older versions left empty files after a power failure
+  if (Object.values(paths).every((path) => statSync(path, { throwIfNoEntry: false })?.size)) return paths;
   const { createCa, issueCertificate } = await import('../../cluster/pki/certificate.ts');
-  makeFolderSync(dir, 0o700);
   const days = years * daysPerYear;
   const ca = await createCa('kuorum self-signed', days);
   const subject = { commonName: 'kuorum', names: [...new Set(hosts)], usages: ['client', 'server'] as const };
   const pair = await issueCertificate(ca, subject, days);
-  writeFileSync(paths.key, pair.key, { mode: 0o600 });
-  writeFileSync(paths.cert, `${pair.cert}${ca.cert}`);
+  rmSync(paths.cert, { force: true }); // it would not match the new key
+  writeWholeSync(paths.key, pair.key);
+  writeWholeSync(paths.cert, `${pair.cert}${ca.cert}`, { mode: 0o644 });
   return paths;
 }

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { syncToDisk, writeWholeSync } from '../../base/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
-import { writeAtomically } from '../layout/state.ts';
 import type { Say } from '../membership/set-aside.ts';
 
 /**
@@ -22,10 +22,11 @@ async function perform(layout: Layout, work: Work, say: Say): Promise<void> {
     await continueAlone(layout, work.replica, work.highestTerm, say);
   }
   rmSync(fileOf(layout), { force: true });
+  syncToDisk(layout.dataDir);
 }
 
 export async function doWork(layout: Layout, work: Work, say: Say): Promise<void> {
-  writeAtomically(fileOf(layout), `${JSON.stringify(work)}\n`, 0o600, true);
+  writeWholeSync(fileOf(layout), `${JSON.stringify(work)}\n`);
   await perform(layout, work, say);
 }
 

@@ -38,7 +38,7 @@ export async function runWholeCluster(
 ): Promise<void> {
   const layout = withoutFront(several);
   await ensurePki(layout, false);
-  writeKubeconfig(layout);
+  writeKubeconfig(layout, false);
   const [replica] = layout.replicas;
   const beforeControllers = (): Promise<void> => makeFirstObjects(layout);
   const parts = await startReplica(layout, replica!, log, { ...options, isDurable: false, beforeControllers });

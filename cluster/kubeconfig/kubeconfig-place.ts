@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { yamlText } from '../../base/yaml-text.ts';
 import { UserError } from '../../base/user-error.ts';
-import { writeAtomically } from '../layout/state.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 
 /** Returns the files that kubectl reads, in its order: those in $KUBECONFIG, or ~/.kube/config. */
 export function kubeconfigPaths(environment: NodeJS.ProcessEnv = process.env): string[] {
@@ -57,7 +57,7 @@ export function changeKubeconfig(path: string, change: (source: string) => strin
     const after = change(before);
     if (after === before) return false;
     const owner = statSync(existsSync(target) ? target : dirname(target));
-    writeAtomically(target, after, 0o600, true);
+    writeWholeSync(target, after);
     giveTo(target, owner);
     return true;
   } finally {

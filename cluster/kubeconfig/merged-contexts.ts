@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
-import { writeAtomically } from '../layout/state.ts';
 import { homePath } from '../config/home-path.ts';
 import { kubeconfigFor, writeKubeconfig } from '../pki/kubeconfig-file.ts';
 import {
@@ -87,7 +87,7 @@ export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Prom
   }
   await changePatiently(file, (source) => mergeEntry(source, entry));
   const rest = mergedInto(layout).filter((known) => known.file !== file || known.name !== name);
-  writeAtomically(layout.mergedFile, `${JSON.stringify([...rest, { file, name }], null, 2)}\n`);
+  writeWholeSync(layout.mergedFile, `${JSON.stringify([...rest, { file, name }], null, 2)}\n`);
   return { file, name };
 }
 

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parseYaml } from '../../api/codec/yaml.ts';
 import { makeFolderSync } from '../../base/make-folder.ts';
@@ -9,6 +9,7 @@ import { readConfiguration } from '../../node/kubelet/configuration/read-configu
 import { thresholdsOf } from '../../node/kubelet/eviction/thresholds.ts';
 import { shutdownMs } from '../../node/kubelet/shutdown/plan-shutdown.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import type { Layout, NodePlace } from './layout.ts';
 
 /** The cluster sets these fields itself, so a file must not contain them. */
@@ -64,7 +65,10 @@ export function keepKubeletConfiguration({ config }: Layout, node: NodePlace): v
   const { value } = parseYaml(yamlText(readFileSync(kubeletConfig)));
   makeFolderSync(node.dir);
   // JSON is YAML, too. A relative path begins at the original file
-  writeFileSync(copyIn(node), JSON.stringify({ ...(value as object), ...(staticPodPath !== '' && { staticPodPath }) }));
+  writeWholeSync(
+    copyIn(node),
+    JSON.stringify({ ...(value as object), ...(staticPodPath !== '' && { staticPodPath }) }),
+  );
 }
 
 /** Returns the settings of the node's start. */

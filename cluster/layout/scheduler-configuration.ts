@@ -1,7 +1,8 @@
-import { copyFileSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { yamlText } from '../../base/yaml-text.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import { readSchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { Layout } from './layout.ts';
 
@@ -34,7 +35,7 @@ const copyIn = ({ dataDir }: Layout): string => join(dataDir, 'scheduler-config.
 export function keepSchedulerFile(layout: Layout): void {
   const { schedulerConfig } = layout.config;
   if (schedulerConfig === '') rmSync(copyIn(layout), { force: true });
-  else copyFileSync(schedulerConfig, copyIn(layout));
+  else writeWholeSync(copyIn(layout), readFileSync(schedulerConfig));
 }
 
 /** Returns the configuration of the cluster's last start. */

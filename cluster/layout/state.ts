@@ -1,7 +1,7 @@
-import { makeFolderSync } from '../../base/make-folder.ts';
-import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import { freeNodeCidr } from '../config/network-ranges.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
@@ -42,31 +42,6 @@ interface StateFile {
 export type AutoRuntime = 'oci' | 'containerd';
 const autoOfNewClusters: AutoRuntime = 'oci';
 
-/** With `sync`, the file is durable at the return. */
-export function writeAtomically(path: string, content: string, mode = 0o600, sync = false): void {
-  makeFolderSync(dirname(path), 0o700);
-  const temporary = `${path}.${process.pid}.tmp`;
-  try {
-    writeFileSync(temporary, content, { mode });
-    if (sync) syncToDisk(temporary);
-    renameSync(temporary, path);
-  } catch (error) {
-    rmSync(temporary, { force: true });
-    // the error of a write does not name the file
-    throw Object.assign(error as NodeJS.ErrnoException, { path });
-  }
-  if (sync) syncToDisk(dirname(path));
-}
-
-function syncToDisk(path: string): void {
-  const descriptor = openSync(path, 'r');
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
-}
-
 /** Returns the replicas that have ever had a log. Undefined if the cluster does not record this. */
 export function startedReplicas(dataDir: string): readonly string[] | undefined {
   const state = readState(dataDir);
@@ -91,7 +66,7 @@ export function saveState(
   const layout = layoutOf(config);
   const auto = autoRuntimeOf(config.dataDir);
   const state: StateFile = { formatVersion, config, ...(started && { started }), ...(restored && { restored }), auto };
-  writeAtomically(layout.stateFile, `${JSON.stringify(state, null, 2)}\n`, 0o600, true);
+  writeWholeSync(layout.stateFile, `${JSON.stringify(state, null, 2)}\n`);
   return layout;
 }
 

@@ -5,7 +5,8 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { systemClock } from '../../base/clock.ts';
 import { createLog } from '../../base/log.ts';
 import { systemRandom } from '../../base/random.ts';
-import { loadState, writeAtomically } from '../layout/state.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
+import { loadState } from '../layout/state.ts';
 import { adminClient } from '../pki/admin-client.ts';
 import { Collector } from './collector.ts';
 import { EventFeed } from './event-feed.ts';
@@ -41,7 +42,7 @@ async function run(dataDir: string, signal: AbortSignal): Promise<void> {
     collector,
     attributes: { 'k8s.cluster.name': layout.config.name, ...settings.attributes },
     progress,
-    save: (next) => writeAtomically(file, JSON.stringify(next)),
+    save: (next) => writeWholeSync(file, JSON.stringify(next)),
     log,
     clock: systemClock,
   });

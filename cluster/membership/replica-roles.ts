@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { syncToDisk, writeWholeSync } from '../../base/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
-import { writeAtomically } from '../layout/state.ts';
 
 /**
  * The special roles of replicas, in <data-dir>/membership.json. A 'removed' one has left the cluster and never starts.
@@ -21,6 +21,8 @@ export function replicaRoles(layout: Layout): ReplicaRoles {
 export function setReplicaRole(layout: Layout, replica: string, role: ReplicaRole | undefined): void {
   const { [replica]: _, ...others } = replicaRoles(layout);
   const roles = role === undefined ? others : { ...others, [replica]: role };
-  if (Object.keys(roles).length === 0) rmSync(fileOf(layout), { force: true });
-  else writeAtomically(fileOf(layout), `${JSON.stringify(roles, null, 2)}\n`);
+  if (Object.keys(roles).length === 0) {
+    rmSync(fileOf(layout), { force: true });
+    syncToDisk(layout.dataDir);
+  } else writeWholeSync(fileOf(layout), `${JSON.stringify(roles, null, 2)}\n`);
 }

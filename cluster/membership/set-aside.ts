@@ -1,5 +1,7 @@
 import { existsSync, renameSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
+import { syncToDisk } from '../../base/write-whole.ts';
 
 /** Tells the user about the current step. */
 export type Say = (line: string) => void;
@@ -12,6 +14,7 @@ export function setAside(dir: string, why: string): string | undefined {
     const aside = `${dir}.${why}-${stamp}${n === 0 ? '' : `-${n}`}`;
     if (existsSync(aside)) continue;
     renameSync(dir, aside);
+    syncToDisk(dirname(dir));
     return aside;
   }
 }

@@ -1,10 +1,11 @@
 import { X509Certificate, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { machineTimeMs, systemClock } from '../../base/clock.ts';
+import { makeFolderSync } from '../../base/make-folder.ts';
+import { writeWhole, writeWholeSync } from '../../base/write-whole.ts';
 import { type Layout, fleetName } from '../layout/layout.ts';
-import { writeAtomically } from '../layout/state.ts';
 import type { KeyPair, Subject } from './certificate.ts';
 
 const caDays = 3650;
@@ -79,10 +80,10 @@ export const readPair = (dir: string, name: string): KeyPair => ({
   key: readFileSync(join(dir, `${name}.key`), 'utf8'),
 });
 
-/** With `isDurable`, the files survive a power failure. */
-function writePair(dir: string, name: string, pair: KeyPair, isDurable = false): void {
-  writeAtomically(join(dir, `${name}.key`), pair.key, 0o600, isDurable);
-  writeAtomically(join(dir, `${name}.crt`), pair.cert, 0o644, isDurable);
+/** Writes the key first, because a certificate's file shows that the pair exists. */
+async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
+  await writeWhole(join(dir, `${name}.key`), pair.key, { isDurable });
+  await writeWhole(join(dir, `${name}.crt`), pair.cert, { mode: 0o644, isDurable });
 }
 
 /** Returns undefined if certificate and key do not match, for example because a process died between the two files. */
@@ -109,7 +110,7 @@ function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject
 async function ensureCa(dir: string, name: CaName, clusterName: string, isDurable: boolean): Promise<KeyPair> {
   if (!existsSync(join(dir, `${name}.crt`))) {
     const { createCa } = await import('./certificate.ts');
-    writePair(dir, name, await createCa(`${clusterName}-${name}`, caDays), isDurable);
+    await writePair(dir, name, await createCa(`${clusterName}-${name}`, caDays), isDurable);
   }
   const pair = readPair(dir, name);
   if (certificateOf(pair) === undefined) {
@@ -126,22 +127,23 @@ function ensureTokenKeys(dir: string, isDurable: boolean): boolean {
   const isNew = !existsSync(keyFile);
   if (isNew) {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    writeAtomically(keyFile, privateKey.export({ type: 'pkcs8', format: 'pem' }) as string, 0o600, isDurable);
+    writeWholeSync(keyFile, privateKey.export({ type: 'pkcs8', format: 'pem' }) as string, { isDurable });
   }
-  // the disk may have been full after the first file
-  if (isNew || !existsSync(publicFile)) {
+  // a full disk or a power failure may have spoiled the second file
+  if (isNew || !statSync(publicFile, { throwIfNoEntry: false })?.size) {
     const publicKey = createPublicKey(readFileSync(keyFile));
-    writeAtomically(publicFile, publicKey.export({ type: 'spki', format: 'pem' }) as string, 0o644);
+    writeWholeSync(publicFile, publicKey.export({ type: 'spki', format: 'pem' }) as string, { mode: 0o644, isDurable });
   }
   return isNew;
 }
 
 /**
- * Creates missing certificates and renews old ones. Returns the names of the new ones. With `isDurable`, authorities and keys are durable
+ * Creates missing certificates and renews old ones. Returns the names of the new ones. With `isDurable`, the files are durable
  * when it resolves.
  */
 export async function ensurePki(layout: Layout, isDurable = true): Promise<string[]> {
   const { pkiDir: dir, config } = layout;
+  makeFolderSync(dir, 0o700);
   const [ca, etcdCa, frontProxyCa] = await Promise.all([
     ensureCa(dir, 'ca', config.name, isDurable),
     ensureCa(dir, 'etcd-ca', config.name, isDurable),
@@ -157,7 +159,7 @@ export async function ensurePki(layout: Layout, isDurable = true): Promise<strin
   // Node.js' thread pool generates the keys and signs
   const issue = async ([name, { ca, subject }]: (typeof missing)[number]): Promise<string> => {
     const { issueCertificate } = await import('./certificate.ts');
-    writePair(dir, name, await issueCertificate(cas[ca], subject, config.tls.certificateDays));
+    await writePair(dir, name, await issueCertificate(cas[ca], subject, config.tls.certificateDays), isDurable);
     return name;
   };
   const written = await Promise.all(missing.map(issue));

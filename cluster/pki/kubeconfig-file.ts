@@ -1,9 +1,9 @@
 import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import { stringify } from 'yaml';
 import type { Layout } from '../layout/layout.ts';
-import { writeAtomically } from '../layout/state.ts';
 import { readPair } from './cluster-pki.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -43,15 +43,16 @@ export function kubeconfigFor(layout: Layout, name: string): string {
 }
 
 /** Writes the cluster's kubeconfig. An existing valid file stays, because users change its namespace and contexts. */
-export function writeKubeconfig(layout: Layout): void {
+export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const { kubeconfig, frontUrl, pkiDir } = layout;
   const authority = base64(readFileSync(join(pkiDir, 'ca.crt'), 'utf8'));
   const { cert, key } = readPair(pkiDir, 'admin');
   const needed = [`server: ${frontUrl}\n`, authority, base64(cert)];
   const present = existsSync(kubeconfig) ? readFileSync(kubeconfig, 'utf8') : '';
-  if (!needed.every((part) => present.includes(part))) writeAtomically(kubeconfig, kubeconfigFor(layout, 'admin'));
+  if (!needed.every((part) => present.includes(part)))
+    writeWholeSync(kubeconfig, kubeconfigFor(layout, 'admin'), { isDurable });
   // older versions wrote the key in the form that Java clients misread
   else if (present.includes(base64(key))) {
-    writeAtomically(kubeconfig, present.replaceAll(base64(key), base64(clientKey(key))));
+    writeWholeSync(kubeconfig, present.replaceAll(base64(key), base64(clientKey(key))));
   }
 }

@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import { fleetName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { stateOf } from './processes.ts';
 import type { RunState } from './processes.ts';
-import { writeAtomically } from '../layout/state.ts';
 
 /** Halts nodes of a fleet, which share one process. Commands write the halts into a file, which that process reads. */
 
@@ -29,7 +29,7 @@ export function haltsOf(layout: Pick<Layout, 'runDir'>): Halts {
 export function setHalt(layout: Pick<Layout, 'runDir'>, node: string, halt: Halt | undefined): void {
   const { [node]: _, ...others } = haltsOf(layout);
   mkdirSync(dirname(haltsFile(layout)), { recursive: true, mode: 0o700 });
-  writeAtomically(haltsFile(layout), JSON.stringify({ ...others, ...(halt !== undefined && { [node]: halt }) }));
+  writeWholeSync(haltsFile(layout), JSON.stringify({ ...others, ...(halt !== undefined && { [node]: halt }) }));
 }
 
 export function fleetNodeState(layout: Layout): (node: string) => RunState {

@@ -8,7 +8,7 @@ import { lastWords } from './last-words.ts';
 import { boundaryName, componentsOf, fleetName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/process-table.ts';
-import { writeAtomically } from '../layout/state.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import { componentEnvironment } from './component-environment.ts';
 import { ownProgram } from './own-program.ts';
 
@@ -153,7 +153,7 @@ export function noteStart(
   const started = pid === undefined ? undefined : processStartOf(pid);
   const run: RunFile = { pid: pid ?? 0, started: started ?? '', logBytes, restarts };
   try {
-    writeAtomically(runFileOf(layout, component), JSON.stringify(run));
+    writeWholeSync(runFileOf(layout, component), JSON.stringify(run), { isDurable: false });
   } catch (error) {
     if (pid !== undefined) process.kill(pid, 'SIGKILL'); // without its record, no command could stop it
     throw error;
@@ -162,7 +162,9 @@ export function noteStart(
 
 export function noteKill(layout: Layout, component: string): void {
   try {
-    writeAtomically(runFileOf(layout, component), JSON.stringify({ ...readRun(layout, component), killed: true }));
+    writeWholeSync(runFileOf(layout, component), JSON.stringify({ ...readRun(layout, component), killed: true }), {
+      isDurable: false,
+    });
   } catch {
     // on a full disk, the kill still works, but `status` shows less
   }

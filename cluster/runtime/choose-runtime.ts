@@ -2,10 +2,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RuntimeEndpoint } from '../../node/kubelet/runtime-connection.ts';
 import { UserError } from '../../base/user-error.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
 import { machineAddresses } from '../layout/machine-addresses.ts';
 import { prefersOci } from '../layout/node-network.ts';
-import { autoRuntimeOf, writeAtomically } from '../layout/state.ts';
+import { autoRuntimeOf } from '../layout/state.ts';
 import type { AutoRuntime } from '../layout/state.ts';
 import { networkNote } from './network-note.ts';
 import { ociProblem } from './probe-oci.ts';
@@ -65,7 +66,7 @@ export async function runtimeForNode(
     const simulate = 'To simulate its pods from now on, run `kuorum up --runtime simulated`';
     throw new UserError(`${node.name} has run real containers, but now ${choice.note}. ${simulate}`);
   }
-  writeAtomically(noteFileOf(node), `${JSON.stringify(choice, null, 2)}\n`);
+  writeWholeSync(noteFileOf(node), `${JSON.stringify(choice, null, 2)}\n`);
   return choice;
 }
 

@@ -1,8 +1,8 @@
 import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
+import { writeWhole } from '../../base/write-whole.ts';
 import { digestOf, hexOf } from './digest.ts';
-import { writeWhole } from './durable-file.ts';
 
 /** Refers to an image by a name or a container. */
 export interface ImageRecord {
@@ -62,7 +62,7 @@ export class ImageRecords {
   }
 
   put(record: ImageRecord): Promise<void> {
-    return writeWhole(this.#path(record.name), JSON.stringify(record), this.#isDurable);
+    return writeWhole(this.#path(record.name), JSON.stringify(record), { mode: 0o644, isDurable: this.#isDurable });
   }
 
   remove(name: string): Promise<void> {

@@ -1,10 +1,10 @@
 import { access, mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { writeWhole } from '../../base/write-whole.ts';
 import { openArchive } from './archive-files.ts';
 import { imagesIn } from './archive-images.ts';
 import { digestOf, hexOf, isDigest } from './digest.ts';
-import { writeWhole } from './durable-file.ts';
 import { eachAtMost } from './each-at-most.ts';
 import { builtInParts, builtInRegistry, helloImage, isHello, helloName } from './hello/hello-image.ts';
 import type { ImageMount } from './hello/machine-files.ts';
@@ -328,7 +328,7 @@ export class ImageStore {
       await this.#changes.run(async () => {
         const before = await this.#names.list();
         if ((await readFile(this.#blob(id)).catch(() => undefined))?.equals(config) !== true) {
-          await writeWhole(this.#blob(id), config);
+          await writeWhole(this.#blob(id), config, { mode: 0o644 });
         }
         if ((await this.#image(id)) === undefined) return [];
         // an image without a name can be used by its id

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
+import { writeWhole } from '../../base/write-whole.ts';
 
 /** The progress of a pull, in bytes of compressed layers. */
 export interface PullProgress {
@@ -39,8 +40,7 @@ export class ProgressReport {
     const progress = { name: this.#name, receivedBytes: this.#receivedBytes, totalBytes: this.#totalBytes };
     try {
       await mkdir(join(this.#path, '..'), { recursive: true });
-      await writeFile(`${this.#path}.new`, JSON.stringify(progress));
-      await rename(`${this.#path}.new`, this.#path);
+      await writeWhole(this.#path, JSON.stringify(progress), { mode: 0o644, isDurable: false });
     } catch {
       // the progress stays invisible; the pull reports its own errors
     }

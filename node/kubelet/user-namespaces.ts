@@ -1,5 +1,6 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { IdMapping, UserNamespace } from '../cri/types.ts';
 import { namespaceMode } from '../cri/types.ts';
@@ -81,8 +82,7 @@ export class UserNamespaces {
     const content: Mappings = { uidMappings: [mapping], gidMappings: [mapping] };
     const path = this.#fileOf(uid);
     mkdirSync(join(path, '..'), { recursive: true });
-    writeFileSync(`${path}.new`, JSON.stringify(content));
-    renameSync(`${path}.new`, path);
+    writeWholeSync(path, JSON.stringify(content));
   }
 
   #hostIdOf(uid: string): number | undefined {

@@ -1,13 +1,12 @@
-import { readFile, readdir, rename, writeFile } from 'node:fs/promises';
+import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { writeWhole } from '../../base/write-whole.ts';
 
 const name = 'record.json';
 
 /** Replaces the record in `folder` whole. Writers of one folder wait for each other. */
 export async function saveRecord(folder: string, record: object): Promise<void> {
-  const path = join(folder, name);
-  await writeFile(`${path}.new`, JSON.stringify(record));
-  await rename(`${path}.new`, path);
+  await writeWhole(join(folder, name), JSON.stringify(record), { isDurable: false });
 }
 
 /** Reads the records in the folders of `parent`. `unfinished` has the folders without a record: the runtime was killed while it made them. */

@@ -1,6 +1,7 @@
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
+import { writeWhole } from '../../base/write-whole.ts';
 
 const writeDelayMs = 50;
 
@@ -29,6 +30,8 @@ export class StateFile<T> {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
     }
+    // a power failure ends all containers, and leaves the file empty or with blocks of zeros
+    if (text === '' || text.includes('\0')) return undefined;
     try {
       return JSON.parse(text) as T;
     } catch (error) {
@@ -64,8 +67,7 @@ export class StateFile<T> {
     await previous;
     try {
       await mkdir(dirname(this.#path), { recursive: true });
-      await writeFile(`${this.#path}.tmp`, JSON.stringify(this.#snapshot()));
-      await rename(`${this.#path}.tmp`, this.#path);
+      await writeWhole(this.#path, JSON.stringify(this.#snapshot()), { isDurable: false });
     } catch (error) {
       this.#failed(error);
     }

@@ -1,12 +1,13 @@
 import { makeFolder } from '../../base/make-folder.ts';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
-import { open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { syncDirectory } from '../../base/sync-directory.ts';
+import { writeWhole } from '../../base/write-whole.ts';
 import { BackendError } from './backend.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, WriteOp } from './backend.ts';
 import { cutAtGap } from './level-check/cut-at-gap.ts';
@@ -313,11 +314,7 @@ export class LevelBackend implements Backend {
   }
 
   async #setCurrent(name: string): Promise<void> {
-    const path = join(this.#directory, 'current');
-    await writeFile(`${path}.new`, `${name}\n`);
-    await syncFile(`${path}.new`);
-    await rename(`${path}.new`, path);
-    await syncDirectory(this.#directory);
+    await writeWhole(join(this.#directory, 'current'), `${name}\n`);
   }
 
   /** Deletes the leftovers of a crash in `replace`, and the database that it replaced. */

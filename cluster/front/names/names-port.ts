@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { createServer as createTcpServer } from 'node:net';
 import type { Socket, Server as TcpServer } from 'node:net';
 import type { Log } from '../../../base/log.ts';
+import { writeWholeSync } from '../../../base/write-whole.ts';
 import type { Layout } from '../../layout/layout.ts';
-import { writeAtomically } from '../../layout/state.ts';
 import type { NamedServices } from './serve-names.ts';
 
 interface PortFile {
@@ -57,7 +57,7 @@ async function listen(layout: Layout, server: Server, log: Log): Promise<number>
     return listenAt(server, 0);
   });
   const kept = before?.kept ?? current;
-  if (before?.current !== current) writeAtomically(portFileOf(layout), JSON.stringify({ kept, current }));
+  if (before?.current !== current) writeWholeSync(portFileOf(layout), JSON.stringify({ kept, current }));
   return current;
 }
 

@@ -1,6 +1,8 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdir, readFile, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncDirectory } from '../../../base/sync-directory.ts';
+import { writeWhole } from '../../../base/write-whole.ts';
 import type { CertificatePair } from './request-certificate.ts';
 
 const pemBlocks = /-----BEGIN [^-]+-----[\s\S]+?-----END [^-]+-----\n?/g;
@@ -32,11 +34,12 @@ export class CertificateStore {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     const time = new Date(nowMs).toISOString().slice(0, 19).replaceAll(':', '-').replace('T', '-');
     const file = `${this.#name}-${time}.pem`;
-    await writeFile(join(this.#folder, file), cert + key, { mode: 0o600 });
+    await writeWhole(join(this.#folder, file), cert + key);
     const before = await readlink(this.currentPath).catch(() => undefined);
     await rm(`${this.currentPath}.new`, { force: true });
     await symlink(file, `${this.currentPath}.new`);
     await rename(`${this.currentPath}.new`, this.currentPath);
+    await syncDirectory(this.#folder);
     if (before !== undefined && before !== file) await rm(join(this.#folder, before), { force: true });
   }
 }

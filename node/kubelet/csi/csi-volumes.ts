@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
-import { mkdir, readFile, readdir, rm, rmdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { writeWhole } from '../../../base/write-whole.ts';
 import { claimNameOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../../api/types/core-v1.ts';
 import type { CSIDriver, VolumeAttachment } from '../../../api/types/storage-v1.ts';
@@ -176,7 +177,7 @@ export class CsiVolumes {
     await mkdir(folder, { recursive: true, mode: 0o750 });
     const { driver: driverName, volumeHandle } = source;
     const data: VolumeData = { driverName, volumeHandle, stagingPath, targetPath };
-    await writeFile(join(folder, dataFile), JSON.stringify(data));
+    await writeWhole(join(folder, dataFile), JSON.stringify(data));
     if (stagingPath === '') return;
     await mkdir(stagingPath, { recursive: true, mode: 0o750 });
     const secrets = await secretsOf(this.#options.sources, source.nodeStageSecretRef);

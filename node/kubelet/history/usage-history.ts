@@ -1,10 +1,11 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { deserialize, serialize } from 'node:v8';
 import { usageRanges } from '../../../api/pods/usage-ranges.ts';
 import type { UsageRange, UsageSelection } from '../../../api/pods/usage-ranges.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { writeWhole } from '../../../base/write-whole.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { UsageRing } from './usage-ring.ts';
 
@@ -171,8 +172,7 @@ export class UsageHistory {
       lastMs,
       rings: ranges.flatMap((range) => fields.map((field) => rings[range][field].saved())),
     }));
-    await writeFile(`${path}.tmp`, serialize({ formatVersion, series }), { mode: 0o600 });
-    await rename(`${path}.tmp`, path);
+    await writeWhole(path, serialize({ formatVersion, series }));
   }
 
   async #load(): Promise<void> {

@@ -1,8 +1,8 @@
 import { makeFolder } from '../../../base/make-folder.ts';
 import { existsSync, readFileSync } from 'node:fs';
-import { open, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { version } from '../../../base/version.ts';
+import { writeWhole } from '../../../base/write-whole.ts';
 import { DiskError } from '../../../raft/runtime/disk-error.ts';
 import { walFormatVersion } from '../../../raft/runtime/wal/record.ts';
 
@@ -72,21 +72,7 @@ export async function stampDataVersion(dataDir: string): Promise<void> {
   if (existsSync(file) && readFileSync(file, 'utf8') === text) return;
   try {
     await makeFolder(dataDir, 0o700);
-    const temporary = `${file}.tmp`;
-    const handle = await open(temporary, 'w', 0o600);
-    try {
-      await handle.writeFile(text);
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
-    await rename(temporary, file);
-    const directory = await open(dataDir, 'r');
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
+    await writeWhole(file, text);
   } catch (error) {
     throw new DiskError('writing', file, error);
   }

@@ -1,0 +1,82 @@
+/**
+ * Writes keys, certificates and state files. Readers see the old content or the new one, never a part, also after a crash or a
+ * power failure: the content goes to a temporary file, which is synced and then renamed.
+ */
+import { randomInt } from 'node:crypto';
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { makeFolderSync } from './make-folder.ts';
+import { syncDirectory } from './sync-directory.ts';
+
+export interface WholeOptions {
+  /** by default, only the owner can read the file */
+  readonly mode?: number;
+  /**
+   * False skips the syncs, so a power failure can leave the file empty. Use it only for files of temporary clusters, and for files
+   * that describe running processes.
+   */
+  readonly isDurable?: boolean;
+}
+
+/** The name is random, because processes in different namespaces can have the same number. */
+const temporaryOf = (path: string): string => `${path}.${randomInt(2 ** 47)}.tmp`;
+
+/** The error of a write does not name the file. */
+const naming = (error: unknown, path: string): Error => Object.assign(error as Error, { path });
+
+/** Replaces the file at `path`, whose folder must exist. */
+export async function writeWhole(
+  path: string,
+  content: string | Uint8Array,
+  { mode = 0o600, isDurable = true }: WholeOptions = {},
+): Promise<void> {
+  const temporary = temporaryOf(path);
+  try {
+    const file = await open(temporary, 'wx', mode);
+    try {
+      await file.writeFile(content);
+      if (isDurable) await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(temporary, path);
+  } catch (error) {
+    await rm(temporary, { force: true }).catch(() => {});
+    throw naming(error, path);
+  }
+  if (isDurable) await syncDirectory(dirname(path));
+}
+
+/** Like `writeWhole`, but blocks. It creates missing folders, for the owner only. */
+export function writeWholeSync(
+  path: string,
+  content: string | Uint8Array,
+  { mode = 0o600, isDurable = true }: WholeOptions = {},
+): void {
+  const changedFolders = [dirname(path)];
+  for (let folder = dirname(path); !existsSync(folder) && folder !== dirname(folder); folder = dirname(folder)) {
+    changedFolders.push(dirname(folder));
+  }
+  makeFolderSync(dirname(path), 0o700);
+  const temporary = temporaryOf(path);
+  try {
+    writeFileSync(temporary, content, { mode, flag: 'wx' });
+    if (isDurable) syncToDisk(temporary);
+    renameSync(temporary, path);
+  } catch (error) {
+    rmSync(temporary, { force: true });
+    throw naming(error, path);
+  }
+  if (isDurable) changedFolders.forEach(syncToDisk);
+}
+
+/** Makes a file's content durable, or the names in a folder. */
+export function syncToDisk(path: string): void {
+  const descriptor = openSync(path, 'r');
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
