@@ -1,15 +1,12 @@
 import type { APIResourceList } from '../api/types/meta-v1.ts';
-import type { Clock } from '../base/clock.ts';
-import { sleep, systemClock } from '../base/clock.ts';
 import { silentLog } from '../base/log.ts';
 import type { Log } from '../base/log.ts';
-import { systemRandom } from '../base/random.ts';
-import type { Random } from '../base/random.ts';
 import { isExpired, isForbidden, isPathNotFound, messageOf } from './api-errors.ts';
-import { Backoff } from './backoff.ts';
+import { ListWatch } from './list-watch.ts';
+import type { Follower, ListWatchEnvironment } from './list-watch.ts';
 import { ObjectCache } from './lister.ts';
 import { apiVersionOf, groupPath } from './resources.ts';
-import { ApiError, keyOf } from './types.ts';
+import { keyOf } from './types.ts';
 import type {
   Informer,
   InformerHandlers,
@@ -19,15 +16,8 @@ import type {
   ResourceClient,
   ResourceOptions,
   ResourceRef,
-  WatchEvent,
 } from './types.ts';
 
-const listPageItems = 500;
-const backoffBounds = { baseMs: 100, maxMs: 10_000 };
-/** As in client-go, the server ends a watch after 5 to 10 minutes. */
-const watchSecondsMin = 300;
-/** kube-apiserver sends a bookmark about every minute, so a watch is dead after twice that without data. */
-const watchIdleMsMax = 130_000;
 /** A server that does not know a resource may learn it when it is upgraded. */
 const unknownResourceMs = 60_000;
 
@@ -46,13 +36,10 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
   readonly mayBeForbidden?: boolean;
 }
 
-export interface InformerEnvironment {
+export interface InformerEnvironment extends ListWatchEnvironment {
   /** Asks whether the server knows the resource: it also refuses one that it does not know, if no role names it. */
   readonly isServed?: () => Promise<boolean>;
   readonly log?: Log;
-  readonly clock?: Clock;
-  readonly random?: Random;
-  readonly watchIdleMsMax?: number;
 }
 
 const idOf = (ref: ResourceRef, options: InformerFilter & ResourceOptions): string =>
@@ -118,36 +105,29 @@ export class InformerFactory {
   }
 }
 
-/** Lists and then watches. It resumes a watch that ended, and lists again if its version is too old (410). */
+/** Keeps the objects of a ListWatch in a cache, and tells handlers of each change. */
 export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   readonly #resource: ResourceClient<T>;
   readonly #options: InformerOptions<T>;
-  readonly #clock: Clock;
-  readonly #random: Random;
   readonly #log: Log;
-  readonly #idleMsMax: number;
   readonly #isServed: InformerEnvironment['isServed'];
   readonly #cache = new ObjectCache<T>();
   readonly #handlers: InformerHandlers<T>[] = [];
   readonly #abort = new AbortController();
-  readonly #backoff: Backoff;
+  readonly #listWatch: ListWatch<T>;
   #running: Promise<void> | undefined;
   #hasSynced = false;
   #waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
-  #isWatching = false;
   #stopTelling: (() => void) | undefined;
-  /** the start of the next watch; '' means list first */
-  #resourceVersion = '';
 
   constructor(resource: ResourceClient<T>, options: InformerOptions<T> = {}, environment: InformerEnvironment = {}) {
     this.#resource = resource;
     this.#options = options;
-    this.#clock = environment.clock ?? systemClock;
-    this.#random = environment.random ?? systemRandom;
     this.#log = (environment.log ?? silentLog).child({ informer: resource.ref.resource });
     this.#isServed = environment.isServed;
-    this.#idleMsMax = environment.watchIdleMsMax ?? watchIdleMsMax;
-    this.#backoff = new Backoff(backoffBounds, this.#random);
+    const { namespace, labelSelector, fieldSelector } = options;
+    const filter = { namespace, labelSelector, fieldSelector, omitManagedFields: true };
+    this.#listWatch = new ListWatch(resource, filter, this.#follower(), environment);
   }
 
   get ref(): ResourceRef {
@@ -169,10 +149,8 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   }
 
   start(): void {
-    this.#running ??= this.#run(this.#abort.signal);
-    this.#stopTelling ??= this.#resource.tellSeen?.(() =>
-      this.#isWatching ? Number(this.#resourceVersion) : Infinity,
-    );
+    this.#running ??= this.#listWatch.run(this.#abort.signal);
+    this.#stopTelling ??= this.#resource.tellSeen?.(() => this.#listWatch.seen);
   }
 
   /** Resolves after the first list; rejects if the informer stops before. */
@@ -193,30 +171,36 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     return new Error(`the informer of ${this.#resource.ref.resource} was stopped`);
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      try {
-        if (this.#resourceVersion === '') await this.#relist(signal);
-        const startedMs = this.#clock.monotonicMs();
-        await this.#watch(signal);
-        // Keep the backoff for a server that ends watches at once.
-        if (this.#clock.monotonicMs() - startedMs > 1_000) this.#backoff.reset();
-        else if (!signal.aborted) await sleep(this.#backoff.nextMs(), this.#clock, signal);
-      } catch (error) {
-        if (signal.aborted) return;
-        if (isExpired(error)) this.#resourceVersion = '';
-        if (await this.#isAbsent(error)) {
-          this.#markSynced();
-          await sleep(unknownResourceMs, this.#clock, signal).catch(() => {});
-          continue;
+  #follower(): Follower<T> {
+    let listed: T[] = [];
+    return {
+      begin: () => void (listed = []),
+      page: ({ items }) => {
+        const { ref } = this;
+        for (const item of items) {
+          listed.push(
+            this.#kept({ ...item, apiVersion: item.apiVersion ?? apiVersionOf(ref), kind: item.kind ?? ref.kind }),
+          );
         }
-        this.#log.debug(
-          { error: messageOf(error) },
-          isExpired(error) ? 'the watch history is compacted; listing again' : 'list or watch failed; retrying',
-        );
-        await sleep(this.#backoff.nextMs(), this.#clock, signal).catch(() => {});
-      }
+        return true;
+      },
+      complete: () => this.#replace(listed.splice(0)),
+      event: (type, object) =>
+        type === 'DELETED' ? this.#remove(keyOf(object), this.#kept(object)) : this.#put(this.#kept(object)),
+      failed: (error) => this.#failed(error),
+    };
+  }
+
+  async #failed(error: unknown): Promise<number | undefined> {
+    if (await this.#isAbsent(error)) {
+      this.#markSynced();
+      return unknownResourceMs;
     }
+    this.#log.debug(
+      { error: messageOf(error) },
+      isExpired(error) ? 'the watch history is compacted; listing again' : 'list or watch failed; retrying',
+    );
+    return undefined;
   }
 
   async #isAbsent(error: unknown): Promise<boolean> {
@@ -226,9 +210,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     return isPathNotFound(error) || (isForbidden(error) && (await this.#isServed?.()) === false);
   }
 
-  async #relist(signal: AbortSignal): Promise<void> {
-    const { items, resourceVersion } = await this.#listAll(signal);
-    if (signal.aborted) return;
+  #replace(items: readonly T[]): void {
     const listed = new Set<string>();
     for (const item of items) {
       listed.add(keyOf(item));
@@ -236,82 +218,12 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     }
     // These objects were deleted while we did not watch, so report the last state that we saw.
     for (const key of this.#cache.keys()) if (!listed.has(key)) this.#remove(key);
-    this.#resourceVersion = resourceVersion;
-    this.#backoff.reset();
     this.#markSynced();
   }
 
   #markSynced(): void {
     this.#hasSynced = true;
     for (const waiter of this.#waiting.splice(0)) waiter.resolve();
-  }
-
-  async #listAll(signal: AbortSignal): Promise<{ items: T[]; resourceVersion: string }> {
-    const { namespace, labelSelector, fieldSelector } = this.#options;
-    const filter = { namespace, labelSelector, fieldSelector, omitManagedFields: true, signal };
-    const { ref } = this.#resource;
-    const typed = (item: T): T =>
-      this.#kept({ ...item, apiVersion: item.apiVersion ?? apiVersionOf(ref), kind: item.kind ?? ref.kind });
-    const items: T[] = [];
-    let token: string | undefined;
-    try {
-      do {
-        const page = await this.#resource.list({ ...filter, limit: listPageItems, continue: token });
-        for (const item of page.items) items.push(typed(item));
-        token = page.metadata.continue;
-        if (!token) return { items, resourceVersion: page.metadata.resourceVersion ?? '' };
-      } while (!signal.aborted);
-    } catch (error) {
-      if (token === undefined || !isExpired(error)) throw error;
-    }
-    // The snapshot of a paged list expired between two pages. A list without pages cannot expire midway.
-    const whole = await this.#resource.list(filter);
-    return { items: whole.items.map(typed), resourceVersion: whole.metadata.resourceVersion ?? '' };
-  }
-
-  async #watch(signal: AbortSignal): Promise<void> {
-    const attempt = new AbortController();
-    const onStop = (): void => attempt.abort();
-    signal.addEventListener('abort', onStop, { once: true });
-    let heardMs = this.#clock.monotonicMs();
-    const cancelIdle = this.#clock.every(Math.ceil(this.#idleMsMax / 4), () => {
-      if (this.#clock.monotonicMs() - heardMs > this.#idleMsMax) attempt.abort();
-    });
-    const { namespace, labelSelector, fieldSelector } = this.#options;
-    this.#isWatching = true;
-    try {
-      const events = this.#resource.watch({
-        namespace,
-        labelSelector,
-        fieldSelector,
-        resourceVersion: this.#resourceVersion,
-        allowWatchBookmarks: true,
-        omitManagedFields: true,
-        timeoutSeconds: watchSecondsMin + this.#random.below(watchSecondsMin),
-        signal: attempt.signal,
-      });
-      for await (const event of events) {
-        if (signal.aborted) return;
-        heardMs = this.#clock.monotonicMs();
-        this.#backoff.reset();
-        this.#receive(event);
-      }
-    } finally {
-      this.#isWatching = false;
-      cancelIdle();
-      signal.removeEventListener('abort', onStop);
-    }
-  }
-
-  #receive(event: WatchEvent<T>): void {
-    if (event.type === 'ERROR') {
-      const { code = 500, reason = '', message = 'watch failed' } = event.object;
-      throw new ApiError(code, reason, message, event.object);
-    }
-    const version = event.object.metadata?.resourceVersion;
-    if (event.type === 'DELETED') this.#remove(keyOf(event.object), this.#kept(event.object));
-    else if (event.type !== 'BOOKMARK') this.#put(this.#kept(event.object));
-    if (version) this.#resourceVersion = version;
   }
 
   /**

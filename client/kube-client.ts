@@ -35,6 +35,8 @@ const metadataAccept = {
   object: 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json',
   list: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json',
 };
+const tableType = 'application/json;as=Table;g=meta.k8s.io;v=v1,application/json';
+const tableAccept = { object: tableType, list: tableType };
 
 /** Creates a client with one identity and keep-alive TLS connections. It uses any of the servers that answers. */
 export function createKubeClient(config: ClientConfig, clock: Clock = systemClock): KubeClient {
@@ -71,7 +73,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
     this.#scope = scope;
     this.#transport = transport;
     this.ref = ref;
-    this.#accept = options.metadataOnly ? metadataAccept : {};
+    this.#accept = options.metadataOnly ? metadataAccept : options.asTable ? tableAccept : {};
   }
 
   async get(name: string, namespace = ''): Promise<T> {

@@ -100,6 +100,8 @@ export interface ResourceClient<T extends KubeObject> {
 export interface ResourceOptions {
   /** get, list and watch request PartialObjectMetadata. Servers without support return whole objects */
   metadataOnly?: boolean;
+  /** they request a Table, with the columns of `kubectl get`. Servers without support return whole objects */
+  asTable?: boolean;
 }
 
 /** A connection to an API server with one identity. Implemented by `createKubeClient` in kube-client.ts. */

@@ -1,6 +1,8 @@
 import type { Event } from '../../api/types/core-v1.ts';
 import { sleep } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
+import { ListWatch } from '../../client/list-watch.ts';
+import type { Follower } from '../../client/list-watch.ts';
 import { events } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { timeNsOf } from './log-record.ts';
@@ -8,8 +10,6 @@ import type { Attributes, LogGroup } from './log-record.ts';
 
 /** Above this, the watch waits. */
 const waitingMax = 1000;
-const pageItems = 500;
-const retryMs = 1000;
 const roomLookMs = 100;
 
 interface Noted {
@@ -83,43 +83,25 @@ export class EventFeed {
     this.#waiting.splice(0, count);
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      try {
-        await this.#list(signal);
-        await this.#watch(signal);
-      } catch {
-        // no API server answers, or the revision is too old
-      }
-      await sleep(retryMs, this.#clock, signal).catch(() => {});
-    }
+  run(signal: AbortSignal): Promise<void> {
+    let listed: Event[] = [];
+    const follower: Follower<Event> = {
+      begin: () => void (listed = []),
+      page: ({ items }) => {
+        for (const event of items) listed.push(event);
+        return true;
+      },
+      complete: (version) => this.#noteList(listed.splice(0), Number(version), signal),
+      event: (type, event) => (type === 'DELETED' ? undefined : this.#note(event, signal)),
+    };
+    return new ListWatch(this.#client.resource(events), {}, follower, { clock: this.#clock }).run(signal);
   }
 
-  async #list(signal: AbortSignal): Promise<void> {
-    const found: Event[] = [];
-    let [revision, token]: [number, string | undefined] = [0, undefined];
-    do {
-      const page = await this.#client.resource(events).list({ limit: pageItems, continue: token, signal });
-      found.push(...page.items);
-      revision ||= revisionOf(page);
-      token = page.metadata.continue;
-    } while (token);
+  async #noteList(listed: Event[], revision: number, signal: AbortSignal): Promise<void> {
     // a cluster that was restored from a backup counts from an earlier revision
     if (revision < this.#revision) this.#revision = 0;
-    for (const event of found.sort((a, b) => revisionOf(a) - revisionOf(b))) await this.#note(event, signal);
+    for (const event of listed.sort((a, b) => revisionOf(a) - revisionOf(b))) await this.#note(event, signal);
     this.#revision = Math.max(this.#revision, revision);
-  }
-
-  /** Resumes when the server ends a watch after its time. */
-  async #watch(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      const options = { resourceVersion: String(this.#revision), allowWatchBookmarks: true, signal };
-      for await (const { type, object } of this.#client.resource(events).watch(options)) {
-        if (type === 'ERROR') return;
-        if (type === 'ADDED' || type === 'MODIFIED') await this.#note(object, signal);
-        this.#revision = Math.max(this.#revision, revisionOf(object));
-      }
-    }
   }
 
   async #note(event: Event, signal: AbortSignal): Promise<void> {

@@ -8,7 +8,6 @@ import type { ApiAccess } from './api-access.ts';
 import { Bell } from './bell.ts';
 import type { Handler } from './exchange.ts';
 import { followList } from './follow-list.ts';
-import type { Body } from './follow-list.ts';
 import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
 import { hideSecrets } from './record/hide-secrets.ts';
 import { yamlOf } from './yaml-lines.ts';
@@ -125,7 +124,7 @@ export const showObject =
     let failure: Error | undefined;
     let sent = '';
     const info = await api.kind(kind);
-    const typed = (body: Body): AnyObject => ({
+    const typed = (body: AnyObject): AnyObject => ({
       apiVersion: info.group === '' ? info.version : `${info.group}/${info.version}`,
       kind: info.kind,
       ...body,
@@ -138,22 +137,15 @@ export const showObject =
     const recorded = kind === 'secrets' ? undefined : record.named(request);
     const known = recorded && record.versionAt(recorded);
     if (known !== undefined) note(known);
-    const followed = {
-      transport: api.transport,
-      path: await api.pathOf(kind, namespace),
-      fieldSelector: `metadata.name=${name}`,
-    };
     const follower = {
-      begin: () => {},
-      page: (body: Body & { readonly items?: readonly Body[] }) => {
-        const [found] = body.items ?? [];
+      page: ({ items: [found] }: { readonly items: readonly AnyObject[] }) => {
         note(found && typed(found));
         return true;
       },
-      complete: () => {},
-      event: (type: string, body: Body) => note(type === 'DELETED' ? undefined : typed(body)),
+      event: (type: string, body: AnyObject) => note(type === 'DELETED' ? undefined : typed(body)),
     };
-    followList(followed, follower, signal).catch((error: Error) => {
+    const only = { namespace, fieldSelector: `metadata.name=${name}` };
+    followList(api.client.resource(await api.ref(kind)), only, follower, signal).catch((error: Error) => {
       failure = error;
       bell.ring();
     });

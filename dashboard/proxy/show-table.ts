@@ -94,14 +94,19 @@ class TableView {
       this.bell.ring();
       return;
     }
-    const path = await this.#api.pathOf(kind, namespace);
+    const ref = await this.#api.ref(kind);
     if (signal.aborted) return;
     const list = new TableList(() => {
       this.#sorted = undefined;
       this.bell.ring();
     });
     this.#list = list;
-    await list.run(this.#api.transport, path, isSelector(filter) ? filter.trim() : '', signal);
+    await list.run(
+      this.#api.client,
+      ref,
+      { namespace, labelSelector: isSelector(filter) ? filter.trim() : '' },
+      signal,
+    );
   }
 }
 

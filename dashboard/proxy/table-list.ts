@@ -1,14 +1,14 @@
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
-import type { Transport } from '../../client/transport.ts';
+import type { Follower, ListWatchOptions } from '../../client/list-watch.ts';
+import type { KubeClient, ResourceRef } from '../../client/types.ts';
 import type { Cell, TableColumn, TableRow } from '../model/tables.ts';
 import { followList } from './follow-list.ts';
-import type { Body, Follower } from './follow-list.ts';
 
-const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
 /** Longer lists are cut: a namespace or a label shows the rest. */
 export const rowsMax = 50_000;
 
-interface ApiTable extends Body {
+interface ApiTable {
+  readonly metadata?: ObjectMeta;
   readonly columnDefinitions?: readonly {
     readonly name: string;
     readonly type: string;
@@ -45,7 +45,7 @@ export interface TableSource {
  * One list of the API server as a table, with the server's own columns, kept up to date by a watch. It arrives in pages, so the
  * first rows are there at once.
  */
-export class TableList implements Follower, TableSource {
+export class TableList implements Follower<ApiTable>, TableSource {
   readonly #changed: () => void;
   #rows = new Map<string, TableRow>();
   /** the rows of a second list, which replace the first ones when they are complete */
@@ -74,8 +74,8 @@ export class TableList implements Follower, TableSource {
   }
 
   /** Lists and watches until `signal` aborts. Rejects if the server refuses the list. */
-  run(transport: Transport, path: string, labelSelector: string, signal: AbortSignal): Promise<void> {
-    return followList({ transport, path, accept, labelSelector }, this, signal);
+  run(client: KubeClient, ref: ResourceRef, filter: ListWatchOptions, signal: AbortSignal): Promise<void> {
+    return followList(client.resource<ApiTable>(ref, { asTable: true }), filter, this, signal);
   }
 
   begin(): void {

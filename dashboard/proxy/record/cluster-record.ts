@@ -179,7 +179,10 @@ export class ClusterRecord {
 
   /** Takes objects over that may have existed for long. */
   putListed(kind: string, listed: readonly AnyObject[]): void {
-    const objects = listed.map(hideSecrets).filter(({ metadata }) => !this.#objects.has(metadata?.uid ?? ''));
+    const isKnown = ({ metadata }: AnyObject): boolean => this.#objects.has(metadata?.uid ?? '');
+    // a list that broke off has brought these, and they may have changed since
+    for (const object of listed.filter(isKnown)) this.put(kind, object);
+    const objects = listed.filter((object) => !isKnown(object)).map(hideSecrets);
     const packed = packTogether(objects.map((object) => JSON.stringify(object)));
     for (const [i, object] of objects.entries()) this.#add(kind, object, packed[i] ?? '');
     this.tell();

@@ -1,13 +1,14 @@
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { isForbidden } from '../../../client/api-errors.ts';
+import type { Follower } from '../../../client/list-watch.ts';
 import { ApiError } from '../../../client/types.ts';
+import type { KubeList } from '../../../client/types.ts';
 import type { KindInfo } from '../../model/kinds.ts';
 import type { AnyObject } from '../../model/object.ts';
 import type { ApiAccess } from '../api-access.ts';
 import { Bell } from '../bell.ts';
 import { releaseMemoryLater } from '../release-memory.ts';
 import { followList } from '../follow-list.ts';
-import type { Body, Follower } from '../follow-list.ts';
 import type { ClusterRecord } from './cluster-record.ts';
 import { oldestVersion } from './oldest-version.ts';
 import { changedMs, readPast } from './read-past.ts';
@@ -35,7 +36,7 @@ const retryMs = 5000;
 const isFollowed = ({ id, verbs }: KindInfo): boolean => verbs.includes('watch') && !leftOut.has(id);
 
 /** Takes the objects of one kind over into the record. */
-class KindFeed implements Follower {
+class KindFeed implements Follower<AnyObject> {
   /** the version of the first list */
   version = '';
   /** the objects of the first list, which may still arrive */
@@ -59,9 +60,9 @@ class KindFeed implements Follower {
     this.#seen = new Set();
   }
 
-  async page({ items = [], metadata }: Body & { readonly items?: readonly AnyObject[] }): Promise<boolean> {
-    if (this.#isFirst) this.total = this.#seen.size + items.length + (metadata?.remainingItemCount ?? 0);
-    this.version ||= metadata?.resourceVersion ?? '';
+  async page({ items, metadata }: KubeList<AnyObject>): Promise<boolean> {
+    if (this.#isFirst) this.total = this.#seen.size + items.length + (metadata.remainingItemCount ?? 0);
+    this.version ||= metadata.resourceVersion ?? '';
     for (let from = 0; from < items.length; from += sliceObjects) {
       const slice = items.slice(from, from + sliceObjects);
       for (const { metadata } of slice) this.#seen.add(metadata?.uid ?? '');
@@ -204,10 +205,9 @@ export class RecordFeed implements FeedState {
   }
 
   async #read(kind: KindInfo, signal: AbortSignal, isListed: () => void): Promise<void> {
-    const { transport } = this.#api;
     const feed = new KindFeed(kind, this.#record, this.#pause);
     this.#feeds.set(kind.id, feed);
-    const follower: Follower = {
+    const follower: Follower<AnyObject> = {
       begin: () => feed.begin(),
       page: (body) => feed.page(body),
       complete: () => {
@@ -220,7 +220,7 @@ export class RecordFeed implements FeedState {
       },
     };
     const follow = async (namespace: string): Promise<void> =>
-      followList({ transport, path: await this.#api.pathOf(kind.id, namespace) }, follower, signal);
+      followList(this.#api.client.resource(await this.#api.ref(kind.id)), { namespace }, follower, signal);
     try {
       await follow('');
     } catch (error) {

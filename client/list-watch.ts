@@ -1,0 +1,156 @@
+import type { Clock } from '../base/clock.ts';
+import { sleep, systemClock } from '../base/clock.ts';
+import { linkedAbort } from '../base/linked-abort.ts';
+import { systemRandom } from '../base/random.ts';
+import type { Random } from '../base/random.ts';
+import { isExpired } from './api-errors.ts';
+import { Backoff } from './backoff.ts';
+import { ApiError } from './types.ts';
+import type { KubeList, KubeObject, ListOptions, ResourceClient } from './types.ts';
+
+const pageItemsDefault = 500;
+const backoffBounds = { baseMs: 100, maxMs: 10_000 };
+/** As in client-go, the server ends a watch after 5 to 10 minutes. */
+const watchSecondsMin = 300;
+/** kube-apiserver sends a bookmark about every minute, so a watch is dead after twice that without data. */
+const watchIdleMsMax = 130_000;
+
+/** Receives lists, and each change after a list once and in order. The next call waits for a returned promise. */
+export interface Follower<T> {
+  /** A list begins: the first one, or another after the server has forgotten the history. */
+  begin?(): void;
+  /** Returns false if it wants no more pages. */
+  page(list: KubeList<T>): boolean | Promise<boolean>;
+  complete?(resourceVersion: string): void | Promise<void>;
+  event(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void | Promise<void>;
+  /** A list or watch has failed. Throw to end `run`, or return the milliseconds until the next try; default: a backoff. */
+  failed?(error: unknown): number | undefined | Promise<number | undefined>;
+}
+
+export type ListWatchOptions = Pick<
+  ListOptions,
+  'namespace' | 'labelSelector' | 'fieldSelector' | 'limit' | 'omitManagedFields'
+>;
+
+export interface ListWatchEnvironment {
+  readonly clock?: Clock;
+  readonly random?: Random;
+  readonly watchIdleMsMax?: number;
+}
+
+/** Lists in pages and then watches. It resumes a watch after its last event, and lists again if that is too old (410). */
+export class ListWatch<T extends KubeObject> {
+  readonly #resource: ResourceClient<T>;
+  readonly #filter: ListOptions;
+  readonly #pageItems: number;
+  readonly #follower: Follower<T>;
+  readonly #clock: Clock;
+  readonly #random: Random;
+  readonly #idleMsMax: number;
+  readonly #backoff: Backoff;
+  #isWatching = false;
+  /** the start of the next watch; '' means list first */
+  #resourceVersion = '';
+
+  constructor(
+    resource: ResourceClient<T>,
+    { limit = pageItemsDefault, ...filter }: ListWatchOptions,
+    follower: Follower<T>,
+    environment: ListWatchEnvironment = {},
+  ) {
+    this.#resource = resource;
+    this.#filter = filter;
+    this.#pageItems = limit;
+    this.#follower = follower;
+    this.#clock = environment.clock ?? systemClock;
+    this.#random = environment.random ?? systemRandom;
+    this.#idleMsMax = environment.watchIdleMsMax ?? watchIdleMsMax;
+    this.#backoff = new Backoff(backoffBounds, this.#random);
+  }
+
+  /** The version up to which the follower has seen changes; Infinity while there is no watch. */
+  get seen(): number {
+    return this.#isWatching ? Number(this.#resourceVersion) : Infinity;
+  }
+
+  /** Runs until `signal` aborts, or the follower's `failed` throws. */
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      let waitMs: number | undefined;
+      try {
+        if (this.#resourceVersion === '') await this.#list(signal);
+        const startedMs = this.#clock.monotonicMs();
+        await this.#watch(signal);
+        // Keep the backoff for a server that ends watches at once.
+        if (this.#clock.monotonicMs() - startedMs > 1_000) {
+          this.#backoff.reset();
+          continue;
+        }
+      } catch (error) {
+        if (signal.aborted) return;
+        if (isExpired(error)) this.#resourceVersion = '';
+        waitMs = await this.#follower.failed?.(error);
+      }
+      await sleep(waitMs ?? this.#backoff.nextMs(), this.#clock, signal).catch(() => {});
+    }
+  }
+
+  async #list(signal: AbortSignal): Promise<void> {
+    const options = { ...this.#filter, signal };
+    const take = (list: KubeList<T>): boolean | Promise<boolean> => {
+      signal.throwIfAborted();
+      return this.#follower.page(list);
+    };
+    this.#follower.begin?.();
+    let list = await this.#resource.list({ ...options, limit: this.#pageItems });
+    while ((await take(list)) && list.metadata.continue) {
+      try {
+        list = await this.#resource.list({ ...options, limit: this.#pageItems, continue: list.metadata.continue });
+      } catch (error) {
+        if (!isExpired(error)) throw error;
+        // The snapshot of a paged list expired between two pages. A list without pages cannot expire midway.
+        this.#follower.begin?.();
+        list = await this.#resource.list(options);
+      }
+    }
+    const { resourceVersion = '' } = list.metadata;
+    await this.#follower.complete?.(resourceVersion);
+    this.#resourceVersion = resourceVersion;
+    this.#backoff.reset();
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    const { controller: attempt, unlink } = linkedAbort([signal]);
+    let heardMs = this.#clock.monotonicMs();
+    const cancelIdle = this.#clock.every(Math.ceil(this.#idleMsMax / 4), () => {
+      if (this.#clock.monotonicMs() - heardMs > this.#idleMsMax) attempt.abort();
+    });
+    this.#isWatching = true;
+    try {
+      const events = this.#resource.watch({
+        ...this.#filter,
+        resourceVersion: this.#resourceVersion,
+        allowWatchBookmarks: true,
+        timeoutSeconds: watchSecondsMin + this.#random.below(watchSecondsMin),
+        signal: attempt.signal,
+      });
+      for await (const { type, object } of events) {
+        if (signal.aborted) return;
+        heardMs = this.#clock.monotonicMs();
+        this.#backoff.reset();
+        if (type === 'ERROR') {
+          const { code = 500, reason = '', message = 'watch failed' } = object;
+          throw new ApiError(code, reason, message, object);
+        }
+        const version = object.metadata?.resourceVersion;
+        const taken = type === 'BOOKMARK' ? undefined : this.#follower.event(type, object);
+        if (taken !== undefined) await taken;
+        if (version) this.#resourceVersion = version;
+      }
+    } finally {
+      this.#isWatching = false;
+      cancelIdle();
+      unlink();
+    }
+  }
+}
