@@ -2,6 +2,7 @@
  * The provisioner of local folders and the nodes communicate by annotations of the Node:
  *
  *     kuorum.dev/volumes-folder: /…/node-1/volumes      the node offers this place for folders
+ *     kuorum.dev/volumes-id: <random>                   the identity of that place; volumes that are made for it have it, too
  *     kuorum.dev/block-volumes: 'true'                  the node can make files there block devices
  *     volumes.kuorum.dev/pvc-<uid>: remove              the provisioner asks the node to delete a folder
  *     volumes.kuorum.dev/pvc-<uid>: removed             the node has deleted it
@@ -10,6 +11,7 @@
  */
 export const localProvisioner = 'kuorum.dev/local-path';
 export const volumesFolderAnnotation = 'kuorum.dev/volumes-folder';
+export const volumesIdAnnotation = 'kuorum.dev/volumes-id';
 export const blockVolumesAnnotation = 'kuorum.dev/block-volumes';
 export const sharedVolumesLabel = 'kuorum.dev/shared-volumes';
 

@@ -1,3 +1,4 @@
+import { mkdirSync } from 'node:fs';
 import t from 'tap';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.ts';
 import { bindCompleted, provisionedBy } from '../../api/volumes/binding.ts';
@@ -18,6 +19,7 @@ else {
   void t.test('the next pod finds the data on a claim’s block device', options, async (t) => {
     const node = await startOciNode(t);
     await node.load(image);
+    mkdirSync(`${node.dataDir}/volumes/v`);
     const claim = node.server.store.create(persistentVolumeClaims, 'default', {
       metadata: { name: 'disk', annotations: { [bindCompleted]: 'yes' } },
       spec: { volumeName: 'v', volumeMode: 'Block' },

@@ -1,15 +1,20 @@
-import { mkdir, mkdtemp, rm, stat } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.ts';
 import { bindCompleted, provisionedBy } from '../../api/volumes/binding.ts';
-import { localProvisioner, removalAnnotation, volumeNameOf } from '../../api/volumes/local-volumes.ts';
+import {
+  localProvisioner,
+  removalAnnotation,
+  volumeNameOf,
+  volumesIdAnnotation,
+} from '../../api/volumes/local-volumes.ts';
 import { nodes } from '../../client/resources.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
 import { claimedPath } from './claimed-volume.ts';
-import { removeLocalVolumes, volumesFolderOf } from './local-volumes.ts';
+import { LocalVolumes } from './local-volumes.ts';
 import type { PodSources } from './pod-sources.ts';
 
 const pod: Pod = { metadata: { name: 'p', namespace: 'ns' } };
@@ -25,9 +30,11 @@ const volume = (of: string, source: object, annotations = {}): PersistentVolume 
 void t.test('a claim is mounted from its volume’s place', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
   t.teardown(() => rm(folder, { recursive: true }));
-  const made = join(folder, 'made');
+  const localVolumes = await LocalVolumes.open(folder);
+  const made = join(folder, 'volumes', 'of-new');
+  const ours = { [provisionedBy]: localProvisioner, [volumesIdAnnotation]: localVolumes.id };
   const volumes = [
-    volume('new', { hostPath: { path: made, type: 'DirectoryOrCreate' } }, { [provisionedBy]: localProvisioner }),
+    volume('new', { hostPath: { path: made, type: 'DirectoryOrCreate' } }, ours),
     volume('local', { local: { path: folder } }),
     volume('gone', { local: { path: join(folder, 'none') } }),
     volume('csi', { csi: { driver: 'x', volumeHandle: 'y' } }),
@@ -38,7 +45,7 @@ void t.test('a claim is mounted from its volume’s place', async (t) => {
     claim: (_, name) => Promise.resolve(claims.find(({ metadata }) => metadata?.name === name)),
     volume: (name) => Promise.resolve(volumes.find(({ metadata }) => metadata?.name === name)),
   } as Partial<PodSources> as PodSources;
-  const place = { folder: join(folder, 'mounted') };
+  const place = { folder: join(folder, 'mounted'), localVolumes };
   t.equal(await claimedPath(sources, pod, 'v', 'new', place), made);
   t.equal((await stat(made)).mode & 0o777, 0o777, 'whoever the container runs as may write');
   t.equal(await claimedPath(sources, pod, 'v', 'local', place), folder);
@@ -57,6 +64,27 @@ void t.test('a claim is mounted from its volume’s place', async (t) => {
   for (const [name, message] of refused) await t.rejects(claimedPath(sources, pod, 'v', name, place), { message });
 });
 
+void t.test('a volume is found by its name, and made only once', async (t) => {
+  const top = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
+  t.teardown(() => rm(top, { recursive: true }));
+  const open = (cluster: string) => LocalVolumes.open(join(top, cluster, 'node'), join(top, cluster, 'shared'));
+  const [first, second] = await Promise.all([open('first'), open('first')]);
+  t.equal(first.id, second.id, 'nodes that share the folder agree');
+  const path = join(first.folder, 'of-db');
+  const db = volume('db', { hostPath: { path } }, { [volumesIdAnnotation]: first.id });
+  t.equal(await first.folderOf(db), path);
+  await cp(join(top, 'first'), join(top, 'copy'), { recursive: true, verbatimSymlinks: true });
+  t.equal(await (await open('copy')).folderOf(db), join(top, 'copy/shared/of-db'), 'a copy uses its own folder');
+  const restored = await open('restored');
+  await t.rejects(restored.folderOf(db), { message: /"of-db" is missing. It was made at .*first.shared.of-db/ });
+  t.equal(await restored.folderOf(db, true), join(restored.folder, 'of-db'), 'a simulated pod needs no data');
+  await t.rejects(restored.folderOf(db), { message: /is missing/ }, 'and leaves no empty folder');
+  await mkdir(join(top, 'restored/node/volumes/of-db'), { recursive: true });
+  t.equal(await restored.folderOf(db), join(top, 'restored/node/volumes/of-db'), 'older versions kept it in the node');
+  await rm(path, { recursive: true });
+  await t.rejects(second.folderOf(db), { message: /is missing. Copy it to/ });
+});
+
 void t.test('the node removes requested folders, and reports it', async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
   const server = new FakeApiServer([nodes]);
@@ -66,13 +94,13 @@ void t.test('the node removes requested folders, and reports it', async (t) => {
     await server.close();
     await rm(dataDir, { recursive: true });
   });
+  const volumes = await LocalVolumes.open(dataDir);
   const [gone, stays] = ['1', '2'].map((digit) => volumeNameOf(`0000000${digit}-1111-4222-8333-444444444444`));
-  for (const name of [gone, stays])
-    await mkdir(join(volumesFolderOf(dataDir), name ?? '', 'deep'), { recursive: true });
+  for (const name of [gone, stays]) await mkdir(join(volumes.folder, name ?? '', 'deep'), { recursive: true });
   const key = removalAnnotation(gone ?? '');
   const node = server.store.create(nodes, '', { metadata: { name: 'n1', annotations: { [key]: 'remove' } } });
-  await removeLocalVolumes(client, node, [volumesFolderOf(dataDir)]);
+  await volumes.removeRequested(client, node);
   t.equal(server.store.get(nodes, '', 'n1').metadata?.annotations?.[key], 'removed');
-  await t.rejects(stat(join(volumesFolderOf(dataDir), gone ?? '')));
-  t.ok(await stat(join(volumesFolderOf(dataDir), stays ?? '')));
+  await t.rejects(stat(join(volumes.folder, gone ?? '')));
+  t.ok(await stat(join(volumes.folder, stays ?? '')));
 });

@@ -1,4 +1,4 @@
-import { chmod, mkdir, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { amountOf } from '../../api/pods/pod-resources.ts';
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec, Pod } from '../../api/types/core-v1.ts';
@@ -6,6 +6,7 @@ import { isClaimBound, isVolumeFor, provisionedBy } from '../../api/volumes/bind
 import { localProvisioner } from '../../api/volumes/local-volumes.ts';
 import { checkHostPath } from './host-path.ts';
 import { mountDevice } from './local-device.ts';
+import type { LocalVolumes } from './local-volumes.ts';
 import { fileAsDevice } from './loop-device.ts';
 import { MissingSourceError } from './missing-source.ts';
 import type { PodSources } from './pod-sources.ts';
@@ -14,12 +15,6 @@ import { giveToPod } from './volume-ownership.ts';
 /** The file with a block volume's content. */
 const blockFile = 'device';
 
-/** Makes the folder for the first pod. All users can write to it, because the user of a container can be any. */
-async function makeFolder(path: string): Promise<void> {
-  const made = await mkdir(path, { recursive: true });
-  if (made !== undefined) await chmod(path, 0o777);
-}
-
 /** Mounts a volume of a CSI driver, and resolves with its path. */
 export type MountCsi = (volume: PersistentVolume, claim: PersistentVolumeClaim) => Promise<string>;
 
@@ -27,6 +22,7 @@ export interface MountPlace {
   /** a folder of the pod in which to mount a device's file system */
   readonly folder: string;
   readonly mountCsi?: MountCsi;
+  readonly localVolumes?: LocalVolumes;
   /** true if the pod is simulated, so that it needs no device */
   readonly isSimulated?: boolean;
 }
@@ -59,20 +55,22 @@ async function pathOf(
   pod: Pod,
   volume: PersistentVolume,
   claim: PersistentVolumeClaim,
-  { folder, mountCsi, isSimulated }: MountPlace,
+  { folder, mountCsi, localVolumes, isSimulated }: MountPlace,
 ): Promise<string> {
   const { metadata, spec } = volume;
   if (spec?.csi && mountCsi) return mountCsi(volume, claim);
-  if (spec?.hostPath) {
-    const { path } = spec.hostPath;
-    if (metadata?.annotations?.[provisionedBy] === localProvisioner) {
-      await makeFolder(path);
-      if (spec.volumeMode === 'Block' && isSimulated !== true) {
-        return fileAsDevice(join(path, blockFile), amountOf('storage', spec.capacity?.['storage'] ?? '0'), folder);
-      }
-      await giveToPod(path, pod, 'OnRootMismatch');
-    } else await checkHostPath(spec.hostPath);
+  if (localVolumes && metadata?.annotations?.[provisionedBy] === localProvisioner) {
+    const path = await localVolumes.folderOf(volume, isSimulated);
+    if (isSimulated === true) return path;
+    if (spec?.volumeMode === 'Block') {
+      return fileAsDevice(join(path, blockFile), amountOf('storage', spec.capacity?.['storage'] ?? '0'), folder);
+    }
+    await giveToPod(path, pod, 'OnRootMismatch');
     return path;
+  }
+  if (spec?.hostPath) {
+    await checkHostPath(spec.hostPath);
+    return spec.hostPath.path;
   }
   if (spec?.local) return localPath(pod, volume, folder);
   throw new MissingSourceError(

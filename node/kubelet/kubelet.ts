@@ -15,7 +15,6 @@ import { csiStorage } from './csi/csi-storage.ts';
 import type { Kubelet, KubeletOptions } from './kubelet-options.ts';
 import { makeServices, podCgroupsOf } from './kubelet-services.ts';
 import type { KubeletServices } from './kubelet-services.ts';
-import { removeLocalVolumes, volumesFolderOf } from './local-volumes.ts';
 import { missingImagesFor, simulatedPodsText } from './missing-images.ts';
 import type { MissingImages } from './missing-images.ts';
 import { NodeAgent } from './node-agent.ts';
@@ -251,9 +250,7 @@ class NodeKubelet implements Kubelet {
 
   #observed(node: Node): void {
     this.#useCidrOf(node);
-    const { client, sharedVolumesFolder } = this.#options;
-    const own = volumesFolderOf(this.#surroundings.dataDir); // older versions kept volumes only here
-    const removal = removeLocalVolumes(client, node, sharedVolumesFolder ? [own, sharedVolumesFolder] : [own]);
+    const removal = this.#surroundings.volumes.removeRequested(this.#options.client, node);
     this.#background(removal, 'cannot remove volumes; will try again');
   }
 
@@ -274,7 +271,7 @@ class NodeKubelet implements Kubelet {
 
   #nodeInput(): NodeInput {
     const { nodeName, nodeIp, labels, podCidr, simulationNote, waitsForCloud, sharedVolumesFolder } = this.#options;
-    const { machine, clock, dataDir, resources } = this.#surroundings;
+    const { machine, clock, volumes, resources, settings } = this.#surroundings;
     return {
       name: nodeName,
       ips: familyItems(nodeIp),
@@ -282,7 +279,9 @@ class NodeKubelet implements Kubelet {
       labels: { ...labels, ...(sharedVolumesFolder && { [sharedVolumesLabel]: 'true' }) },
       waitsForCloud,
       podCidr,
-      volumesFolder: sharedVolumesFolder ?? volumesFolderOf(dataDir),
+      taints: settings.registerWithTaints,
+      volumesFolder: volumes.folder,
+      volumesId: volumes.id,
       ...resources,
       pressures: this.#services.housekeeping?.pressures ?? new Set(),
       machine,
@@ -336,6 +335,7 @@ class NodeKubelet implements Kubelet {
     return new PodActions({
       cgroups: this.#cgroups,
       csi: this.#csi?.volumes,
+      localVolumes: this.#surroundings.volumes,
       restartDelayMsMax: settings['crashLoopBackOff.maxContainerRestartPeriod'],
       cri: runtime.cri,
       clock,

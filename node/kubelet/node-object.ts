@@ -5,11 +5,16 @@ import type {
   NodeCondition,
   NodeSpec,
   NodeStatus,
+  Taint,
 } from '../../api/types/core-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import { familyItems } from '../../base/ip-block.ts';
 import { isOfSimulatedRuntime } from '../../base/simulated-runtime.ts';
-import { blockVolumesAnnotation, volumesFolderAnnotation } from '../../api/volumes/local-volumes.ts';
+import {
+  blockVolumesAnnotation,
+  volumesFolderAnnotation,
+  volumesIdAnnotation,
+} from '../../api/volumes/local-volumes.ts';
 import type { Machine } from './machine.ts';
 import { noteConditions } from './node-notes.ts';
 
@@ -25,8 +30,11 @@ export interface NodeInput {
   /** one range, or one for each family with a comma between them */
   readonly podCidr: string | undefined;
   readonly waitsForCloud?: boolean;
+  /** the taints with which the node registers */
+  readonly taints?: readonly Taint[];
   /** the folder for persistent volumes */
   readonly volumesFolder: string;
+  readonly volumesId?: string;
   readonly capacity: Readonly<Record<string, string>>;
   /** the resources that pods may request */
   readonly allocatable: Readonly<Record<string, string>>;
@@ -170,13 +178,24 @@ export const nodeLabels = ({ name, labels, machine }: NodeInput): Record<string,
   'beta.kubernetes.io/arch': machine.architecture,
 });
 
-export const nodeAnnotations = ({ volumesFolder, machine, runtimeVersion }: NodeInput): Record<string, string> => ({
+export const nodeAnnotations = ({
+  volumesFolder,
+  volumesId,
+  machine,
+  runtimeVersion,
+}: NodeInput): Record<string, string> => ({
   'volumes.kubernetes.io/controller-managed-attach-detach': 'true',
   [volumesFolderAnnotation]: volumesFolder,
+  ...(volumesId !== undefined && { [volumesIdAnnotation]: volumesId }),
   [blockVolumesAnnotation]: String(machine.hasLoopDevices || isOfSimulatedRuntime(runtimeVersion)),
 });
 
 const cloudTaint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' };
+
+function taintsOf({ taints = [], waitsForCloud }: NodeInput): Pick<NodeSpec, 'taints'> {
+  const all = waitsForCloud ? [...taints, cloudTaint] : [...taints];
+  return all.length === 0 ? {} : { taints: all };
+}
 
 export const nodeObject = (input: NodeInput): Node => ({
   apiVersion: 'v1',
@@ -188,7 +207,7 @@ export const nodeObject = (input: NodeInput): Node => ({
   },
   spec: {
     ...cidrsOf(input.podCidr),
-    ...(input.waitsForCloud && { taints: [cloudTaint] }),
+    ...taintsOf(input),
   },
   status: nodeStatus(input),
 });

@@ -23,6 +23,7 @@ import { earlierContainers } from './earlier-containers.ts';
 import type { EarlierContainer } from './earlier-containers.ts';
 import { StartError } from './image-puller.ts';
 import { runHook } from './lifecycle-hooks.ts';
+import type { LocalVolumes } from './local-volumes.ts';
 import { mountedVolumes } from './mounted-volumes.ts';
 import { newestOf } from './observed-pod.ts';
 import type { ObservedPod } from './observed-pod.ts';
@@ -48,6 +49,7 @@ export interface PodActionsOptions extends StarterOptions {
   readonly cgroups: PodCgroups | undefined;
   /** undefined if this node has no CSI drivers */
   readonly csi: CsiVolumes | undefined;
+  readonly localVolumes: LocalVolumes;
   readonly hostIps: readonly string[];
   /** the longest delay between restarts of a crashing container */
   readonly restartDelayMsMax: number;
@@ -195,14 +197,15 @@ export class PodActions {
   }
 
   async #mountVolumes(record: PodRecord): Promise<void> {
-    const { files, sources, node, simulates, clock, csi } = this.#options;
+    const { files, sources, node, simulates, clock, csi, localVolumes } = this.#options;
     const { pod } = record;
     if (pod === undefined) return;
     const event = this.#eventsOf(pod);
     const warn = (message: string): void => event('Warning', 'FailedMount', message);
     const podDir = files.podDir(record.uid);
     const isSimulated = simulates(pod);
-    record.volumes = await mountVolumes({ pod, podDir, sources, node: node(), podIps: [], isSimulated, csi, warn });
+    const context = { pod, podDir, sources, node: node(), podIps: [], isSimulated, csi, localVolumes, warn };
+    record.volumes = await mountVolumes(context);
     if (mountedVolumes(pod).every(({ name }) => record.volumes.has(name))) record.mountFailure = undefined;
     else {
       const delayMs = Math.min(mountRetryMsMax, (record.mountFailure?.delayMs ?? mountRetryMsFirst / 2) * 2);

@@ -11,6 +11,7 @@ import type { CgroupRoots } from './cgroups/pod-cgroups.ts';
 import { localSettings } from './configuration/fields.ts';
 import type { KubeletSettings } from './configuration/fields.ts';
 import type { KubeletOptions } from './kubelet-options.ts';
+import { LocalVolumes } from './local-volumes.ts';
 import { readMachine } from './machine.ts';
 import type { Machine } from './machine.ts';
 import { KubeletActivity } from './metrics/activity.ts';
@@ -26,6 +27,7 @@ export interface Surroundings {
   readonly clock: Clock;
   readonly log: Log;
   readonly dataDir: string;
+  readonly volumes: LocalVolumes;
   readonly machine: Machine;
   readonly runtime: RuntimeConnection;
   /** true if all pods of this node are simulated */
@@ -53,6 +55,7 @@ export async function findSurroundings(options: KubeletOptions): Promise<Surroun
   const log = (options.log ?? silentLog).child({ node: options.nodeName });
   const dataDir = resolve(options.dataDir);
   await makeFolder(dataDir, 0o755);
+  const volumes = await LocalVolumes.open(dataDir, options.sharedVolumesFolder);
   const machine = await readMachine(dataDir);
   const resources = nodeResources(machine, settings, options.capacity);
   const connection = await connectRuntime({ ...options, clock, log });
@@ -65,5 +68,18 @@ export async function findSurroundings(options: KubeletOptions): Promise<Surroun
     cgroupDriver(runtime.cri, settings.cgroupDriver),
   ]);
   const cgroups = { roots, driver };
-  return { clock, log, dataDir, machine, runtime, isSimulated, health, activity, settings, resources, cgroups };
+  return {
+    clock,
+    log,
+    dataDir,
+    volumes,
+    machine,
+    runtime,
+    isSimulated,
+    health,
+    activity,
+    settings,
+    resources,
+    cgroups,
+  };
 }

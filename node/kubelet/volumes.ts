@@ -22,6 +22,7 @@ import type { MountCsi } from './claimed-volume.ts';
 import { memoryVolumeBytes, mountMemory } from './memory-volume.ts';
 import { mountedVolumes } from './mounted-volumes.ts';
 import { credentialFiles, trustBundleText } from './projected-certificates.ts';
+import type { LocalVolumes } from './local-volumes.ts';
 import { MissingSourceError } from './missing-source.ts';
 import { configMapData, secretData } from './pod-sources.ts';
 import type { PodSources } from './pod-sources.ts';
@@ -36,6 +37,7 @@ export interface VolumeContext {
   readonly podIps: readonly string[];
   /** undefined if this node has no CSI drivers */
   readonly csi?: CsiVolumes;
+  readonly localVolumes?: LocalVolumes;
   /** true if containers are simulated, so that volumes for processes are not needed */
   readonly isSimulated?: boolean;
   /** reports features that a volume lacks */
@@ -200,6 +202,7 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
     return claimedPath(sources, pod, volume.name, claimName, {
       folder: deviceFolderOf(podDir, volume.name),
       mountCsi,
+      localVolumes: context.localVolumes,
       isSimulated: context.isSimulated,
     });
   if (volume.csi && csi) return csi.publishInline(pod, podDir, volume);

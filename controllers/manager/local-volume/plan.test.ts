@@ -8,6 +8,7 @@ import {
   removalsOf,
   sharedVolumesLabel,
   volumesFolderAnnotation,
+  volumesIdAnnotation,
 } from '../../../api/volumes/local-volumes.ts';
 import { planProvision, planRemoval, removerOf } from './plan.ts';
 
@@ -25,7 +26,7 @@ const storageClass = {
 const node = (annotations: Record<string, string>): Node => ({
   metadata: { name: 'n1', labels: { 'kubernetes.io/hostname': 'host-1' }, annotations },
 });
-const ready = node({ [volumesFolderAnnotation]: '/data/volumes' });
+const ready = node({ [volumesFolderAnnotation]: '/data/volumes', [volumesIdAnnotation]: 'id-1' });
 
 void t.test('planProvision makes a folder of the chosen node into a volume', (t) => {
   t.match(
@@ -33,7 +34,7 @@ void t.test('planProvision makes a folder of the chosen node into a volume', (t)
     {
       do: 'create',
       volume: {
-        metadata: { name },
+        metadata: { name, annotations: { [volumesIdAnnotation]: 'id-1' } },
         spec: {
           capacity: { storage: '1Gi' },
           persistentVolumeReclaimPolicy: 'Delete',

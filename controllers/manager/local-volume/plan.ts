@@ -14,6 +14,7 @@ import {
   sharedVolumesLabel,
   volumeNameOf,
   volumesFolderAnnotation,
+  volumesIdAnnotation,
 } from '../../../api/volumes/local-volumes.ts';
 
 export type Provision =
@@ -71,10 +72,18 @@ export function planProvision(
     return { do: 'refuse', message: `block volumes are not supported: ${why}` };
   }
   const volumeName = volumeNameOf(uid);
+  const id = node.metadata?.annotations?.[volumesIdAnnotation];
   return {
     do: 'create',
     volume: {
-      metadata: { name: volumeName, annotations: { [provisionedBy]: localProvisioner, [selectedNode]: chosen } },
+      metadata: {
+        name: volumeName,
+        annotations: {
+          [provisionedBy]: localProvisioner,
+          [selectedNode]: chosen,
+          ...(id && { [volumesIdAnnotation]: id }),
+        },
+      },
       spec: {
         capacity: { storage: claim.spec?.resources?.requests?.['storage'] ?? '0' },
         accessModes: claim.spec?.accessModes,
