@@ -6,7 +6,7 @@ import type { PostStartHook } from './bootstrap/post-start-hook.ts';
 
 const retryDelayMs = 100;
 
-/** Runs the hooks one after another, each until it succeeds, and reports their state at /readyz. */
+/** Runs the hooks one after another, each until it succeeds, and reports their state as health checks. */
 export class HookRunner {
   readonly #hooks: readonly PostStartHook[];
   readonly #done = new Set<string>();
@@ -19,13 +19,12 @@ export class HookRunner {
   }
 
   get checks(): HealthCheck[] {
-    return this.#hooks.map(({ name }) => ({
-      name: `poststarthook/${name}`,
-      paths: ['/readyz'],
-      check: () => {
+    return this.#hooks.flatMap(({ name, otherChecks = [] }) => {
+      const check = (): void => {
         if (!this.#done.has(name)) throw new Error('not finished');
-      },
-    }));
+      };
+      return [`poststarthook/${name}`, ...otherChecks].map((name) => ({ name, paths: ['/livez', '/readyz'], check }));
+    });
   }
 
   async run(store: ObjectStore): Promise<void> {

@@ -15,7 +15,7 @@ import { Egress } from './egress/egress.ts';
 import { CachedAddresses } from './cached-addresses.ts';
 import { createFairness, type Fairness } from './flowcontrol/fairness.ts';
 import { addFlowMetrics } from './flowcontrol/flow-routes.ts';
-import { healthChecks } from './health/health-checks.ts';
+import { checksOfCaches, checksOfRegistration, healthChecks } from './health/health-checks.ts';
 import { ApiServerMetrics } from './health/metrics.ts';
 import { HookRunner } from './hook-runner.ts';
 import { InternalObjectStore } from './objects/internal-object-store.ts';
@@ -263,9 +263,13 @@ function createHooks(
 ): HookRunner {
   return new HookRunner(
     [
-      { name: 'start-watch-caches', run: (_, signal) => waitReady(storages, signal) },
+      { name: 'start-watch-caches', otherChecks: checksOfCaches, run: (_, signal) => waitReady(storages, signal) },
       namespacesHook,
-      { name: 'apiservice-registration-controller', run: () => aggregator.keepLocal() },
+      {
+        name: 'apiservice-registration-controller',
+        otherChecks: checksOfRegistration,
+        run: () => aggregator.keepLocal(),
+      },
       ...auth.hooks,
       authenticationConfigMapHook(options),
       serviceCidrHook(storages.of(serviceCidr), options.serviceClusterIpRange ?? serviceRangeDefault),

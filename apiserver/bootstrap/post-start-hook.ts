@@ -5,7 +5,9 @@ import type { ObjectStore } from '../objects/object-store.ts';
  * Several API servers may run it at the same moment, so it must be idempotent.
  */
 export interface PostStartHook {
-  /** shown as `poststarthook/<name>` under /readyz */
+  /** shown as `poststarthook/<name>` under /livez and /readyz */
   readonly name: string;
+  /** the checks of kube-apiserver for work that this hook does here, because clients ask for them by name */
+  readonly otherChecks?: readonly string[];
   run(store: ObjectStore, signal: AbortSignal): Promise<void>;
 }

@@ -25,14 +25,39 @@ function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
   };
 }
 
+const hookChecks = (...names: string[]): string[] => names.map((name) => `poststarthook/${name}`);
+
+/** Parts that kube-apiserver starts one by one. Here each of them works as soon as the watch caches are filled. */
+export const checksOfCaches = hookChecks(
+  'generic-apiserver-start-informers',
+  'storage-readiness',
+  'start-apiserver-admission-initializer',
+  'start-apiextensions-informers',
+  'start-apiextensions-controllers',
+  'crd-informer-synced',
+  'start-service-ip-repair-controllers',
+  'start-kube-aggregator-informers',
+);
+
+/** The same for the parts that register APIServices and keep their state. */
+export const checksOfRegistration = [
+  'autoregister-completion',
+  ...hookChecks(
+    'kube-apiserver-autoregistration',
+    'apiservice-status-local-available-controller',
+    'apiservice-status-remote-available-controller',
+    'apiservice-openapi-controller',
+  ),
+];
+
 /** The checks of /livez and /readyz, in addition to the start hooks. */
 export function healthChecks(client: EtcdClient, storages: Storages, isStopping: () => boolean): HealthCheck[] {
+  const checkStore = storeCheck(client, `${storages.prefix}health`);
   return [
-    {
-      name: 'etcd',
-      paths: ['/livez', '/readyz'],
-      check: storeCheck(client, `${storages.prefix}health`),
-    },
+    // A blocked log stops kube-apiserver. Ours drops lines instead, so this check cannot fail.
+    { name: 'log', paths: ['/livez', '/readyz'], check: () => {} },
+    { name: 'etcd', paths: ['/livez', '/readyz'], check: checkStore },
+    { name: 'etcd-readiness', paths: ['/readyz'], check: checkStore },
     {
       name: 'informer-sync',
       paths: ['/readyz'],

@@ -1,4 +1,6 @@
-/** Answers /livez, /readyz, /healthz and the path of each single check, in the words of k8s.io/apiserver's healthz. */
+/** Answers /livez, /readyz, /healthz, /metrics/slis and the path of each single check, in the words of k8s.io/apiserver's healthz. */
+import { Counter, Gauge, Registry } from 'prom-client';
+import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
 import type { HealthCheck } from './health-check.ts';
@@ -52,16 +54,36 @@ async function failureOf(options: HealthOptions, check: HealthCheck): Promise<Er
   }
 }
 
-/** Logs why a check fails, and logs it again only if the reason changes: probes come several times a second. */
-class ToldFailures {
+/** Counts the results of checks. Logs why one fails, and again only if the reason changes: probes come several times a second. */
+class Results {
+  readonly registry = new Registry();
+  readonly #last = new Gauge({
+    name: 'kubernetes_healthcheck',
+    help: 'The last result of a health check: 1 for success.',
+    labelNames: ['name', 'type'],
+    registers: [this.registry],
+  });
+  readonly #total = new Counter({
+    name: 'kubernetes_healthchecks_total',
+    help: 'The results of all health checks.',
+    labelNames: ['name', 'status', 'type'],
+    registers: [this.registry],
+  });
   readonly #reasons = new Map<string, string>();
   readonly #log: Log;
 
   constructor(log: Log) {
     this.#log = log;
+    const help = 'Start time of the process since unix epoch in seconds.';
+    new Gauge({ name: 'process_start_time_seconds', help, registers: [this.registry] }).set(
+      systemClock.nowMs() / 1000 - process.uptime(),
+    );
   }
 
   note(root: Root, check: string, failure: Error | undefined): void {
+    const type = root.slice(1);
+    this.#last.set({ name: check, type }, failure === undefined ? 1 : 0);
+    this.#total.inc({ name: check, status: failure === undefined ? 'success' : 'error', type });
     const key = `${root}/${check}`;
     if (failure === undefined) this.#reasons.delete(key);
     else if (this.#reasons.get(key) !== failure.message) {
@@ -71,14 +93,14 @@ class ToldFailures {
   }
 }
 
-async function answerAll(options: HealthOptions, root: Root, told: ToldFailures, ctx: RequestContext): Promise<void> {
+async function answerAll(options: HealthOptions, root: Root, results: Results, ctx: RequestContext): Promise<void> {
   const excluded = new Set(ctx.query.getAll('exclude'));
   const checks = checksOf(options, root);
   const lines = await Promise.all(
     checks.map(async (check): Promise<{ line: string; failed: boolean }> => {
       if (excluded.has(check.name)) return { line: `[+]${check.name} excluded: ok`, failed: false };
       const failure = await failureOf(options, check);
-      told.note(root, check.name, failure);
+      results.note(root, check.name, failure);
       if (failure === undefined) return { line: `[+]${check.name} ok`, failed: false };
       // Anybody may read the answer, so the reason goes to the log only.
       return { line: `[-]${check.name} failed: reason withheld`, failed: true };
@@ -110,9 +132,17 @@ async function answerOne(options: HealthOptions, root: Root, ctx: RequestContext
 }
 
 export function healthRoutes(options: HealthOptions): NonResourceRoute[] {
-  const told = new ToldFailures(options.log);
-  return roots.flatMap((root): NonResourceRoute[] => [
-    { path: root, match: 'exact', handle: (ctx) => answerAll(options, root, told, ctx) },
-    { path: `${root}/`, match: 'prefix', handle: (ctx) => answerOne(options, root, ctx) },
-  ]);
+  const results = new Results(options.log);
+  const { registry } = results;
+  return [
+    ...roots.flatMap((root): NonResourceRoute[] => [
+      { path: root, match: 'exact', handle: (ctx) => answerAll(options, root, results, ctx) },
+      { path: `${root}/`, match: 'prefix', handle: (ctx) => answerOne(options, root, ctx) },
+    ]),
+    {
+      path: '/metrics/slis',
+      match: 'exact',
+      handle: async (ctx) => void ctx.reply.send(200, registry.contentType, await registry.metrics()),
+    },
+  ];
 }

@@ -81,6 +81,20 @@ void t.test('health answers like kube-apiserver', async (t) => {
   }
 });
 
+void t.test('/metrics/slis has the last result of each check, and counts all', async (t) => {
+  const routes = routesOf(bad);
+  for (const path of ['/readyz', '/readyz', '/livez']) await ask(routes, path);
+  const lines = (await ask(routes, '/metrics/slis')).body.split('\n').filter((line) => line.startsWith('kubernetes_'));
+  t.strictSame(lines, [
+    'kubernetes_healthcheck{name="ping",type="readyz"} 1',
+    `kubernetes_healthcheck{name="${bad.name}",type="readyz"} 0`,
+    'kubernetes_healthcheck{name="ping",type="livez"} 1',
+    'kubernetes_healthchecks_total{name="ping",status="success",type="readyz"} 2',
+    `kubernetes_healthchecks_total{name="${bad.name}",status="error",type="readyz"} 2`,
+    'kubernetes_healthchecks_total{name="ping",status="success",type="livez"} 1',
+  ]);
+});
+
 void t.test('a check that hangs fails', async (t) => {
   const hanging: HealthCheck = { name: 'etcd', paths: ['/livez'], check: () => new Promise(() => {}) };
   const routes = healthRoutes({ checks: () => [hanging], log: silentLog, sleep: () => Promise.resolve() });

@@ -32,6 +32,14 @@ function* refsOf(value: unknown): Generator<string> {
   }
 }
 
+void t.test('documents of v3 have no empty lists, which Go drops when it writes them again', (t) => {
+  const withEmpty = [...byGroupVersion(resources)].flatMap(([path, served]) =>
+    [...JSON.stringify(documentV3(served)).matchAll(/"([\w-]+)":\[\]/g)].map(([, key]) => `${path} ${key}`),
+  );
+  t.strictSame(withEmpty, []);
+  t.end();
+});
+
 void t.test('schemas agree with the type table', (t) => {
   const pod = schemaOf(core, 'io.k8s.api.core.v1.Pod');
   t.match(pod, {

@@ -204,7 +204,7 @@ function operation(
     description: `${shape.description} ${target.kind}`,
     tags: [lowerFirst(word).replace(/V(\w+)$/, '_v$1')],
     operationId: `${shape.word}${word}${shape.action === 'deletecollection' ? 'Collection' : ''}${idTail}`,
-    parameters: [...shape.parameters],
+    ...(shape.parameters.length > 0 && { parameters: [...shape.parameters] }),
     ...(body === undefined ? {} : { requestBody: body }),
     responses: {
       '200': answer,

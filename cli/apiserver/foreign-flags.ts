@@ -21,7 +21,11 @@ const accepted: readonly ForeignFlag[] = [
   ...named('number', 'default-watch-cache-size', 'the cache always keeps the latest 10,000 changes of each resource'),
   ...named('list', 'watch-cache-sizes', 'the cache always keeps the latest 10,000 changes of each resource'),
   ...named('duration', 'storage-initialization-timeout', 'the server waits for its store without a time limit'),
-  ...named('duration', 'livez-grace-period', '/livez does not depend on the start hooks'),
+  ...named(
+    'duration',
+    'livez-grace-period',
+    'the start hooks wait only for the store, without which /livez fails anyway',
+  ),
   ...named(
     'duration',
     'shutdown-watch-termination-grace-period',
