@@ -15,7 +15,7 @@ import { reconciler } from '../reconciler.ts';
 import { RevisionHistory, nameOf, templateOf } from '../revision-history.ts';
 import { sameStatus } from '../same-status.ts';
 import { WrittenVersions } from '../written-versions.ts';
-import { claimOwners, isClaimLeaving, lostIdentity, memberClaims, memberPod } from './members.ts';
+import { claimOwners, hasOtherController, isClaimLeaving, lostIdentity, memberClaims, memberPod } from './members.ts';
 import { isWanted, ordinalOf, planPods, revisionOf, statefulSetStatus } from './plan.ts';
 import type { SetView, Step } from './plan.ts';
 
@@ -151,7 +151,13 @@ class Members {
   async #keepClaimOwners(set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
     for (const { metadata } of memberClaims(set, ordinal)) {
       const claim = this.#claims.get(metadata?.name ?? '', set.metadata?.namespace);
-      const owners = claim && claimOwners(set, pod, !isWanted(set, ordinal), claim);
+      if (claim === undefined) continue;
+      const policy = Object.values(set.spec?.persistentVolumeClaimRetentionPolicy ?? {});
+      if (policy.includes('Delete') && hasOtherController(set, pod, claim)) {
+        const message = `PersistentVolumeClaim ${nameOf(claim)} has another controller, so the retention policy is ignored for it`;
+        this.#recorder.event(statefulSets, set, 'Warning', 'ConflictingController', message);
+      }
+      const owners = claimOwners(set, pod, !isWanted(set, ordinal), claim);
       if (owners) await patchOwners(this.#claimClient, claim, owners);
     }
   }

@@ -51,6 +51,15 @@ export const memberClaims = (set: StatefulSet, ordinal: number): PersistentVolum
 const refersTo = (reference: OwnerReference, kind: string, name: string | undefined): boolean =>
   reference.kind === kind && reference.name === name;
 
+const ofSetOrPod =
+  (set: StatefulSet, pod: Pod) =>
+  (reference: OwnerReference): boolean =>
+    refersTo(reference, 'StatefulSet', set.metadata?.name) || refersTo(reference, 'Pod', pod.metadata?.name);
+
+/** True if something else controls the claim. The retention policy does not apply then. */
+export const hasOtherController = (set: StatefulSet, pod: Pod, claim: PersistentVolumeClaim): boolean =>
+  (claim.metadata?.ownerReferences ?? []).some((reference) => reference.controller && !ofSetOrPod(set, pod)(reference));
+
 /**
  * Computes a claim's owners, by which the garbage collector applies the retention policy: the claim is deleted with the set (whenDeleted), or with a
  * pod that was scaled away (whenScaled). Returns undefined if the owners are correct, or managed by others.
@@ -63,20 +72,20 @@ export function claimOwners(
 ): OwnerReference[] | undefined {
   const { whenDeleted, whenScaled } = set.spec?.persistentVolumeClaimRetentionPolicy ?? {};
   const before = claim.metadata?.ownerReferences ?? [];
-  const isOurs = (reference: OwnerReference): boolean =>
-    refersTo(reference, 'StatefulSet', set.metadata?.name) || refersTo(reference, 'Pod', pod.metadata?.name);
+  const isOurs = ofSetOrPod(set, pod);
   const ours = before.filter(isOurs);
   // The claim belongs to an earlier set or pod of the same name, so the garbage collector will delete it.
   if (ours.some(({ uid }) => uid !== set.metadata?.uid && uid !== pod.metadata?.uid)) return undefined;
   const others = before.filter((reference) => !isOurs(reference));
   const goesWithPod = whenScaled === 'Delete' && isScaledAway;
-  const wanted = others.some(({ controller }) => controller)
+  const wanted = hasOtherController(set, pod, claim)
     ? []
     : [
         ...(goesWithPod ? [controllerRef(pods, pod)] : []),
         ...(whenDeleted === 'Delete' && !goesWithPod ? [controllerRef(statefulSets, set)] : []),
       ];
-  const isRight = wanted.length === ours.length && wanted.every(({ uid }) => ours.some((o) => o.uid === uid));
+  const isRight =
+    wanted.length === ours.length && wanted.every(({ uid }) => ours.some((o) => o.uid === uid && o.controller));
   return isRight ? undefined : [...others, ...wanted];
 }
 

@@ -116,6 +116,13 @@ void t.test('claimOwners carries out the retention policy', (test) => {
     ['goes with the pod', { whenDeleted: 'Delete', whenScaled: 'Delete' }, true, bySet, ['0']],
     ['stays while the pod is wanted', { whenScaled: 'Delete' }, false, owned(), undefined],
     ['of an earlier set', { whenDeleted: 'Delete' }, false, owned(['StatefulSet', 'web', 'other']), undefined],
+    [
+      'names the set, but not as its controller',
+      { whenDeleted: 'Delete' },
+      false,
+      { metadata: { ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: 'set' }] } },
+      ['set'],
+    ],
     ['has another controller', { whenDeleted: 'Delete' }, false, owned(['Backup', 'b', 'b']), undefined],
   ];
   for (const [name, persistentVolumeClaimRetentionPolicy, isScaledAway, claim, expected] of cases) {
