@@ -19,7 +19,7 @@ helm_releases=(3.22.2 4.3.2)
 runc_release=1.4.1
 collector_release=0.165.0
 debian_packages=(etcd-server etcd-client nghttp2-client containerd runc umoci docker-registry busybox-static containernetworking-plugins
-  iptables nftables iproute2 curl bind9-dnsutils netcat-openbsd dnsperf libcap2-bin redis-server uidmap zstd e2fsprogs)
+  iptables nftables iproute2 curl bind9-dnsutils netcat-openbsd dnsperf libcap2-bin redis-server uidmap zstd e2fsprogs wget socat iperf stress)
 
 say() { echo "peers: $*"; }
 have() { command -v "$1" >/dev/null; }
@@ -263,7 +263,7 @@ for group in "${wanted[@]}"; do
     metrics-server) install_metrics_server ;;
     critest) install_critest ;;
     kubernetes) install_kubernetes kube-apiserver kube-controller-manager kube-scheduler ;;
-    conformance) install_conformance; install_kubernetes kubeadm; install_etcd ;;
+    conformance) install_conformance; install_kubernetes kubeadm kubectl; install_etcd ;;
     hydrophone) install_hydrophone ;;
     kube-* | kubectl | kubelet | kubeadm) install_kubernetes "$group" ;;
     *) say "what is $group? known: all, ${all[*]}, or a program of Kubernetes such as kube-proxy"; exit 2 ;;

@@ -8,11 +8,14 @@ import { findPeer } from '../testing/peers.ts';
 
 /** The programs in the images. `npm run peers -- conformance` builds all but busybox. */
 const programs = ['agnhost', 'nonewprivs', 'resource-consumer', 'consume-cpu', 'sample-apiserver', 'etcd-3.7'] as const;
-/** This machine's tools, which need their libraries. */
-const tools = ['bash', 'curl', 'dig', 'getent', 'nc'] as const;
+/** This machine's tools, which need their libraries. Debian's busybox lacks them, or options that tests use. */
+const tools = ['bash', 'curl', 'dig', 'getent', 'nc', 'printenv', 'wget'] as const;
+/** Further tools in agnhost, by which tests look at nodes and the network. */
+const hostTools = ['ip', 'iperf', 'nsenter', 'socat', 'ss'] as const;
 
 /** Returns the names of missing programs. */
-export const imagesLack = (): string[] => [...programs, ...tools].filter((name) => findPeer(name) === undefined);
+export const imagesLack = (): string[] =>
+  [...programs, ...tools, ...hostTools, 'stress'].filter((name) => findPeer(name) === undefined);
 
 const ofTests = (name: string): string => `registry.k8s.io/e2e-test-images/${name}`;
 /** A web server with nginx' folder and port. Tests only need its behaviour. */
@@ -22,7 +25,7 @@ const web = ['sh', '-c', "trap 'exit 0' TERM QUIT; httpd -f -p 80 -h /usr/share/
 const images: readonly Image<typeof layers>[] = [
   {
     names: [ofTests('agnhost:2.66.1'), ofTests('agnhost:2.55')],
-    layers: ['shell', 'tools', 'bash', 'agnhost'],
+    layers: ['shell', 'tools', 'hostTools', 'bash', 'agnhost'],
     config: { Entrypoint: ['/agnhost'], Cmd: ['pause'] },
   },
   ...['nautilus', 'kitten'].map((name) => ({
@@ -39,7 +42,11 @@ const images: readonly Image<typeof layers>[] = [
   },
   { names: [ofTests('nonroot:1.5')], layers: ['shell', 'tools'], config: { User: '1234', Cmd: ['sh'] } },
   { names: [ofTests('nonewprivs:1.4')], layers: ['shell', 'nonewprivs'], config: { Cmd: ['nnp'] } },
-  { names: [ofTests('nginx:1.27.0-2'), ofTests('nginx:1.28.0-2')], layers: ['shell', 'web'], config: { Cmd: web } },
+  {
+    names: [ofTests('nginx:1.27.0-2'), ofTests('nginx:1.28.0-2')],
+    layers: ['shell', 'tools', 'web'],
+    config: { Cmd: web },
+  },
   {
     names: [ofTests('sample-apiserver:1.29.2')],
     layers: ['shell', 'sampleApiServer'],
@@ -52,6 +59,10 @@ const images: readonly Image<typeof layers>[] = [
   },
   { names: ['registry.k8s.io/etcd:3.7.0-0'], layers: ['shell', 'etcd'], config: { Cmd: ['/usr/local/bin/etcd'] } },
 ];
+
+async function placeTools(root: string, names: readonly string[]): Promise<void> {
+  for (const name of names) await placeWithLibraries(root, name, join('usr', 'local', 'bin', name));
+}
 
 /** Functions that put a layer's files into an empty folder, by the layer's name. */
 const layers = {
@@ -73,8 +84,9 @@ const layers = {
     // for `sh`, because busybox' shell drops variables such as `data-1`
     await mkdir(join(root, 'usr', 'local', 'sbin'), { recursive: true });
     await symlink('/usr/local/bin/bash', join(root, 'usr', 'local', 'sbin', 'sh'));
-    for (const tool of tools) await placeWithLibraries(root, tool, join('usr', 'local', 'bin', tool));
+    await placeTools(root, tools);
   },
+  hostTools: (root: string) => placeTools(root, hostTools),
   nautilus: (root: string) => writeFile(join(root, 'data.json'), '{"image": "nautilus.jpg"}'),
   async kitten(root: string): Promise<void> {
     await writeFile(join(root, 'data.json'), '{"image": "kitten.jpg"}');
@@ -82,10 +94,10 @@ const layers = {
     await mkdir(join(root, 'etc'));
     await writeFile(join(root, 'etc', 'os-release'), 'NAME="Alpine Linux"\n');
   },
-  /** Without `stress`, so it only uses processors, no memory. */
   async consumer(root: string): Promise<void> {
     await placeProgram('resource-consumer', join(root, 'consumer'));
     await placeProgram('consume-cpu', join(root, 'consume-cpu', 'consume-cpu'));
+    await placeTools(root, ['stress']);
   },
   nonewprivs: (root: string) => placeProgram('nonewprivs', join(root, 'usr', 'local', 'bin', 'nnp'), 0o6755),
   sampleApiServer: (root: string) => placeProgram('sample-apiserver', join(root, 'sample-apiserver')),

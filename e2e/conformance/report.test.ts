@@ -1,7 +1,8 @@
 import t from 'tap';
 import { obstacleOf } from './obstacles.ts';
-import type { Obstacle } from './obstacles.ts';
-import { countOutcomes, mergeOutcomes, parseReport, tableOfAreas } from './report.ts';
+import { runInLanes } from './lanes.ts';
+import { areaOf, countOutcomes, mergeOutcomes, parseReport, tableOf } from './report.ts';
+import { setOf } from './sets.ts';
 
 const spec = (text: string, State: string, failure?: string, type = 'It'): object => ({
   ContainerHierarchyTexts: ['[sig-apps] Job'],
@@ -18,8 +19,7 @@ const spec = (text: string, State: string, failure?: string, type = 'It'): objec
 });
 const reportOf = (...SpecReports: readonly object[]): string => JSON.stringify([{ SpecReports }]);
 
-const obstacle = (name: string): Obstacle | undefined =>
-  [{ tests: /sometimes fail/, why: 'needs what the program in the image does' }].find(({ tests }) => tests.test(name));
+const isListed = (name: string): boolean => name.includes('[Conformance]');
 
 void t.test('parseReport distinguishes tests that ran from filtered ones', async (t) => {
   const outcomes = parseReport(
@@ -30,9 +30,8 @@ void t.test('parseReport distinguishes tests that ran from filtered ones', async
       spec('should stop', 'timedout', 'A suite timeout occurred'),
       spec('should know', 'skipped', 'only for windows'),
       spec('should adopt', 'skipped'),
-      spec('should sometimes fail and are locally restarted', 'skipped'),
     ),
-    obstacle,
+    isListed,
   );
   t.same(
     outcomes.map(({ name, outcome }) => [name.replace('[sig-apps] Job should ', '').split(' ')[0], outcome]),
@@ -41,28 +40,30 @@ void t.test('parseReport distinguishes tests that ran from filtered ones', async
       ['count', 'failed'],
       ['delete', 'passed'],
       ['know', 'skipped'],
-      ['sometimes', 'container'],
       ['stop', 'left'],
       ['wait', 'failed'],
     ],
   );
   t.equal(outcomes[1]?.reason, 'timed out waiting [test/e2e/apps/job.go:7]', 'one line, with the place');
   t.equal(outcomes[2]?.seconds, 1.3);
-  t.equal(outcomes[4]?.reason, 'needs what the program in the image does');
   t.same(countOutcomes(outcomes), {
-    all: 7,
+    all: 6,
     passed: 1,
     failed: 2,
     skipped: 1,
-    container: 1,
+    container: 0,
+    unsupported: 0,
     left: 2,
   });
 });
 
 void t.test('parseReport leaves out nodes of the suite and tests that are not of the conformance suite', async (t) => {
   const other = { ...spec('x', 'passed'), LeafNodeText: 'x [Slow]' };
-  t.same(parseReport(reportOf(spec('BeforeSuite', 'passed', undefined, 'SynchronizedBeforeSuite'), other)), []);
-  t.throws(() => parseReport('{}'), /not a report of Ginkgo/);
+  t.same(
+    parseReport(reportOf(spec('BeforeSuite', 'passed', undefined, 'SynchronizedBeforeSuite'), other), isListed),
+    [],
+  );
+  t.throws(() => parseReport('{}', isListed), /not a report of Ginkgo/);
 });
 
 void t.test('mergeOutcomes keeps earlier results of tests that did not run now', async (t) => {
@@ -90,12 +91,50 @@ void t.test('obstacleOf knows which tests cannot pass, and why', async (t) => {
   );
 });
 
-void t.test('tableOfAreas counts the tests of each area, with a column for real containers', async (t) => {
-  const rows = tableOfAreas([
+void t.test('tableOf counts the tests of each group', async (t) => {
+  const outcomes = [
     { name: '[sig-node] Pods a', outcome: 'passed' },
-    { name: '[sig-node] Pods b', outcome: 'passed', containers: true },
-    { name: '[sig-apps] Job a', outcome: 'failed', containers: true },
+    { name: '[sig-node] Pods b', outcome: 'unsupported' },
+    { name: '[sig-apps] Job a', outcome: 'failed' },
     { name: '[sig-apps] Job c', outcome: 'container' },
+  ] as const;
+  t.strictSame(tableOf(outcomes, areaOf).slice(2), [
+    '| sig-apps | 0 | 1 | 0 | 0 | 1 |',
+    '| sig-node | 1 | 0 | 0 | 1 | 0 |',
+    '| all | 1 | 1 | 0 | 1 | 1 |',
   ]);
-  t.same(rows.slice(2), ['| sig-apps | 0 | 0 | 1 | 1 |', '| sig-node | 1 | 1 | 0 | 0 |', '| all | 1 | 1 | 1 | 1 |']);
+});
+
+void t.test('setOf puts a test into one set at most', async (t) => {
+  const cases = {
+    '[sig-apps] Job a': 'kind',
+    '[sig-apps] Job a [Conformance]': undefined,
+    '[sig-apps] Job a [Slow]': 'slow',
+    '[sig-apps] Job a [Serial] [Disruptive]': undefined,
+    '[sig-storage] a [Slow]': undefined,
+    '[sig-storage] a [Slow] [NodeConformance]': 'node',
+    '[sig-storage] In-tree Volumes [Driver: azure-disk] a': undefined,
+    '[sig-network] Netpol a [Feature:NetworkPolicy]': 'network-policy',
+    '[sig-autoscaling] [Feature:HPA] a [Serial]': 'hpa',
+    '[sig-node] a [Feature:GPUDevicePlugin]': undefined,
+  };
+  t.strictSame(Object.keys(cases).map(setOf), Object.values(cases));
+});
+
+void t.test('runInLanes runs each test once, serial ones alone, and stops between batches', async (t) => {
+  const names = ['a [Serial]', ...Array.from({ length: 60 }, (_, i) => `t${i}`)];
+  const done: string[] = [];
+  let running = 0;
+  const run = async (batch: readonly string[]): Promise<void> => {
+    running++;
+    await Promise.resolve();
+    if (batch.includes('a [Serial]')) t.equal(running, 1);
+    done.push(...batch);
+    running--;
+  };
+  await runInLanes(names, { count: 3, run, isStopped: () => false });
+  t.strictSame(done, [...names.slice(1), names[0]]);
+  done.length = 0;
+  await runInLanes(names, { count: 1, run, isStopped: () => done.length > 0 });
+  t.equal(done.length, 25);
 });

@@ -1,5 +1,4 @@
-import { obstacleOf } from './obstacles.ts';
-import type { Obstacle } from './obstacles.ts';
+import { grouped } from '../../base/grouped.ts';
 
 /** Ginkgo's report of one test (`--ginkgo.json-report`). The suite's own nodes have no container hierarchy. */
 interface SpecReport {
@@ -21,9 +20,10 @@ interface SuiteReport {
  * - `failed`: includes timeouts and panics
  * - `skipped`: by the test itself, because it does not apply here
  * - `container`: not run, because the test needs real containers (obstacles.ts)
+ * - `unsupported`: not run, because it cannot pass here (sets.ts)
  * - `left`: not selected, or interrupted
  */
-export type Outcome = 'passed' | 'failed' | 'skipped' | 'container' | 'left';
+export type Outcome = 'passed' | 'failed' | 'skipped' | 'container' | 'unsupported' | 'left';
 
 /** True if the test ran and has a result. */
 export const hasRun = (outcome: Outcome): boolean =>
@@ -42,9 +42,8 @@ export interface TestOutcome {
 }
 
 const reasonCharactersMax = 600;
-const ofConformance = '[Conformance]';
 
-function outcomeOf({ State, Failure }: SpecReport, obstacle: Obstacle | undefined): Outcome {
+function outcomeOf({ State, Failure }: SpecReport): Outcome {
   if (State === 'passed') return 'passed';
   // the user interrupted the run
   if (State === 'pending' || State === 'interrupted') return 'left';
@@ -52,8 +51,7 @@ function outcomeOf({ State, Failure }: SpecReport, obstacle: Obstacle | undefine
   if (Failure?.Message?.startsWith('A suite timeout occurred')) return 'left';
   if (State !== 'skipped') return 'failed';
   // a test that was filtered out has the same state as one that skipped itself, but no message
-  if ((Failure?.Message ?? '') !== '') return 'skipped';
-  return obstacle === undefined ? 'left' : 'container';
+  return (Failure?.Message ?? '') === '' ? 'left' : 'skipped';
 }
 
 /** Returns the reason in one line, such as `timed out … [test/e2e/apps/job.go:77]`. */
@@ -65,32 +63,24 @@ function reasonOf({ Failure }: SpecReport): string | undefined {
   return `${message.slice(0, reasonCharactersMax)}${at}`;
 }
 
-/** Returns the tests of a report whose names contain `label`, sorted by name. Throws if the text is no report. */
-export function parseReport(text: string, obstacle = obstacleOf, label = ofConformance): TestOutcome[] {
+/** Returns the tests of a report that `isListed` takes, sorted by name. Throws if the text is no report. */
+export function parseReport(text: string, isListed: (name: string) => boolean): TestOutcome[] {
   const suites = JSON.parse(text) as unknown;
   if (!Array.isArray(suites)) throw new Error('not a report of Ginkgo: an array of suites is expected');
   const outcomes = (suites as SuiteReport[])
     .flatMap(({ SpecReports }) => SpecReports ?? [])
-    .flatMap((spec) => testOutcome(spec, obstacle, label));
+    .flatMap(testOutcome)
+    .filter(({ name }) => isListed(name));
   return outcomes.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function testOutcome(spec: SpecReport, obstacleTo: typeof obstacleOf, label: string): TestOutcome[] {
+function testOutcome(spec: SpecReport): TestOutcome[] {
   if (spec.LeafNodeType !== 'It') return [];
-  const name = [...(spec.ContainerHierarchyTexts ?? []), spec.LeafNodeText].join(' ');
-  if (!name.includes(label)) return [];
-  const obstacle = obstacleTo(name);
-  const outcome = outcomeOf(spec, obstacle);
-  const ran = hasRun(outcome);
-  const reason = ran ? reasonOf(spec) : obstacle?.why;
-  return [
-    {
-      name,
-      outcome,
-      ...(ran && { seconds: Number((spec.RunTime / 1e9).toFixed(1)) }),
-      ...(reason !== undefined && { reason }),
-    },
-  ];
+  const name = [...(spec.ContainerHierarchyTexts ?? []), spec.LeafNodeText].filter(Boolean).join(' ');
+  const outcome = outcomeOf(spec);
+  if (!hasRun(outcome)) return [{ name, outcome }];
+  const reason = reasonOf(spec);
+  return [{ name, outcome, seconds: Number((spec.RunTime / 1e9).toFixed(1)), ...(reason !== undefined && { reason }) }];
 }
 
 export type Counts = Readonly<Record<Outcome, number>> & { readonly all: number };
@@ -102,39 +92,37 @@ export function countOutcomes(outcomes: readonly TestOutcome[]): Counts {
     failed: 0,
     skipped: 0,
     container: 0,
+    unsupported: 0,
     left: 0,
   };
   for (const { outcome } of outcomes) counts[outcome]++;
   return counts;
 }
 
-/** Returns the table for docs/conformance.md. */
-export function tableOfAreas(outcomes: readonly TestOutcome[]): string[] {
-  const areaOf = ({ name }: TestOutcome): string => /^\[([a-z-]+)\]/.exec(name)?.[1] ?? 'other';
-  const rowOf = (label: string, tests: readonly TestOutcome[]): string => {
-    const { passed, failed, all } = countOutcomes(tests);
-    const real = tests.filter(({ outcome, containers }) => outcome === 'passed' && containers).length;
-    return `| ${[label, passed - real, real, failed, all - passed - failed].join(' | ')} |`;
+export const areaOf = (name: string): string | undefined => /^\[([a-z-]+)\]/.exec(name)?.[1];
+
+/** Returns a table for docs/conformance.md, with a row for each group of tests. */
+export function tableOf(outcomes: readonly TestOutcome[], groupOf: (name: string) => string | undefined): string[] {
+  const rowOf = ([label, tests]: readonly [string, readonly TestOutcome[]]): string => {
+    const { passed, failed, skipped, container, unsupported, left } = countOutcomes(tests);
+    return `| ${[label, passed, failed, skipped, unsupported, container + left].join(' | ')} |`;
   };
-  const areas = [...new Set(outcomes.map(areaOf))].sort();
+  const groups = grouped(outcomes, ({ name }) => groupOf(name) ?? 'other');
   return [
-    '| area | passed on simulated nodes | passed with containers | failed | not run |',
-    '| --- | ---: | ---: | ---: | ---: |',
-    ...areas.map((area) =>
-      rowOf(
-        area,
-        outcomes.filter((each) => areaOf(each) === area),
-      ),
-    ),
-    rowOf('all', outcomes),
+    '| tests | passed | failed | skipped | unsupported | not run |',
+    '| --- | ---: | ---: | ---: | ---: | ---: |',
+    ...[...groups].map(rowOf).sort(),
+    rowOf(['all', outcomes]),
   ];
 }
 
-/** Merges results. New ones replace those of an earlier run. */
+/** Returns the tests of `now`. Those that have not run get their result of an earlier run, unless they are unsupported. */
 export function mergeOutcomes(earlier: readonly TestOutcome[], now: readonly TestOutcome[]): TestOutcome[] {
   const known = new Map(earlier.map((each) => [each.name, each]));
   return now.map((each) => {
     const before = known.get(each.name);
-    return before !== undefined && hasRun(before.outcome) && !hasRun(each.outcome) ? before : each;
+    return before !== undefined && hasRun(before.outcome) && ['left', 'container'].includes(each.outcome)
+      ? before
+      : each;
   });
 }

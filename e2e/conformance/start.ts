@@ -3,34 +3,49 @@
  *
  *     npm run conformance                                        the tests that can pass on simulated nodes
  *     npm run conformance -- --containers --focus sig-node       tests that need real containers, of one area
+ *     npm run conformance -- --set all --left --lanes 8          the sets beyond conformance, from where they stopped
  *     npm run conformance -- --list                              names only
  *
- * docs/conformance.md describes all options. obstacles.ts lists the needs of tests.
+ * docs/conformance.md describes all options. obstacles.ts lists the needs of tests, and sets.ts the further sets.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
-import { kubectlBinaries, startCluster } from '../testing/local-cluster.ts';
+import { anyDecimal, goDurationMs } from '../../base/go-duration.ts';
+import { startCluster } from '../testing/local-cluster.ts';
 import { findPeer } from '../testing/peers.ts';
 import { buildHydrophoneImages, hydrophoneOutcomes, hydrophonePrograms, runHydrophone } from './hydrophone.ts';
+import { runInLanes } from './lanes.ts';
 import { obstacleOf } from './obstacles.ts';
 import { containerdClusterMissing, startContainerdCluster } from './containerd-cluster.ts';
 import { imagesLack } from './images.ts';
 import { addonPrograms } from '../testing/kubeadm-addons.ts';
 import { startOwnCluster } from './own-cluster.ts';
-import { countOutcomes, hasRun, mergeOutcomes, parseReport, tableOfAreas } from './report.ts';
+import { areaOf, countOutcomes, hasRun, mergeOutcomes, parseReport, tableOf } from './report.ts';
 import type { TestOutcome } from './report.ts';
 import type { RunningCluster } from './running-cluster.ts';
+import { setNames, setOf, whyUnsupported } from './sets.ts';
 
 const { values: flags } = parseArgs({
   options: {
     focus: { type: 'string', default: '' },
     feature: { type: 'string' },
+    set: { type: 'string' },
     skip: { type: 'string' },
     all: { type: 'boolean', default: false },
     containers: { type: 'boolean', default: false },
@@ -44,50 +59,57 @@ const { values: flags } = parseArgs({
     lanes: { type: 'string', default: '1' },
     kubeconfig: { type: 'string' },
     kubectl: { type: 'string' },
-    timeout: { type: 'string', default: '2h' },
+    timeout: { type: 'string', default: '24h' },
     out: { type: 'string' },
   },
 });
 
-// its pod needs real containers
-const withContainers = flags.containers || flags.hydrophone;
+const sets = flags.set === 'all' ? setNames : flags.set?.split(',');
+// Hydrophone's pod needs real containers
+const withContainers = flags.containers || flags.hydrophone || sets !== undefined;
 const onContainerd = flags.runtime === 'containerd';
 const { proxy = onContainerd ? 'kube-proxy' : 'kuorum', dns = onContainerd ? 'coredns' : 'kuorum' } = flags;
 const addons = (['kube-proxy', 'coredns'] as const).filter((name) => name === proxy || name === dns);
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const date = new Date(systemClock.nowMs()).toISOString().slice(0, 10);
-const out = flags.out ?? join(root, 'bench', 'results', `conformance-${date}.json`);
+const out = flags.out ?? join(root, 'bench', 'results', sets ? 'beyond-conformance.json' : `conformance-${date}.json`);
+const timeoutMs = goDurationMs(flags.timeout, anyDecimal);
+const endMs = systemClock.monotonicMs() + (timeoutMs ?? 0);
+const secondsLeft = (): number => Math.ceil((endMs - systemClock.monotonicMs()) / 1000);
+const logs = mkdtempSync(join(tmpdir(), 'kuorum-conformance-'));
 
-/** The tests to choose from: the conformance tests, or those of a feature. */
-const label = flags.feature === undefined ? '[Conformance]' : `[Feature:${flags.feature}]`;
+/** The tests of the result file: the conformance tests, those of a feature, or those of all further sets. */
+const isListed = (name: string): boolean =>
+  sets ? setOf(name) !== undefined : name.includes(flags.feature ? `[Feature:${flags.feature}]` : '[Conformance]');
 
 /** Runs the named tests and returns their results. Without names, lists all tests. */
 async function runTests(
   program: string,
   run?: { kubeconfig: string; names: readonly string[] },
-): Promise<TestOutcome[] | undefined> {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-conformance-'));
-  const log = join(folder, 'log');
-  const kubectl = flags.kubectl ?? kubectlBinaries()[0];
+): Promise<TestOutcome[]> {
+  const folder = mkdtempSync(join(logs, 'run-'));
+  const [log, report] = [join(folder, 'log'), join(folder, 'report.json')];
+  // some tests need the kubectl of the suite's release
+  const kubectl = flags.kubectl ?? [join(dirname(program), 'kubectl')].find(existsSync) ?? findPeer('kubectl');
   const args = [
     '--provider=skeleton',
+    '--num-nodes=2',
     '--dump-logs-on-failure=false',
-    `--ginkgo.focus=${run === undefined ? escaped(label) : run.names.map(escaped).join('|')}`,
-    `--ginkgo.timeout=${flags.timeout}`,
+    `--ginkgo.focus=${run?.names.map((name) => ` ${escaped(name)}$`).join('|') ?? '.'}`,
+    `--ginkgo.timeout=${Math.max(secondsLeft(), 1)}s`,
     '--ginkgo.no-color',
-    `--ginkgo.json-report=${join(folder, 'report.json')}`,
+    `--ginkgo.json-report=${report}`,
     ...(kubectl === undefined ? [] : [`--kubectl-path=${kubectl}`]),
     ...(run === undefined ? ['--ginkgo.dry-run'] : [`--kubeconfig=${run.kubeconfig}`]),
   ];
-  if (run !== undefined) say(`${run.names.length} tests; what e2e.test prints: ${log}`);
   const output = openSync(log, 'w');
-  const child = spawn(program, args, { cwd: folder, stdio: ['ignore', output, output] });
-  await once(child, 'close');
-  const report = join(folder, 'report.json');
-  if (existsSync(report)) return parseReport(readFileSync(report, 'utf8'), undefined, label);
-  process.stderr.write(readFileSync(log, 'utf8').slice(-3000));
-  return undefined;
+  await once(spawn(program, args, { cwd: folder, stdio: ['ignore', output, output] }), 'close');
+  closeSync(output);
+  if (!existsSync(report)) throw new Error(`e2e.test wrote no report: see ${log}`);
+  const outcomes = parseReport(readFileSync(report, 'utf8'), isListed);
+  rmSync(report); // it describes all tests of e2e.test, in 10 MB
+  return outcomes;
 }
 
 const escaped = (name: string): string => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
@@ -96,12 +118,21 @@ const escaped = (name: string): string => name.replace(/[\\^$.*+?()[\]{}|]/g, '\
 const knownOutcomes = (): TestOutcome[] =>
   existsSync(out) ? (JSON.parse(readFileSync(out, 'utf8')) as { tests: TestOutcome[] }).tests : [];
 
+/** Returns a test that has not run, with the reason if this cluster cannot run it. */
+function notRun({ name }: TestOutcome): TestOutcome {
+  const reason = sets ? whyUnsupported(name) : obstacleOf(name)?.why;
+  return reason === undefined
+    ? { name, outcome: 'left' }
+    : { name, outcome: sets ? 'unsupported' : 'container', reason };
+}
+
 /** True if the user has selected the test and the cluster can run it. */
-function isWanted({ name }: TestOutcome): boolean {
-  const needsContainers = obstacleOf(name) !== undefined;
-  const suits = flags.all || flags.feature !== undefined || needsContainers === flags.containers;
+function isWanted({ name, outcome }: TestOutcome): boolean {
+  const suits = sets
+    ? sets.includes(setOf(name) ?? '') && (flags.all || whyUnsupported(name) === undefined)
+    : flags.all || flags.feature !== undefined || (obstacleOf(name) !== undefined) === flags.containers;
   const skips = flags.skip !== undefined && new RegExp(flags.skip).test(name);
-  const isDone = flags.left && knownOutcomes().some((known) => known.name === name && known.outcome === 'passed');
+  const isDone = flags.left && (outcome === 'passed' || outcome === 'skipped');
   return suits && !skips && !isDone && new RegExp(flags.focus).test(name);
 }
 
@@ -137,34 +168,34 @@ async function againInOwnNetwork(): Promise<number> {
 }
 
 async function startWanted(): Promise<RunningCluster> {
-  if (flags.containers) return await (onContainerd ? startContainerdCluster({ addons }) : startOwnCluster(addons));
+  if (withContainers) return await (onContainerd ? startContainerdCluster({ addons }) : startOwnCluster(addons));
   const cluster = await startCluster({ replicas: 1, nodes: 2, lease: '60s' });
   return { kubeconfig: cluster.kubeconfig, close: () => cluster.destroy() };
 }
 
-/** Runs several e2e.test at the same time, and then one alone for tests that need that. Undefined if one wrote no report. */
-async function runLanes(
+/** Runs the tests, and hands over the results of each process of e2e.test. */
+async function runOn(
   program: string,
   kubeconfig: string,
   names: readonly string[],
-): Promise<TestOutcome[] | undefined> {
-  const count = Number(flags.lanes);
-  const together = names.filter((name) => count > 1 && !name.includes('[Serial]'));
-  const lanes = Array.from({ length: count }, (_, lane) => together.filter((_, i) => i % count === lane));
-  const run = async (lane: readonly string[]) =>
-    lane.length === 0 ? [] : [await runTests(program, { kubeconfig, names: lane })];
+  record: (outcomes: readonly TestOutcome[]) => void,
+): Promise<void> {
+  say(`${names.length} tests; what e2e.test prints: ${logs}`);
   // Ctrl-C also reaches e2e.test, which writes its report and ends. Then the cluster stops
-  const ignore = (): void => {};
-  process.on('SIGINT', ignore);
-  const reports = (await Promise.all(lanes.map(run))).flat();
-  reports.push(...(await run(names.filter((name) => !together.includes(name)))));
-  process.off('SIGINT', ignore);
-  return reports.reduce((all, report) => all && report && mergeOutcomes(all, report));
+  let isInterrupted = false;
+  const interrupt = (): void => void (isInterrupted = true);
+  process.on('SIGINT', interrupt);
+  await runInLanes(names, {
+    count: Number(flags.lanes),
+    run: async (batch) => record(await runTests(program, { kubeconfig, names: batch })),
+    isStopped: () => isInterrupted || secondsLeft() <= 0,
+  });
+  process.off('SIGINT', interrupt);
 }
 
 /** Runs the whole suite as those do who certify a distribution. */
 async function runByHydrophone(): Promise<TestOutcome[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-hydrophone-'));
+  const folder = logs;
   const cluster = await startOwnCluster(addons, buildHydrophoneImages);
   try {
     say(`what Hydrophone prints: ${join(folder, 'hydrophone.log')}`);
@@ -182,44 +213,50 @@ async function runByHydrophone(): Promise<TestOutcome[]> {
   }
 }
 
-async function runOnCluster(program: string): Promise<TestOutcome[] | undefined> {
-  const all = await runTests(program);
-  if (flags.hydrophone && all !== undefined) {
-    const unknown = all.map(({ name }): TestOutcome => ({ name, outcome: 'left' }));
-    return mergeOutcomes(await runByHydrophone(), unknown);
-  }
-  const names = all?.filter(isWanted).map(({ name }) => name) ?? [];
-  if (flags.list) for (const name of names) say(name);
-  if (flags.list || names.length === 0) return all;
-  if (flags.kubeconfig !== undefined) return await runLanes(program, flags.kubeconfig, names);
-  const cluster = await startWanted();
-  try {
-    return await runLanes(program, cluster.kubeconfig, names);
-  } finally {
-    await cluster.close();
-  }
+function print({ name, outcome, seconds, reason }: TestOutcome): void {
+  say(`${outcome.padEnd(7)} ${`${seconds ?? 0} s`.padStart(8)}  ${name}`);
+  if (reason !== undefined) say(`${' '.repeat(18)}${reason}`);
 }
 
-function print(outcomes: readonly TestOutcome[]): void {
-  for (const { name, outcome, seconds, reason } of outcomes) {
-    if (!hasRun(outcome)) continue;
-    say(
-      `${outcome.padEnd(7)} ${`${seconds ?? 0} s`.padStart(8)}  ${name}${reason === undefined ? '' : `\n${' '.repeat(18)}${reason}`}`,
-    );
+/** Runs the selected tests, and writes the file after each batch. Resolves with the exit code. */
+async function runSelected(program: string): Promise<number> {
+  const keeps = flags.merge || flags.left || sets !== undefined;
+  let tests = mergeOutcomes(keeps ? knownOutcomes() : [], (await runTests(program)).map(notRun));
+  const wanted = tests.filter(isWanted);
+  // tests without a result come first
+  const names = wanted.sort((a, b) => Number(hasRun(a.outcome)) - Number(hasRun(b.outcome))).map(({ name }) => name);
+  if (flags.list) {
+    for (const name of names) say(name);
+    return 0;
   }
-  say(JSON.stringify(countOutcomes(outcomes)));
-}
-
-function write(outcomes: readonly TestOutcome[], program: string): void {
+  const suite = execFileSync(program, ['--version'], { encoding: 'utf8' }).trim();
   const commit = execFileSync('git', ['rev-parse', '--short', 'HEAD'], { cwd: root, encoding: 'utf8' }).trim();
   const place = withContainers ? { containers: true as const, commit } : { commit };
-  const now = outcomes.map((each): TestOutcome => (hasRun(each.outcome) ? { ...each, ...place } : each));
-  const tests = mergeOutcomes(flags.merge || flags.left ? knownOutcomes() : [], now);
-  const suite = execFileSync(program, ['--version'], { encoding: 'utf8' }).trim();
-  mkdirSync(dirname(out), { recursive: true });
-  writeFileSync(out, `${JSON.stringify({ date, suite, counts: countOutcomes(tests), tests }, null, 1)}\n`);
-  for (const row of tableOfAreas(tests)) say(row);
+  let hasFailed = false;
+  const record = (outcomes: readonly TestOutcome[]): void => {
+    const ran = outcomes.filter(({ outcome }) => hasRun(outcome)).map((each) => ({ ...each, ...place }));
+    ran.forEach(print);
+    hasFailed ||= ran.some(({ outcome }) => outcome === 'failed');
+    const byName = new Map(ran.map((each) => [each.name, each]));
+    tests = tests.map((each) => byName.get(each.name) ?? each);
+    mkdirSync(dirname(out), { recursive: true });
+    writeFileSync(
+      `${out}.new`,
+      `${JSON.stringify({ date, suite, counts: countOutcomes(tests), tests }, null, 1)}
+`,
+    );
+    renameSync(`${out}.new`, out);
+  };
+  record([]);
+  if (flags.hydrophone) record(await runByHydrophone());
+  else if (flags.kubeconfig !== undefined) await runOn(program, flags.kubeconfig, names, record);
+  else if (names.length > 0) {
+    const cluster = await startWanted();
+    await runOn(program, cluster.kubeconfig, names, record).finally(() => cluster.close());
+  }
+  for (const row of tableOf(tests, sets ? setOf : areaOf)) say(row);
   say(`written: ${out}`);
+  return Number(hasFailed);
 }
 
 const program = findPeer('e2e.test');
@@ -227,15 +264,11 @@ if (program === undefined) throw new Error('e2e.test is not here: npm run peers 
 if (!['oci', 'containerd'].includes(flags.runtime)) throw new Error('--runtime must be oci or containerd');
 if (!['kuorum', 'kube-proxy'].includes(proxy)) throw new Error('--proxy must be kuorum or kube-proxy');
 if (!['kuorum', 'coredns'].includes(dns)) throw new Error('--dns must be kuorum or coredns');
+if (timeoutMs === undefined) throw new Error('--timeout must be a duration such as 90m');
+if (!(Number(flags.lanes) >= 1)) throw new Error('--lanes must be a number from 1');
+if (sets?.some((set) => !setNames.includes(set))) throw new Error(`--set takes all, or some of ${setNames.join(',')}`);
 const startsContainers = withContainers && !flags.list && flags.kubeconfig === undefined;
 const missing = startsContainers ? clusterMissing() : undefined;
 if (missing !== undefined) throw new Error(`no real containers here: ${missing}`);
 if (startsContainers && process.getuid?.() === 0 && !hasOnlyLoopback()) process.exitCode = await againInOwnNetwork();
-else {
-  const outcomes = await runOnCluster(program);
-  if (outcomes !== undefined && !flags.list) {
-    print(outcomes);
-    write(outcomes, program);
-  }
-  process.exitCode = outcomes === undefined ? 2 : outcomes.some(({ outcome }) => outcome === 'failed') ? 1 : 0;
-}
+else process.exitCode = await runSelected(program);

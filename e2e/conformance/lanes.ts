@@ -1,0 +1,32 @@
+/** Divides tests among processes of e2e.test. Each process runs a few, so that a run that is stopped loses few results. */
+
+const batchTestsMax = 25;
+
+export interface Lanes {
+  readonly count: number;
+  /** runs the tests one after another */
+  readonly run: (names: readonly string[]) => Promise<void>;
+  readonly isStopped: () => boolean;
+}
+
+async function runBatches(names: readonly string[], { count, run, isStopped }: Lanes): Promise<void> {
+  const waiting = [...names];
+  const lane = async (): Promise<void> => {
+    while (waiting.length > 0 && !isStopped()) {
+      // batches shrink, so that the lanes end at about the same time
+      const size = count === 1 ? batchTestsMax : Math.ceil(waiting.length / count / 2);
+      await run(waiting.splice(0, Math.min(size, batchTestsMax)));
+    }
+  };
+  await Promise.all(Array.from({ length: count }, lane));
+}
+
+/** Runs tests in several lanes, and then in one lane those that must run alone. */
+export async function runInLanes(names: readonly string[], lanes: Lanes): Promise<void> {
+  const isAlone = (name: string): boolean => name.includes('[Serial]');
+  await runBatches(
+    names.filter((name) => !isAlone(name)),
+    lanes,
+  );
+  await runBatches(names.filter(isAlone), { ...lanes, count: 1 });
+}

@@ -1,0 +1,34 @@
+/** Sets of Kubernetes' end-to-end tests beyond conformance, and the tests among them that cannot run here. */
+
+const isUsual = (name: string): boolean => !/\[(Feature:[^\]]*|Disruptive|Flaky)\]/.test(name);
+const isLong = (name: string): boolean => /\[(Slow|Serial)\]/.test(name);
+
+/** Tests of these drivers skip themselves unless the cluster is in that cloud. */
+const ofCloudDriver = /\[Driver: (aws|azure-|cinder|gce|pd\.csi|vsphere|windows-)/;
+
+/** A test belongs to the first set that takes it. The names of tests contain their labels. */
+const sets: Readonly<Record<string, (name: string) => boolean>> = {
+  /** what kind's own CI runs */
+  kind: (name) => isUsual(name) && !isLong(name),
+  node: (name) => name.includes('[NodeConformance]') && !name.includes('[Disruptive]'),
+  'network-policy': (name) => name.includes('[Feature:NetworkPolicy]'),
+  hpa: (name) => name.includes('[Feature:HPA]'),
+  slow: (name) => isUsual(name) && /^\[sig-(apps|node|scheduling)\]/.test(name),
+};
+
+export const setNames = Object.keys(sets);
+
+/** Returns the set of a test; undefined for conformance tests, and for tests of no set. */
+export const setOf = (name: string): string | undefined =>
+  name.includes('[Conformance]') || ofCloudDriver.test(name) ? undefined : setNames.find((set) => sets[set]?.(name));
+
+const image = (what: string): string => `needs an image that is not built here: ${what}`;
+
+const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
+  [/\[Driver: csi-hostpath\]|CSI Mock|CSIInlineVolumes.*driver/i, image('hostpathplugin and the sidecars of CSI')],
+  [/\[Driver: nfs3?\]|\bNFS/, image('an NFS server')],
+];
+
+/** Returns why a test cannot pass here: a missing image or kernel feature, or a difference that we chose. */
+export const whyUnsupported = (name: string): string | undefined =>
+  unsupported.find(([tests]) => tests.test(name))?.[1];
