@@ -64,6 +64,8 @@ network:
   #   builtin    Kuorum's proxy
   #   external   a proxy that you install, such as kube-proxy (docs/operations.md)
   proxy: builtin
+  # TCP ports of this machine's localhost that pods may reach at host.kuorum.internal or host.docker.internal, such as [5432].
+  sharedPorts: []
 
 timeouts:
   # Raft's heartbeat interval and election timeout, like etcd's --heartbeat-interval and --election-timeout.

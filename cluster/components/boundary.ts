@@ -33,10 +33,18 @@ export async function runBoundary(dataDir: string): Promise<void> {
     runDir: layout.runDir,
     apiAddresses: layout.apiAddresses,
     apiPort: layout.config.port,
+    sharedPorts: layout.config.network.sharedPorts,
     apiServiceAddresses: layout.apiServiceAddresses,
     dnsServiceAddresses: layout.dnsServiceAddresses,
     clusterRanges: [podCidr, serviceCidr, nodeCidr].flatMap(familyItems),
-    names: (outside) => clusterDns({ domain: clusterDomain, source, ready: () => source.ready(), outside }),
+    names: (outside) =>
+      clusterDns({
+        domain: clusterDomain,
+        source,
+        ready: () => source.ready(),
+        outside,
+        machineAddresses: layout.apiAddresses,
+      }),
     log,
   });
   const { services } = source;

@@ -168,6 +168,18 @@ function ranges(v4: string, v6: string): Rule<string> {
   };
 }
 
+/** TCP ports of this machine. Port 53 of its address in the cluster belongs to the cluster's nameserver. */
+const sharedPorts: Rule<readonly number[]> = {
+  fallback: [],
+  read(value) {
+    const ports = (typeof value === 'string' ? value.split(',') : value).map((item) => wholeNumber(item) ?? 0);
+    if (ports.includes(53)) return { problem: "cannot have 53, at which pods reach the cluster's nameserver" };
+    return ports.every((port) => port >= 1 && port <= 65_535)
+      ? { value: [...new Set(ports)] }
+      : { problem: `must be a list of TCP ports from 1 to 65535, such as [5432], not ${show(value)}` };
+  },
+};
+
 const exportedLogs = ['containers', 'components', 'events', 'audit'];
 
 export const configSchema = {
@@ -196,6 +208,7 @@ export const configSchema = {
     podCidr: ranges('10.244.0.0/16', 'fd00:10:244::/56'),
     nodeCidr: ranges('10.95.0.0/24', 'fd00:10:95::/112'),
     proxy: word('builtin', ['builtin', 'external']),
+    sharedPorts,
   },
   timeouts: {
     heartbeat: duration(100, 10, 5_000),

@@ -38,13 +38,22 @@ export function outwardRefusal(ranges: ClusterRanges): (host: string) => string 
   };
 }
 
-/** Connects pods to addresses outside the cluster. */
-export function serveOutward({ runDir, config }: Layout): Promise<ConnectServer> {
+/** Servers for development often listen on only one of them. */
+const localhost = [
+  { address: '127.0.0.1', family: 4 },
+  { address: '::1', family: 6 },
+];
+
+/** Connects pods to addresses outside the cluster, and to the shared ports of this machine. */
+export function serveOutward({ runDir, config, apiAddresses }: Layout): Promise<ConnectServer> {
   const refusalOf = outwardRefusal(config.network);
   return serveConnect({
     socket: socketIn(runDir, 'outward'),
     dial: (target) => {
-      const refusal = refusalOf(target.host);
+      const { host, port } = target;
+      const isShared = apiAddresses.includes(host) && config.network.sharedPorts.includes(port);
+      if (isShared) return dial({ host: 'localhost', port }, localhost);
+      const refusal = refusalOf(host);
       return refusal === undefined ? dial(target) : Promise.reject(new DialError(403, refusal));
     },
   });

@@ -8,7 +8,7 @@ import { dnsPort, startDnsServer } from './dns-server.ts';
 import type { AnswerQuery } from './dns-server.ts';
 import type { Boundary } from './node-boundary.ts';
 import { leadOutward } from './outward-firewall.ts';
-import { startOutwardRelay } from './outward-relay.ts';
+import { firewallListeners, startOutwardRelay } from './outward-relay.ts';
 import { startRelay } from './relay.ts';
 import { ResolverConnection } from './resolver-connection.ts';
 
@@ -18,6 +18,8 @@ export interface ClusterBoundaryOptions {
   /** the addresses at which nodes and pods reach the API servers, and a nameserver that answers like this machine's resolver; one for each family */
   readonly apiAddresses: readonly string[];
   readonly apiPort: number;
+  /** ports of this machine that pods reach at `apiAddresses` */
+  readonly sharedPorts?: readonly number[];
   /** the addresses of the Service `kubernetes`, for nodes without a Service proxy */
   readonly apiServiceAddresses: readonly string[];
   /** the addresses of the Service `kube-dns`, likewise */
@@ -44,15 +46,18 @@ const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' 
  */
 export async function startClusterBoundary(options: ClusterBoundaryOptions): Promise<Boundary> {
   const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;
-  const { dnsServiceAddresses = [], names = (outside) => outside } = options;
+  const { dnsServiceAddresses = [], sharedPorts = [], names = (outside) => outside } = options;
   const resolver = new ResolverConnection(socketIn(runDir, 'resolver'));
+  const families = apiAddresses.map(familyOf);
+  const listeners = firewallListeners(families);
+  // the other ports already lead to this machine
+  const ownPorts = sharedPorts.filter((port) => port !== apiPort && !listeners.some((each) => each.port === port));
   const startOutward = async (): Promise<Boundary> => {
-    const families = apiAddresses.map(familyOf);
     for (const family of families) {
       const ofCluster = clusterRanges.filter((range) => familyOf(range) === family);
       await leadOutward(family, [...ofCluster, ...nowhere[family]]);
     }
-    return startOutwardRelay(socketIn(runDir, 'outward'), families);
+    return startOutwardRelay(socketIn(runDir, 'outward'), listeners);
   };
   const addresses = [
     ...apiAddresses.map((host) => ({ host, port: apiPort })),
@@ -66,6 +71,10 @@ export async function startClusterBoundary(options: ClusterBoundaryOptions): Pro
       passesUdp: true,
     }),
     'pods cannot reach addresses outside of the cluster': startOutward(),
+    'pods cannot reach the shared ports of this machine': startOutwardRelay(
+      socketIn(runDir, 'outward'),
+      apiAddresses.flatMap((host) => ownPorts.map((port) => ({ host, port }))),
+    ),
     'pods cannot find names': startDnsServer(
       [...apiAddresses, ...dnsServiceAddresses].map((host) => ({ host, port: dnsPort })),
       names((query) => resolver.ask(query)),

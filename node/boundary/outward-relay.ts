@@ -4,6 +4,7 @@ import type { IpFamily } from '../../base/ip-block.ts';
 import { abort, joinSockets } from '../../base/join-sockets.ts';
 import { dialThrough } from './dial.ts';
 import { firstListener, listenerCount, wantedTarget } from './outward-encoding.ts';
+import type { Target } from './target.ts';
 
 export interface OutwardRelay {
   stop(): Promise<void>;
@@ -12,11 +13,20 @@ export interface OutwardRelay {
 /** The most connections of all pods on the node. */
 const connectionsMax = 8000;
 
+/** Returns the places to which the firewall (`outward-encoding.ts`) leads connections. */
+export const firewallListeners = (families: readonly IpFamily[]): Target[] =>
+  families.flatMap((family) =>
+    Array.from({ length: listenerCount }, (_, i) => ({
+      host: family === 'IPv6' ? '::' : '0.0.0.0',
+      port: firstListener + i,
+    })),
+  );
+
 /**
- * Passes connections from the firewall (`outward-encoding.ts`) to the unix socket of a proxy, which connects from this machine's own
+ * Passes connections at `places` to the unix socket of a proxy, which connects to the wanted address from this machine's own
  * network. If that fails, the client's connection is reset.
  */
-export async function startOutwardRelay(proxySocket: string, families: readonly IpFamily[]): Promise<OutwardRelay> {
+export async function startOutwardRelay(proxySocket: string, places: readonly Target[]): Promise<OutwardRelay> {
   const open = new Set<Socket>();
   const pass = async (client: Socket): Promise<void> => {
     client.on('error', () => client.destroy());
@@ -39,7 +49,7 @@ export async function startOutwardRelay(proxySocket: string, families: readonly 
     for (const client of open) client.destroy();
     await Promise.all(closed);
   };
-  const listen = (port: number, host: string): Promise<void> => {
+  const listen = ({ host, port }: Target): Promise<void> => {
     const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => void pass(client));
     servers.push(server);
     return new Promise((resolve, reject) => {
@@ -48,9 +58,7 @@ export async function startOutwardRelay(proxySocket: string, families: readonly 
     });
   };
   try {
-    const hosts = families.map((family) => (family === 'IPv6' ? '::' : '0.0.0.0'));
-    const ports = Array.from({ length: listenerCount }, (_, i) => firstListener + i);
-    await Promise.all(hosts.flatMap((host) => ports.map((port) => listen(port, host))));
+    await Promise.all(places.map(listen));
   } catch (error) {
     await stop();
     throw error;

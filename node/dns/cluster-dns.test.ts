@@ -41,6 +41,7 @@ const source: NameSource = {
 const dns = clusterDns({
   domain: 'cluster.local',
   source,
+  machineAddresses: ['10.95.0.1', 'fd00:10:95::1'],
   ready: () => Promise.resolve(true),
   outside: (query) => {
     const { id, questions } = decode(query);
@@ -52,6 +53,9 @@ const dns = clusterDns({
 type Type = 'A' | 'AAAA' | 'SRV' | 'PTR' | 'TXT';
 const cases: readonly (readonly [type: Type, name: string, answer: string])[] = [
   ['A', 'web.shop.svc.cluster.local', '10.96.0.7'],
+  ['A', 'host.kuorum.internal', '10.95.0.1'],
+  ['AAAA', 'Host.Docker.internal', 'fd00:10:95::1'],
+  ['A', 'host.docker.internal.corp.example', 'NXDOMAIN'],
   ['A', 'WEB.Shop.svc.cluster.LOCAL', '10.96.0.7'],
   ['AAAA', 'web.shop.svc.cluster.local', ''],
   ['SRV', '_http._tcp.web.shop.svc.cluster.local', 'web.shop.svc.cluster.local:80'],

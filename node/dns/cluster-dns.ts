@@ -4,7 +4,7 @@ import { failureOf } from '../boundary/dns-message.ts';
 import { withShortNames } from '../boundary/dns-records.ts';
 import type { AnswerQuery } from '../boundary/dns-server.ts';
 import { AnswerCache } from './answer-cache.ts';
-import { findName, targetAddresses } from './cluster-names.ts';
+import { findMachine, findName, targetAddresses } from './cluster-names.ts';
 import type { NameSource } from './cluster-names.ts';
 
 export interface ClusterDnsOptions {
@@ -15,6 +15,8 @@ export interface ClusterDnsOptions {
   readonly ready: () => Promise<boolean>;
   /** answers for names outside the cluster */
   readonly outside: AnswerQuery;
+  /** where pods reach the shared ports of this machine. Without them, its names are outside the cluster */
+  readonly machineAddresses?: readonly string[];
 }
 
 const noSuchName = 3;
@@ -69,7 +71,7 @@ function response(query: Packet, domain: string, { answers = [], additionals = [
 }
 
 /** Answers queries for Services and pods, and passes all others to `outside`. */
-export function clusterDns({ domain, source, ready, outside }: ClusterDnsOptions): AnswerQuery {
+export function clusterDns({ domain, source, ready, outside, machineAddresses }: ClusterDnsOptions): AnswerQuery {
   const cache = new AnswerCache();
   const follow = async (alias: StringAnswer, query: Packet, aliases: number): Promise<Answer[]> => {
     const [question] = query.questions ?? [];
@@ -84,7 +86,8 @@ export function clusterDns({ domain, source, ready, outside }: ClusterDnsOptions
     const isOurs = `.${question.name}`.toLowerCase().endsWith(`.${domain}`);
     // names outside the cluster need not wait for the API
     if (isOurs && !(await ready())) return failureOf(message);
-    const found = findName(question.name, domain, source);
+    const ofMachine = machineAddresses && !isOurs ? findMachine(question.name, machineAddresses) : undefined;
+    const found = ofMachine ?? findName(question.name, domain, source);
     if (found === 'outside') return outside(message);
     const records = found === 'missing' ? [] : found;
     const [first] = records;

@@ -167,6 +167,15 @@ export function findName(name: string, domain: string, source: NameSource): Foun
   return found === undefined ? 'missing' : serviceNames(name, more.toReversed(), found, own, source);
 }
 
+const machineNames = ['host.kuorum.internal', 'host.docker.internal'];
+
+/** Answers this machine's names. With a search domain they are missing, so that a lookup needs no resolver outside. */
+export function findMachine(name: string, addresses: readonly string[]): FoundName | undefined {
+  const lower = name.toLowerCase();
+  if (machineNames.includes(lower)) return addresses.map((address) => addressRecord(name, address));
+  return machineNames.some((each) => lower.startsWith(`${each}.`)) ? 'missing' : undefined;
+}
+
 /** The addresses of more targets would not fit into an answer. */
 const targetsMax = 32;
 

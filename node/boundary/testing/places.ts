@@ -52,7 +52,7 @@ const places: Readonly<Record<string, () => Promise<void>>> = {
     greet('127.0.0.1', 80);
     startDnsServer('127.0.0.1');
     writeFileSync(join(runDir, 'resolv.conf'), 'nameserver 127.0.0.1\n');
-    await serveOutward({ runDir, config: { network } } as Layout);
+    await serveOutward({ runDir, config: { network }, apiAddresses: [] as readonly string[] } as Layout);
     await serveResolver({ runDir }, join(runDir, 'resolv.conf'));
     writeFileSync(join(runDir, 'machine-is-there'), '');
     // as an API server that asks a webhook
