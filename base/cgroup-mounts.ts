@@ -30,11 +30,12 @@ export const agentsCgroup = 'kuorum-agents';
 
 /**
  * A shell that enters `agentsCgroup` below its present cgroup, lets the siblings have limits, and becomes the command in its arguments. For
- * `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`.
+ * `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. Since version 258, systemd replaces `$$` and `${NAME}`
+ * in it, so it has neither.
  */
 export const enterAgentsCgroup = `
 own=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
-if [ -f "$own/cgroup.controllers" ] && mkdir -p "$own/${agentsCgroup}" && echo $$ >"$own/${agentsCgroup}/cgroup.procs"; then
+if [ -f "$own/cgroup.controllers" ] && mkdir -p "$own/${agentsCgroup}" && echo 0 >"$own/${agentsCgroup}/cgroup.procs"; then
   for name in $(cat "$own/cgroup.controllers"); do echo "+$name" >"$own/cgroup.subtree_control"; done
 fi 2>/dev/null
 exec "$@"`;
@@ -55,6 +56,13 @@ async function delegatedIn(folder: string): Promise<string[]> {
   return names('cgroup.subtree_control');
 }
 
+/** True for a cgroup with processes, such as the top one of a container. Only the machine's top one, which has no type, can have limits below it then. */
+const isOccupied = (folder: string): Promise<boolean> =>
+  Promise.all(['cgroup.type', 'cgroup.procs'].map((file) => readFile(join(folder, file), 'utf8'))).then(
+    ([, processes]) => processes !== '',
+    () => false,
+  );
+
 export interface CgroupPlace {
   /** Cgroups of containers are below this one; undefined: this process may not make any. */
   readonly base: string | undefined;
@@ -73,7 +81,7 @@ export async function cgroupPlace({ controllers, unified }: CgroupMounts, ownPat
   // other processes are never moved, so only a cgroup that was made for this is used, or that of the whole machine
   const base = basename(ownPath) === agentsCgroup ? dirname(ownPath).replace(/^\/$/, '') : '';
   const folder = join(unified, base);
-  if (!(await canWrite(join(folder, 'cgroup.subtree_control')))) return nowhere;
+  if (!(await canWrite(join(folder, 'cgroup.subtree_control'))) || (await isOccupied(folder))) return nowhere;
   return { base, controllers: new Set(await delegatedIn(folder)) };
 }
 

@@ -14,8 +14,10 @@ function procStat(pid: number): string[] | undefined {
 }
 
 function ps(pid: number, column: string): string | undefined {
+  // the text of a start time must be the same in each time zone and language
+  const env = { ...process.env, TZ: 'UTC', LC_ALL: 'C' };
   try {
-    return execFileSync('ps', ['-o', `${column}=`, '-p', String(pid)], { encoding: 'utf8' }).trim() || undefined;
+    return execFileSync('ps', ['-o', `${column}=`, '-p', String(pid)], { encoding: 'utf8', env }).trim() || undefined;
   } catch {
     return undefined;
   }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** the kernel's limit of a unix socket's path (sun_path) without the final zero */
-const socketPathBytesMax = 107;
+export const socketPathBytesMax = process.platform === 'darwin' ? 103 : 107;
 
 const isShort = (path: string): boolean => Buffer.byteLength(path) <= socketPathBytesMax;
 

@@ -8,15 +8,14 @@ import { chmodSync, closeSync, existsSync, openSync, renameSync, rmSync, statSyn
 import { connect, Socket } from 'node:net';
 import type { IpcNetConnectOpts, Server } from 'node:net';
 import { basename, dirname, join } from 'node:path';
-
-const pathBytesMax = process.platform === 'darwin' ? 103 : 107;
+import { socketPathBytesMax } from './socket-path.ts';
 
 /** Returns a path that the kernel accepts. It is valid until `done` is called. */
 function shortPath(path: string): { readonly path: string; done(): void } {
-  if (Buffer.byteLength(path) <= pathBytesMax) return { path, done: () => {} };
+  if (Buffer.byteLength(path) <= socketPathBytesMax) return { path, done: () => {} };
   if (!existsSync('/proc/self/fd')) {
     throw new Error(
-      `the path of the socket ${path} is longer than ${pathBytesMax} bytes. Use a folder with a shorter path`,
+      `the path of the socket ${path} is longer than ${socketPathBytesMax} bytes. Use a folder with a shorter path`,
     );
   }
   const folder = openSync(dirname(path), 'r');

@@ -13,6 +13,9 @@ if (Number.parseInt(process.versions.node, 10) < oldestNode) {
   );
   process.exit(1);
 }
+if (process.platform === 'win32') {
+  refuse('Windows is not supported. Use WSL2 (`wsl --install`), and install Node.js and Kuorum inside it');
+}
 process.env.UV_THREADPOOL_SIZE ??= '8'; // fsyncs must not queue behind the store's background writes
 process.env.GRPC_VERBOSITY ??= 'NONE'; // errors reach the user through our own messages
 const root = dirname(__dirname);
@@ -49,11 +52,16 @@ async function buildCheckout() {
   }
 }
 
+const whyNotBuilt = () =>
+  existsSync(builder)
+    ? `Run \`npm ci\` in ${root}`
+    : 'The package was made without its build script, as happens with --ignore-scripts and with package managers that skip ' +
+      '`prepack`. Run `npm ci && npm pack` in a clone of Kuorum, and install the file that this writes';
+
 async function main() {
   // who starts many commands from one build says so: to look for changes takes as long as the command
   if (process.env.KUORUM_NO_BUILD === undefined && existsSync(builder)) await buildCheckout();
-  if (!existsSync(wholeProgram))
-    refuse(`${wholeProgram} is missing. Install the package again, or run \`npm ci\` in a checkout`);
+  if (!existsSync(wholeProgram)) refuse(`${wholeProgram} is missing. ${whyNotBuilt()}`);
   await run();
 }
 void main();

@@ -11,7 +11,7 @@ import type { Log } from '../../base/log.ts';
 import { processStateOf } from '../../base/process-table.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { connectUnix, socketIn } from '../../base/unix-socket.ts';
-import { FirstProcess, serve } from '../../node/ground/first-process.ts';
+import { FirstProcess, begin, serve } from '../../node/ground/first-process.ts';
 import { launchers } from '../../node/ground/launchers.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { servePulls } from '../../cluster/front/pull-socket.ts';
@@ -30,14 +30,6 @@ const variable = 'KUORUM_CRI_OUTSIDE';
 export const outside = (): Outside | undefined =>
   process.env[variable] === undefined ? undefined : (JSON.parse(process.env[variable]) as Outside);
 
-const firstScript = `
-set -e
-PATH=$PATH:/usr/sbin:/sbin
-mount -t proc proc /proc
-ip link set lo up
-set +e
-${serve}`;
-
 /** Returns the namespaces of an earlier start with its containers, or new ones. */
 async function namespacesIn(folder: string): Promise<FirstProcess> {
   const first = new FirstProcess(join(folder, 'namespaces'));
@@ -45,7 +37,7 @@ async function namespacesIn(folder: string): Promise<FirstProcess> {
   const refusals: string[] = [];
   for (const launcher of launchers(false)) {
     try {
-      first.prepare(firstScript);
+      first.prepare(`${begin()}\nset +e\n${serve}`);
       await first.begun(await launcher.launch(first.folder, join(folder, 'namespaces.log')));
       return first;
     } catch (error) {
@@ -96,7 +88,7 @@ export async function runCriAsUser({ folder, endpoint }: CriPlaces, flags: reado
   const words = [process.execPath, ...process.execArgv, process.argv[1] ?? '', 'cri', ...places, ...flags];
   const pid = await first.run(
     'cri',
-    `export PATH="$PATH:/usr/sbin:/sbin" ${variable}=${shellQuote(JSON.stringify(told))}
+    `export ${variable}=${shellQuote(JSON.stringify(told))}
 exec ${words.map(shellQuote).join(' ')} >output 2>&1`,
   );
   const ended = once(

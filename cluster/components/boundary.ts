@@ -1,13 +1,13 @@
 import { hostPort } from '../../base/host-port.ts';
 import { familyItems } from '../../base/ip-block.ts';
 import { createLog } from '../../base/log.ts';
+import { isInstalled } from '../../base/programs.ts';
 import { socketIn } from '../../base/unix-socket.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { startClusterBoundary } from '../../node/boundary/cluster-boundary.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
 import { HostPorts } from '../../node/ports/host-ports.ts';
-import { isInstalled } from '../../node/proxy/nft.ts';
 import { boundaryName, clusterDomain } from '../layout/layout.ts';
 import { loadState } from '../layout/state.ts';
 import { relayMetrics } from '../monitoring/relay-metrics.ts';

@@ -1,7 +1,6 @@
-import { accessSync, constants } from 'node:fs';
-import { join } from 'node:path';
 import { familyItems } from '../../base/ip-block.ts';
-import { installCommand } from '../runtime/install-command.ts';
+import { installCommand } from '../../base/install-command.ts';
+import { isInstalled } from '../../base/programs.ts';
 import type { ClusterRanges } from './cluster-routes.ts';
 import { neverForPods, closedV6 } from './outward-socket.ts';
 
@@ -10,17 +9,6 @@ const link = 'outward';
 const [linkRange, linkAddress, linkGateway] = ['169.254.77.0/24', '169.254.77.2', '169.254.77.1'];
 /** Both programs answer at link-local addresses. */
 const [linkAddressV6, gatewayOfSlirp, gatewayOfPasta] = ['fd00:a9fe:4d::2', 'fe80::2', 'fe80::1'];
-
-function isInstalled(name: string): boolean {
-  return `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`.split(':').some((folder) => {
-    try {
-      accessSync(join(folder, name), constants.X_OK);
-      return folder !== '';
-    } catch {
-      return false;
-    }
-  });
-}
 
 export interface UplinkPlan {
   readonly words: readonly string[];

@@ -1,5 +1,6 @@
 import { closeSync, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { searchPath } from '../../base/programs.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { halvesOf } from '../../node/cri/pod-addresses.ts';
 import { Ground } from '../../node/ground/ground.ts';
@@ -41,7 +42,7 @@ async function runsRealContainers(layout: Layout, node: NodePlace): Promise<bool
 }
 
 /** Variables with folders of this machine, which a node does not have. */
-const ofMachine = ['TMPDIR', 'XDG_RUNTIME_DIR'];
+const ofMachine = ['TMPDIR', 'TMP', 'TEMP', 'XDG_RUNTIME_DIR'];
 
 /** Returns shell commands that replace the shell by the program, with this environment. */
 export function programText({ words, environment }: ComponentProgram, logFile: string): string {
@@ -50,7 +51,11 @@ export function programText({ words, environment }: ComponentProgram, logFile: s
       ? []
       : [`export ${name}=${shellQuote(value)}`],
   );
-  return [...exports, `exec ${words.map(shellQuote).join(' ')} >>${shellQuote(logFile)} 2>&1`].join('\n');
+  return [
+    `unset ${ofMachine.join(' ')}`,
+    ...exports,
+    `exec ${words.map(shellQuote).join(' ')} >>${shellQuote(logFile)} 2>&1`,
+  ].join('\n');
 }
 
 /** Returns the shell program that runs the boundary process in the network around all nodes, and restarts it after each end. */
@@ -124,7 +129,7 @@ export async function startComponent(layout: Layout, component: string): Promise
     words: [...words, '--in-node'],
     environment: {
       ...environment,
-      PATH: `${environment['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`,
+      PATH: searchPath(),
       KUORUM_IMAGES: imagesFolder(),
     },
   };

@@ -10,7 +10,7 @@ import { containerdMissing } from '../../node/kubelet/testing/containerd.ts';
 import { saveState } from '../layout/state.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { chooseRuntime, runtimeForNode } from './choose-runtime.ts';
-import { installCommand } from './install-command.ts';
+import { installCommand } from '../../base/install-command.ts';
 import { namespacesAdvice } from './namespaces-advice.ts';
 import { ociProblem } from './probe-oci.ts';
 import type { Machine } from './probe-oci.ts';

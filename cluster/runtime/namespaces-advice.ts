@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { installCommand } from './install-command.ts';
+import { installCommand } from '../../base/install-command.ts';
 
 /** Kernel settings that can forbid namespaces for users, with the necessary values. Kuorum never changes them itself. */
 const settings: readonly (readonly [name: string, refuses: string, allows: string])[] = [

@@ -1,5 +1,5 @@
-import { isInstalled } from '../../node/proxy/nft.ts';
-import { installCommand } from './install-command.ts';
+import { isInstalled } from '../../base/programs.ts';
+import { installCommand } from '../../base/install-command.ts';
 
 export interface NetworkLack {
   /** the features that pods lack, and the reason */

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { findOciRuntime } from '../../node/runtime/oci/find-oci-runtime.ts';
 import { namespacesProblem } from '../../node/ground/namespaces-problem.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { installCommand } from './install-command.ts';
+import { installCommand } from '../../base/install-command.ts';
 import { namespacesAdvice } from './namespaces-advice.ts';
 import type { RuntimeProblem } from './probe-runtime.ts';
 

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { IpFamily } from '../../base/ip-block.ts';
+import { isInstalled, nftFromInput, searchPath } from '../../base/programs.ts';
 import { iptablesRules, nftRules, routesToListener } from './outward-encoding.ts';
 
 interface Ended {
@@ -7,13 +8,13 @@ interface Ended {
   readonly error: string;
 }
 
-/** Adds the folders of administrators' programs, which ordinary users do not have in their PATH. */
-const environment = { ...process.env, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
-
 /** Runs a program. Undefined if it is not installed. */
 function run(program: string, args: readonly string[], input: string): Promise<Ended | undefined> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { env: environment, stdio: ['pipe', 'ignore', 'pipe'] });
+    const child = spawn(program, args, {
+      env: { ...process.env, PATH: searchPath() },
+      stdio: ['pipe', 'ignore', 'pipe'],
+    });
     let error = '';
     child.stderr.on('data', (chunk: Buffer) => (error += chunk.toString()));
     child.stdin.on('error', () => {}); // the program ended before it had read everything
@@ -57,8 +58,9 @@ async function setIptables(family: IpFamily, inside: readonly string[]): Promise
  * ranges of this family. The error names the missing program or feature.
  */
 export async function leadOutward(family: IpFamily, inside: readonly string[]): Promise<void> {
-  if (!(await must('nft', ['-f', '-'], nftRules(family, inside))) && !(await setIptables(family, inside))) {
-    throw new Error('neither nft nor iptables is installed');
+  const byNft = isInstalled('nft') ? await run('sh', ['-c', nftFromInput], nftRules(family, inside)) : undefined;
+  if (byNft?.code !== 0 && !(await setIptables(family, inside))) {
+    throw new Error(byNft ? `nft failed: ${byNft.error.split('\n')[0]}` : 'neither nft nor iptables is installed');
   }
   if (await hasRoutes(family)) return;
   if (!(await must('ip', [programs[family].ipOption, '-batch', '-'], routesToListener(inside).join('\n'))))

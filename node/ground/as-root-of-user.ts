@@ -1,8 +1,9 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { ociRuntimePaths } from '../../base/programs.ts';
 import { containerOfMachine } from './container-of-machine.ts';
 import { machineEntries } from './launchers.ts';
 import { idMap, ownIds } from './subordinate-ids.ts';
@@ -58,9 +59,7 @@ const hasMoreRanges = ({ uids = [], gids = [] }: OwnIds): boolean => uids.length
 export const waysToRoot = (): Readonly<Record<string, AsRoot>> => ({
   ...(!hasMoreRanges(ownIds()) && { unshare: byUnshare }),
   newuidmap: byNewuidmap,
-  ...Object.fromEntries(
-    ['/usr/bin/crun', '/usr/sbin/runc'].filter(existsSync).map((program) => [program, byOciRuntime(program)]),
-  ),
+  ...Object.fromEntries(ociRuntimePaths().map((program) => [program, byOciRuntime(program)])),
 });
 
 /** Returns the ids in a user namespace that one of the ways gives to an ordinary user. Empty if the way fails. */

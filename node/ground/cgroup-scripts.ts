@@ -1,5 +1,8 @@
 import { agentsCgroup } from '../../base/cgroup-mounts.ts';
 
+/** The start of the name of a container around all nodes. runc puts it in a cgroup of that name beside its own. */
+export const nodesContainer = 'kuorum-nodes';
+
 /**
  * Each node has its own cgroups, because all kubelets use the same names for pods. It sees them at the machine's usual place:
  *
@@ -13,7 +16,9 @@ export const ownCgroups = (cluster: string, node: string): string => `
 remove_old() { find "$1" -depth -type d -exec rmdir {} ';'; } 2>/dev/null
 enter_unified() {
   own=$(sed -n 's/^0:://p' /proc/self/cgroup)
-  case $own in */${agentsCgroup}) base=/sys/fs/cgroup\${own%/*} ;; *) base=/sys/fs/cgroup ;; esac
+  case $own in */${agentsCgroup} | */${nodesContainer}-*) base=/sys/fs/cgroup\${own%/*} ;; *) base=/sys/fs/cgroup ;; esac
+  # controllers below the processes of a container would turn its cgroup into a threaded one. runc must not turn them on either
+  if [ -f "$base/cgroup.type" ] && read -r _ <"$base/cgroup.procs"; then mount -o remount,bind,ro /sys/fs/cgroup; return; fi
   remove_old "$base/${cluster}/${node}"
   mkdir -p "$base/${cluster}/${node}/${agentsCgroup}" || return
   for each in "$base" "$base/${cluster}" "$base/${cluster}/${node}"; do

@@ -1,3 +1,4 @@
+import { searchPath } from '../../base/programs.ts';
 import { idMap } from './subordinate-ids.ts';
 import type { OwnIds } from './subordinate-ids.ts';
 
@@ -47,7 +48,7 @@ export function containerOfMachine(entries: readonly MachineEntry[], ids: OwnIds
         user: { uid: 0, gid: 0 },
         cwd: folder,
         args: ['sh', './first.sh'],
-        env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'],
+        env: [`PATH=${searchPath()}`],
         capabilities: Object.fromEntries(
           ['bounding', 'effective', 'permitted', 'inheritable', 'ambient'].map((set) => [set, capabilities]),
         ),

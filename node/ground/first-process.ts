@@ -4,8 +4,20 @@ import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { makeFolderSync } from '../../base/make-folder.ts';
 import { processStartOf, processStateOf } from '../../base/process-table.ts';
+import { mountEnvironment, searchPath } from '../../base/programs.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import type { Launched } from './launchers.ts';
 import { childOf } from './process-numbers.ts';
+
+/** The start of the script of the outermost first process. All processes in the namespaces inherit its mask and variables. */
+export const begin = (): string => `
+set -e
+umask 022
+export PATH=${shellQuote(searchPath())} ${Object.entries(mountEnvironment)
+  .map((pair) => pair.join('='))
+  .join(' ')}
+mount -t proc proc /proc
+ip link set lo up`;
 
 /**
  * The script of the first process in a set of namespaces. It runs the programs whose names it reads from `commands`. The kernel
@@ -49,12 +61,12 @@ export class FirstProcess {
     }
   }
 
-  /** Prepares the folder with the shell program of the first process. */
-  prepare(program: string): void {
+  /** Prepares the folder with the shell program of the first process. A function that returns the program may add files to the folder. */
+  prepare(program: string | (() => string)): void {
     rmSync(this.folder, { recursive: true, force: true });
     makeFolderSync(this.folder, 0o700);
     execFileSync('mkfifo', ['-m', '600', join(this.folder, 'commands')]);
-    writeFileSync(join(this.folder, 'first.sh'), program, { mode: 0o600 });
+    writeFileSync(join(this.folder, 'first.sh'), typeof program === 'string' ? program : program(), { mode: 0o600 });
   }
 
   /** Resolves when the process accepts commands. */

@@ -2,14 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { makeFolderSync } from '../../base/make-folder.ts';
+import { searchFolders } from '../../base/programs.ts';
 import { removeCgroups } from './cgroup-scripts.ts';
 import { FirstProcess } from './first-process.ts';
 import { clusterCgroup } from './left-cgroups.ts';
 import { launchers, machineEntries } from './launchers.ts';
 import type { Launcher } from './launchers.ts';
 import { mountsIn, mountsToProtect, withTopFolders } from './machine-mounts.ts';
+import { prepareMissingFolders } from './missing-folders.ts';
 import { nodeFirstScript, nodeScript, ownFolders } from './node-script.ts';
-import { outerScript, parentOf } from './outer-script.ts';
+import { outerScript } from './outer-script.ts';
 import { childOf } from './process-numbers.ts';
 
 export interface GroundOptions {
@@ -23,6 +25,8 @@ export interface GroundOptions {
   readonly visible: readonly string[];
   /** the addresses at which nodes and pods reach the API servers and nameservers. Nodes use the first one */
   readonly apiAddresses: readonly string[];
+  /** the nodes end after this time, also if this process is killed */
+  readonly secondsMax?: number;
 }
 
 export interface GroundNode {
@@ -42,6 +46,7 @@ export interface GroundNode {
 }
 
 const outerName = 'outer';
+const logLinesMax = 3;
 /** The namespaces that are starting, by the folder of their first process. Nodes that start at the same time share them. */
 const beginning = new Map<string, Promise<FirstProcess>>();
 
@@ -63,7 +68,8 @@ export class Ground {
     const outer = await this.#ensureOuter();
     const { writable, visible, apiAddresses } = this.#options;
     const { folder } = first;
-    const kept = [...writable, ...visible, ...(node.visible ?? [])];
+    // NixOS has its programs below /run
+    const kept = [...writable, ...visible, ...(node.visible ?? []), ...searchFolders().filter(existsSync)];
     const namespaces = { ...node, cgroup: this.cgroup, folder, kept, nameserver: apiAddresses[0] ?? '' };
     makeFolderSync(node.files);
     first.prepare(nodeFirstScript(namespaces));
@@ -71,7 +77,7 @@ export class Ground {
       const watcher = (await outer.run(node.name, nodeScript(namespaces))) ?? 0;
       await first.begun({ watcher, pid: () => childOf(watcher, 1) });
     } catch (error) {
-      const words = this.#lastWords() || (error as Error).message;
+      const words = this.#logEnd() || (error as Error).message;
       throw new Error(`the namespaces of ${node.name} could not be made: ${words}`, { cause: error });
     }
     return first;
@@ -104,24 +110,23 @@ export class Ground {
   }
 
   async #beginOuter(outer: FirstProcess): Promise<FirstProcess> {
-    const refusals: string[] = [];
+    const refusals = new Map<string, string>();
     for (const launcher of launchers(process.getuid?.() === 0)) {
       rmSync(this.#logFile, { force: true });
-      outer.prepare(this.#outerScript(outer.folder, launcher));
+      outer.prepare(() => this.#outerScript(outer.folder, launcher));
       try {
         await outer.begun(await launcher.launch(outer.folder, this.#logFile));
         return outer;
       } catch (error) {
-        refusals.push(`${launcher.name}: ${this.#lastWords() || (error as Error).message}`);
+        refusals.set(launcher.name, this.#logEnd() || (error as Error).message);
       }
     }
-    throw new Error(`the nodes' namespaces could not be made: ${refusals.join('; ')}`);
+    const reasons = [...refusals].map(([name, reason]) => `${name}: ${reason}`);
+    throw new Error(`the nodes' namespaces could not be made: ${reasons.join('; ')}`);
   }
 
   #outerScript(folder: string, { mountsEach }: Launcher): string {
-    const { stateFile, writable, apiAddresses } = this.#options;
-    const missing = Object.keys(ownFolders).filter((path) => !existsSync(path));
-    const covered = [...Object.keys(ownFolders), ...missing.map(parentOf)];
+    const { stateFile, writable, apiAddresses, secondsMax } = this.#options;
     const mounts = mountsIn(readFileSync('/proc/self/mountinfo', 'utf8'));
     const top = machineEntries().flatMap(({ name, isFolder }) => (isFolder === true ? [name] : []));
     return outerScript({
@@ -130,8 +135,9 @@ export class Ground {
       cgroup: this.cgroup,
       writable,
       apiAddresses,
-      missing,
-      toProtect: mountsToProtect(mountsEach ? withTopFolders(mounts, top) : mounts, covered),
+      secondsMax,
+      addMissing: prepareMissingFolders(Object.keys(ownFolders), mounts, folder),
+      toProtect: mountsToProtect(mountsEach ? withTopFolders(mounts, top) : mounts),
     });
   }
 
@@ -144,7 +150,10 @@ export class Ground {
     return join(this.#options.folder, 'log');
   }
 
-  #lastWords(): string {
-    return existsSync(this.#logFile) ? (readFileSync(this.#logFile, 'utf8').trimEnd().split('\n').at(-1) ?? '') : '';
+  /** Programs such as mount name the cause before their last line. */
+  #logEnd(): string {
+    const lines = existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8').split('\n') : [];
+    const telling = lines.map((line) => line.trim()).filter((line) => line !== '' && !line.startsWith('dmesg(1)'));
+    return telling.slice(-logLinesMax).join(' ');
   }
 }

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import {
   closeSync,
   existsSync,
@@ -10,10 +11,12 @@ import {
   readlinkSync,
 } from 'node:fs';
 import { symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { enterAgentsCgroup } from '../../base/cgroup-mounts.ts';
 import { sleep } from '../../base/clock.ts';
 import { processStateOf } from '../../base/process-table.ts';
+import { ociRuntimePaths } from '../../base/programs.ts';
+import { nodesContainer } from './cgroup-scripts.ts';
 import { containerOfMachine } from './container-of-machine.ts';
 import type { MachineEntry } from './container-of-machine.ts';
 import { childOf } from './process-numbers.ts';
@@ -103,7 +106,7 @@ export const machineEntries = (): MachineEntry[] =>
   });
 
 /** On some systems, only certain programs may create user namespaces. There the nodes run in a container that sees the whole machine. */
-const byOciRuntime = (program: string): Launcher => ({
+const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => ({
   name: program,
   mountsEach: true,
   async launch(folder, logFile) {
@@ -113,7 +116,10 @@ const byOciRuntime = (program: string): Launcher => ({
     for (const { name, link } of links) symlinkSync(link, join(bundle, 'rootfs', name));
     writeFileSync(join(bundle, 'config.json'), JSON.stringify(config));
     const pidFile = join(folder, 'pid');
-    const words = [program, '--root', join(folder, 'oci'), 'run', '--pid-file', pidFile, '--bundle', bundle, 'nodes'];
+    // nodes make their own cgroups
+    const cgroups = basename(program) === 'crun' ? ['--cgroup-manager=disabled'] : [];
+    const command = ['run', '--pid-file', pidFile, '--bundle', bundle, `${nodesContainer}-${randomUUID()}`];
+    const words = [...prefix, program, '--root', join(folder, 'oci'), ...cgroups, ...command];
     const { pid: watcher, go } = await start(words, folder, logFile);
     go();
     return { watcher, pid: () => (existsSync(pidFile) ? Number(readFileSync(pidFile, 'utf8')) : undefined) };
@@ -145,6 +151,6 @@ export const launchers = (isRoot: boolean): readonly Launcher[] => {
     ? prefixes.map(asRoot)
     : [
         ...prefixes.map(asUser),
-        ...['/usr/bin/crun', '/usr/sbin/runc'].filter((path) => existsSync(path)).map(byOciRuntime),
+        ...prefixes.flatMap((prefix) => ociRuntimePaths().map((program) => byOciRuntime(program, prefix))),
       ];
 };

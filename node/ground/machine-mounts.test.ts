@@ -12,9 +12,11 @@ const mountinfo = `26 32 0:24 / /proc rw,relatime - proc proc rw
 `;
 
 void t.test('mountsToProtect finds the mounts that a node could write to', (t) => {
-  t.same(mountsToProtect(mountsIn(mountinfo), ['/run']), [
+  t.same(mountsToProtect(mountsIn(mountinfo)), [
     { path: '/', options: 'ro,relatime' },
     { path: '/home/my disk', options: 'ro,nosuid,nodev' },
+    { path: '/run', options: 'ro,nosuid' },
+    { path: '/run/user/1000', options: 'ro,nosuid' },
     { path: '/mnt', options: 'ro,noexec' },
   ]);
   t.end();

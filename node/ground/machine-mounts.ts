@@ -15,7 +15,7 @@ export const isBelow = (path: string, folder: string): boolean => path.startsWit
 export const outermost = (folders: readonly string[]): string[] =>
   [...new Set(folders)].filter((folder) => !folders.some((other) => isBelow(folder, other)));
 
-const isAtOrBelow = (path: string, folder: string): boolean => path === folder || isBelow(path, folder);
+export const isAtOrBelow = (path: string, folder: string): boolean => path === folder || isBelow(path, folder);
 
 /** Reads the text of /proc/self/mountinfo. If a path has several mounts, only the last is visible. */
 export function mountsIn(text: string): MachineMount[] {
@@ -39,13 +39,10 @@ export function withTopFolders(mounts: readonly MachineMount[], names: readonly 
 /** The kernel's own folders, which containers need unchanged. */
 const ofKernel = ['/proc', '/sys', '/dev'];
 
-/**
- * Returns the mounts to make read-only, so that a node cannot change this machine. `covered` are folders that a node replaces by its own.
- */
-export const mountsToProtect = (mounts: readonly MachineMount[], covered: readonly string[]): MachineMount[] =>
+/** Returns the mounts to make read-only, so that a node cannot change this machine. */
+export const mountsToProtect = (mounts: readonly MachineMount[]): MachineMount[] =>
   mounts.flatMap(({ path, options }) => {
     const words = options.split(',');
-    const isHidden = [...ofKernel, ...covered].some((folder) => isAtOrBelow(path, folder));
-    if (isHidden || words.includes('ro')) return [];
+    if (ofKernel.some((folder) => isAtOrBelow(path, folder)) || words.includes('ro')) return [];
     return [{ path, options: ['ro', ...words.filter((word) => word !== 'rw')].join(',') }];
   });

@@ -130,13 +130,14 @@ export function nodeFirstScript({ name, cgroup, folder, files, kept, nameserver 
         const target = shellQuote(`${source}${each.slice(path.length)}`);
         return [`mkdir -p ${target}`, `mount --rbind ${shellQuote(each)} ${target}`];
       }),
-      `mount --rbind ${shellQuote(source)} ${path}`,
+      `[ ! -d ${path} ] || mount --rbind ${shellQuote(source)} ${path}`, // some machines have no /opt
     ];
   });
   return [
     'set -e',
+    'unset XTABLES_LOCKFILE',
     'mount -t proc proc /proc',
-    `hostname ${name} || echo ${name} >/proc/sys/kernel/hostname || :`, // the second way is for root
+    `hostname ${name} 2>/dev/null || echo ${name} >/proc/sys/kernel/hostname || :`, // the second way is for root
     tellUnreachable,
     resolver.before,
     ...covers,

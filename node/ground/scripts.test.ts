@@ -21,7 +21,7 @@ const outer = {
   cgroup: 'kuorum-1',
   writable: [data, '/tmp/images', `${data}/more`],
   apiAddresses: ['10.95.0.1', 'fd00:10:95::1'],
-  missing: ['/var/lib/kubelet', '/etc/cni', '/opt/cni'],
+  addMissing: [],
   toProtect: [{ path: '/', options: 'ro,relatime' }],
 };
 

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { promisify } from 'node:util';
+import { isInstalled } from '../../base/programs.ts';
 import { subordinateLines } from './subordinate-lines.ts';
 import type { SubordinateLine } from './subordinate-lines.ts';
 
@@ -49,7 +50,9 @@ function textOf(path: string): string {
 export function ownIds(): OwnIds {
   const { uid, gid, username } = userInfo();
   const names = [username, String(uid)];
-  const [uids, gids] = ['/etc/subuid', '/etc/subgid'].map((path) => subordinateIds(textOf(path), names));
+  // some systems give each user such ids, but not the programs that map them
+  const files = isInstalled('newuidmap') ? ['/etc/subuid', '/etc/subgid'] : [];
+  const [uids, gids] = files.map((path) => subordinateIds(textOf(path), names));
   return { uid, gid, uids, gids };
 }
 

@@ -12,7 +12,7 @@ import {
   type ServiceWorld,
 } from './kernel-services.ts';
 import { policiesFrame } from './policy-iptables.ts';
-import { hasNft, isInstalled, runNft, type RunNft } from './nft.ts';
+import { hasIptables, hasNft, runNft, type RunNft } from './nft.ts';
 
 export type ProxyMode = 'nftables' | 'iptables';
 
@@ -65,7 +65,7 @@ export interface BackendOptions extends Omit<KernelServicesOptions, 'run'> {
 /** Returns the best way that is installed. */
 export function installedMode(): ProxyMode | 'userspace' {
   if (hasNft()) return 'nftables';
-  return isInstalled('iptables-restore') ? 'iptables' : 'userspace';
+  return hasIptables() ? 'iptables' : 'userspace';
 }
 
 /** Chooses what makes Services answer: rules of nftables, else rules of iptables, else this process. */

@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { searchPath } from '../../base/programs.ts';
 import type { Family } from './endpoint-places.ts';
 import { hookLines, noRules, readSaved, restoreScript } from './iptables-script.ts';
 import type { IptablesFrame, IptablesRules } from './iptables-script.ts';
-import { searchPath } from './nft.ts';
 
 /** The longest transaction. Rules grow when they become messages to the kernel. */
 const bytesMax = 24_000;

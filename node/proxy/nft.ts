@@ -1,30 +1,27 @@
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { isInstalled, nftFromInput, searchPath } from '../../base/programs.ts';
 
 /** Runs one transaction. Rejects with nft's error message. */
 export type RunNft = (script: string) => Promise<string>;
 
 const errorBytesMax = 500;
 const program = 'nft';
-/** Adds the folders in which Debian and others have nft, which only root has in its PATH. */
-export const searchPath = (): string => `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`;
 
-export const isInstalled = (name: string): boolean =>
-  searchPath()
-    .split(':')
-    .some((folder) => existsSync(join(folder, name)));
+/** Names the programs whose rules this machine's kernel has refused in a trial, such as `nft,iptables`. A node does without them. */
+export const refusedVariable = 'KUORUM_REFUSED_RULES';
+const isRefused = (name: string): boolean => process.env[refusedVariable]?.split(',').includes(name) === true;
 
-export const hasNft = (): boolean => isInstalled(program);
+export const hasNft = (): boolean => isInstalled(program) && !isRefused(program);
+export const hasIptables = (): boolean => isInstalled('iptables-restore') && !isRefused('iptables');
 
 /** True if the kernel can lead connections to Services. Otherwise a process forwards them, which is slower, and NetworkPolicies have no effect. */
-export const hasServiceRules = (): boolean => hasNft() || isInstalled('iptables-restore');
+export const hasServiceRules = (): boolean => hasNft() || hasIptables();
 
 /** Runs nft in this process' network namespace. */
 export const runNft: RunNft = (script) =>
   new Promise((resolve, reject) => {
     const env = { ...process.env, PATH: searchPath() };
-    const child = spawn(program, ['-f', '-'], { env, stdio: ['pipe', 'pipe', 'pipe'] });
+    const child = spawn('sh', ['-c', nftFromInput], { env, stdio: ['pipe', 'pipe', 'pipe'] });
     const [output, errors]: [Buffer[], Buffer[]] = [[], []];
     child.stdout.on('data', (chunk: Buffer) => output.push(chunk));
     child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
+import { mountEnvironment, searchPath } from '../../base/programs.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 
 export interface ProgramOptions {
@@ -56,7 +57,7 @@ class ProgramStarter {
 
   #running(): ChildProcess {
     if (this.#shell !== undefined) return this.#shell;
-    const env = { LC_ALL: 'C', SHELL: '/bin/sh', PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin:/usr/bin:/bin` };
+    const env = { LC_ALL: 'C', SHELL: '/bin/sh', PATH: searchPath(), ...mountEnvironment };
     const shell = spawn('/bin/sh', ['-s'], { stdio: ['pipe', 'pipe', 'ignore'], env });
     let text = '';
     shell.stdout.setEncoding('latin1').on('data', (chunk: string) => {

@@ -34,7 +34,8 @@ sigreturn socketcall socketpair splice stat stat64 statfs statfs64 statx symlink
 sysinfo tee tgkill time timer_create timer_delete timer_getoverrun timer_gettime timer_gettime64 timer_settime
 timer_settime64 timerfd_create timerfd_gettime timerfd_gettime64 timerfd_settime timerfd_settime64 times tkill truncate
 truncate64 ugetrlimit umask uname unlink unlinkat utime utimensat utimensat_time64 utimes vfork vmsplice wait4 waitid
-waitpid write writev`;
+waitpid write writev getxattrat listxattrat removexattrat setxattrat listmount statmount lsm_get_self_attr
+lsm_list_modules lsm_set_self_attr mseal uretprobe`;
 
 /** By the capability that brings them. */
 const allowedWith: Readonly<Record<string, string>> = {
@@ -71,7 +72,13 @@ const allow = (names: string, more: Partial<OciSeccompRule> = {}): OciSeccompRul
   ...more,
 });
 
-const vsockFamily = 40;
+const [algFamily, vsockFamily] = [38, 40];
+/** All families of sockets but these two. They are ranges, because runc joins several conditions on one argument with "or". */
+const socketFamilies = [
+  { op: 'SCMP_CMP_LT', value: algFamily },
+  { op: 'SCMP_CMP_EQ', value: algFamily + 1 },
+  { op: 'SCMP_CMP_GT', value: vsockFamily },
+];
 /** personalities of Linux and of 32-bit programs, with and without fixed addresses; the last one asks for the present one */
 const personalities = [0, 0x8, 0x20000, 0x20008, 0xffffffff];
 /** the flags of clone(2) that make namespaces */
@@ -89,7 +96,7 @@ export function defaultSeccompProfile(capabilities: readonly string[], architect
     ...(architectures[architecture] && { architectures: architectures[architecture] }),
     syscalls: [
       allow(allowed),
-      allow('socket', { args: [{ index: 0, value: vsockFamily, op: 'SCMP_CMP_NE' }] }),
+      ...socketFamilies.map((range) => allow('socket', { args: [{ index: 0, ...range }] })),
       ...personalities.map((value) => allow('personality', { args: [{ index: 0, value, op: 'SCMP_CMP_EQ' }] })),
       ...(own === undefined ? [] : [allow(own)]),
       ...extra.map((names) => allow(names)),

@@ -2,6 +2,9 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { sleep } from '../../../base/clock.ts';
+import { installCommand } from '../../../base/install-command.ts';
+import { isInstalled } from '../../../base/programs.ts';
+import { shellQuote } from '../../../base/shell-quote.ts';
 
 const run = promisify(execFile);
 
@@ -10,18 +13,19 @@ export interface TerminalSize {
   readonly height: number;
 }
 
-const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
-
 /**
  * The command with a terminal of its own, by script(1), which passes all keys on to that of the container. The terminal's name is in
  * `nameFile` once it does.
  */
-export const withTerminal = (command: readonly string[], nameFile: string): string[] => [
-  'script',
-  '-qefc',
-  `stty raw -echo; tty >${quoted(nameFile)}; exec ${command.map(quoted).join(' ')}`,
-  '/dev/null',
-];
+export function withTerminal(command: readonly string[], nameFile: string): string[] {
+  if (!isInstalled('script')) {
+    throw new Error(
+      `terminals need the program script on the node's machine. Run \`${installCommand('bsdutils', undefined, false)}\``,
+    );
+  }
+  const inside = `stty raw -echo; tty >${shellQuote(nameFile)}; exec ${command.map(shellQuote).join(' ')}`;
+  return ['script', '-qefc', inside, '/dev/null'];
+}
 
 const nameAttempts = 250;
 

@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
-import { access, constants, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../../base/message-of.ts';
+import { ociRuntimePaths, programPaths } from '../../../base/programs.ts';
 import { newId } from '../new-id.ts';
 import { emptyContainer } from './empty-container.ts';
 import { Cgroups } from './cgroups.ts';
@@ -12,20 +13,9 @@ import type { OciRuntime } from './oci-runtime.ts';
 
 const run = promisify(execFile);
 
-const folders = ['/usr/bin', '/usr/sbin', '/usr/local/bin', '/usr/local/sbin'];
-const pathsOf = (name: string): string[] => folders.map((folder) => join(folder, name));
-
-/** crun needs a fifth of the time and memory. With version 1 of cgroups, only runc can tell whether a container's memory was used up. */
+/** With version 1 of cgroups, only runc can tell whether a container's memory was used up. */
 const candidatesFor = (cgroups: Cgroups): string[] =>
-  cgroups.areThere && !cgroups.isUnified
-    ? [...pathsOf('runc'), ...pathsOf('crun')]
-    : [...pathsOf('crun'), ...pathsOf('runc')];
-
-const canRun = (path: string): Promise<boolean> =>
-  access(path, constants.X_OK).then(
-    () => true,
-    () => false,
-  );
+  cgroups.areThere && !cgroups.isUnified ? ['runc', 'crun'].flatMap(programPaths) : ociRuntimePaths();
 
 /** Makes a container and removes it. Throws what the OCI runtime says against it. */
 async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
@@ -47,11 +37,10 @@ async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
 }
 
 /** The machine's OCI runtime, found by trying. Throws where none works here, with the reasons. */
-export async function findOciRuntime(paths?: readonly string[]): Promise<OciRuntime> {
+export async function findOciRuntime(): Promise<OciRuntime> {
   const cgroups = await Cgroups.ofMachine();
   const refused: string[] = [];
-  for (const path of paths ?? candidatesFor(cgroups)) {
-    if (!(await canRun(path))) continue;
+  for (const path of candidatesFor(cgroups)) {
     try {
       const { stdout } = await run(path, ['--version']);
       const name = path.slice(path.lastIndexOf('/') + 1);

@@ -1,0 +1,34 @@
+import { accessSync, constants, realpathSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+
+/** Adds the folders of administrators' programs, which only root has in its PATH on Debian and others. */
+export const searchPath = (): string =>
+  `${process.env['PATH'] ?? '/usr/local/bin'}:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`;
+
+export const searchFolders = (): string[] => [...new Set(searchPath().split(':').filter(isAbsolute))];
+
+/** Returns the paths of all different programs with this name, in the order of `searchPath`. */
+export function programPaths(name: string): string[] {
+  const byFile = new Map<string, string>();
+  for (const path of searchFolders().map((folder) => join(folder, name))) {
+    try {
+      accessSync(path, constants.X_OK);
+      const file = realpathSync(path);
+      if (!byFile.has(file)) byFile.set(file, path);
+    } catch {
+      // the next folder may have it
+    }
+  }
+  return [...byFile.values()];
+}
+
+export const isInstalled = (name: string): boolean => programPaths(name).length > 0;
+
+/** crun comes first, because it needs a fifth of runc's time and memory. */
+export const ociRuntimePaths = (): string[] => ['crun', 'runc'].flatMap(programPaths);
+
+/** Since util-linux 2.39, mount(8) uses fsconfig(2), which takes only 256 bytes for all layers of an overlay. mount(2) takes a page. */
+export const mountEnvironment = { LIBMOUNT_FORCE_MOUNT2: 'always' } as const;
+
+/** A shell command that runs the rules on its input. Node.js gives programs a socket as input, which nft 1.0.9 refuses. */
+export const nftFromInput = 'cat | nft -f -';

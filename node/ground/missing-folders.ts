@@ -1,0 +1,61 @@
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { isBelow } from './machine-mounts.ts';
+import type { MachineMount } from './machine-mounts.ts';
+
+/** fstab(5) writes a space as \040. */
+const escaped = (path: string): string =>
+  path.replace(/[ \t\n\\#]/g, (sign) => `\\${sign.charCodeAt(0).toString(8).padStart(3, '0')}`);
+
+/** Gives `copy` a place for each entry of `parent`, and returns the lines of an fstab that mount the entries there. */
+const placesFor = (parent: string, copy: string): string[] =>
+  readdirSync(parent, { withFileTypes: true }).flatMap((entry) => {
+    const [source, place] = [join(parent, entry.name), join(copy, entry.name)];
+    if (entry.isSymbolicLink()) {
+      symlinkSync(readlinkSync(source), place);
+      return [];
+    }
+    if (entry.isDirectory()) mkdirSync(place, { recursive: true });
+    else writeFileSync(place, '');
+    return [`${escaped(source)} ${escaped(place)} none rbind,nofail\n`];
+  });
+
+/**
+ * Prepares `folder`, and returns the commands that let those of the `wanted` folders appear that this machine lacks. They run in `folder`,
+ * in a mount namespace, and the machine stays unchanged.
+ *
+ * An overlay adds a folder to its parent. But an overlay does not show mounts below the parent, such as Docker's in /var/lib, and in a user
+ * namespace the kernel refuses it for that reason. Such a parent is put together from its entries.
+ */
+export function prepareMissingFolders(
+  wanted: readonly string[],
+  mounts: readonly MachineMount[],
+  folder: string,
+): string[] {
+  const missing = wanted.filter((path) => !existsSync(path) && existsSync(dirname(path)));
+  return [...new Set(missing.map(dirname))].flatMap((named, i) => {
+    const [parent, name] = [realpathSync(named), `missing-${i}`];
+    const copy = join(folder, name);
+    const added = missing.filter((path) => dirname(path) === named).map((path) => join(copy, basename(path)));
+    for (const path of [copy, ...added]) {
+      mkdirSync(path);
+      chmodSync(path, 0o755);
+    }
+    const quoted = shellQuote(parent);
+    if (!mounts.some(({ path }) => isBelow(path, parent))) {
+      return [`mount -t overlay -o lowerdir=${name}:${quoted} overlay ${quoted}`];
+    }
+    writeFileSync(`${copy}.fstab`, placesFor(parent, copy).join(''));
+    return [`mount --all --fstab ${name}.fstab`, `mount --rbind ${name} ${quoted}`];
+  });
+}
