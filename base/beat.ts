@@ -73,7 +73,9 @@ export class Beat {
   #wakeAt(at: number): void {
     clearTimeout(this.#timer);
     this.#timerAt = at;
-    this.#timer = setTimeout(() => this.#fire(), Math.max(1, Math.ceil(at * beatMs - this.#nowMs())));
+    // input that arrived during a stall goes first, because some tasks look for silent peers
+    const fire = (): void => void setImmediate(() => this.#fire());
+    this.#timer = setTimeout(fire, Math.max(1, Math.ceil(at * beatMs - this.#nowMs())));
     this.#hold();
   }
 

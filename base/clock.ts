@@ -8,7 +8,7 @@ export interface Clock {
   nowMs(): number;
   /** never goes back; for measuring and for timeouts */
   monotonicMs(): number;
-  /** runs `action` once after `delayMs`; returns a function that cancels it */
+  /** runs `action` once after `delayMs`, and after the input that has arrived by then; returns a function that cancels it */
   after(delayMs: number, action: () => void): () => void;
   /** runs `action` every `periodMs` until cancelled; the first run may be slightly late */
   every(periodMs: number, action: () => void): () => void;
@@ -59,6 +59,20 @@ export function advanceWallClock(byMs: number): void {
   for (const listener of advanceListeners) listener(byMs);
 }
 
+/**
+ * Node.js runs timers before it reads sockets, so after a stall a timeout would overtake an answer that has already arrived. This timer lets
+ * the answer go first. With `holds`, it keeps the process alive.
+ */
+export function startTimer(delayMs: number, action: () => void, holds = true): () => void {
+  let due: NodeJS.Immediate | undefined;
+  const timer = setTimeout(() => (due = setImmediate(action)), delayMs);
+  if (!holds) timer.unref();
+  return () => {
+    clearTimeout(timer);
+    clearImmediate(due);
+  };
+}
+
 export const systemClock: Clock = {
   ...clocks,
   nowMs: () => clocks.nowMs() + aheadMs,
@@ -67,10 +81,7 @@ export const systemClock: Clock = {
     advanceListeners.add(action);
     return () => advanceListeners.delete(action);
   },
-  after(delayMs, action) {
-    const timer = setTimeout(action, delayMs);
-    return () => clearTimeout(timer);
-  },
+  after: startTimer,
   every(periodMs, action) {
     if (Beat.suits(periodMs)) return beat.every(periodMs, action);
     const timer = setInterval(action, periodMs);

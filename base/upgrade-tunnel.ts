@@ -4,6 +4,7 @@ import type { Agent, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { limitTime } from './timeout.ts';
 
 export interface UpgradeRequest {
   readonly url: URL;
@@ -50,7 +51,7 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
       Object.entries(headers).map(([name, value]) => [name, typeof value === 'string' ? value : [...value]]),
     );
     const call = send(url, { method, headers: own, agent, ...(lookup && { lookup }), ...tls });
-    call.setTimeout(timeoutMs, () => call.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+    const answered = limitTime(call, timeoutMs);
     const giveUp = (): void => void call.destroy(new Error('nobody waits for the answer any more'));
     signal?.addEventListener('abort', giveUp, { once: true });
     const forget = (): void => signal?.removeEventListener('abort', giveUp);
@@ -61,13 +62,12 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
     });
     call.once('upgrade', (answer, socket, head) => {
       forget();
-      call.setTimeout(0);
-      socket.setTimeout(0);
+      answered();
       socket.on('error', () => socket.destroy()); // until the caller can add its own listener
       resolve({ kind: 'upgraded', answer, socket, head });
     });
     call.once('response', (body) => {
-      call.setTimeout(0);
+      answered();
       // the body may never end, and the reader may leave
       body.once('close', forget);
       resolve({ kind: 'answered', code: body.statusCode ?? 502, headers: body.headers, body });

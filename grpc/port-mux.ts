@@ -138,9 +138,7 @@ export class PortMux {
     });
     socket.setNoDelay(true);
     socket.on('error', () => {}); // 'close' follows
-    // after a pause of this process, the first bytes may already be waiting, so read them first
-    const destroySilent = (): void => void (this.#undecided.has(socket) && socket.destroy());
-    const silence = systemClock.after(handshakeMs, () => systemClock.soon(destroySilent));
+    const silence = systemClock.after(handshakeMs, () => socket.destroy());
     const decided = (): void => {
       silence();
       this.#undecided.delete(socket);

@@ -33,6 +33,11 @@ const rules: readonly Rule[] = [
     what: 'reads the clock outside base/',
     except: (file) => outsideProduct(file) || file === browserClock,
   },
+  {
+    pattern: /\bAbortSignal\.timeout\(/,
+    what: 'may overtake an answer after a stall; use timeoutSignal',
+    except: (file) => outsideProduct(file) || file.startsWith('library/testkit/'),
+  },
   { pattern: /\bMath\.random\(/, what: 'rolls dice outside base/', except: outsideProduct },
   { pattern: /\b(TODO|FIXME|XXX)\b/, what: 'a mark of unfinished work', except: (file) => file.startsWith('tools/') },
   {

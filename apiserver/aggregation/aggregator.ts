@@ -5,6 +5,7 @@ import { nextRound, rfc3339, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { APIService, APIServiceCondition } from '../../api/types/apiregistration-v1.ts';
 import type { APIResourceList } from '../../api/types/meta-v1.ts';
+import { timeoutSignal } from '../../base/timeout.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { LiveObjects } from '../flowcontrol/flow-controller.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -188,7 +189,7 @@ export class Aggregator {
         method: 'GET',
         body: null,
         headers: { accept: 'application/json', ...userHeaders(ownUser) },
-        signal: AbortSignal.any([AbortSignal.timeout(askTimeoutMs), this.#ended.signal]),
+        signal: AbortSignal.any([timeoutSignal(askTimeoutMs), this.#ended.signal]),
         timeoutMs: askTimeoutMs,
       });
       const text = (await readAtMost(answer.body, answerBytesMax, tooLong)).toString();

@@ -7,6 +7,7 @@ import {
   type JWTVerifyGetKey,
   type JWTVerifyOptions,
 } from 'jose';
+import { timeoutSignal } from '../../base/timeout.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { Destination } from '../egress/egress-selector.ts';
 import { HttpAgent } from '../egress/http-agent.ts';
@@ -93,7 +94,7 @@ export class IssuerKeys {
   async #discover(): Promise<RemoteKeys> {
     const { issuer, discoveryUrl } = this.#place;
     const url = discoveryUrl ?? `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
-    const signal = AbortSignal.timeout(requestTimeoutMs);
+    const signal = timeoutSignal(requestTimeoutMs);
     const response = await this.#agent.fetch(url, { redirect: 'error', signal });
     if (!response.ok) throw new Error(`oidc: ${url} answered ${response.status}`);
     const { issuer: named, jwks_uri: keysUrl } = (await response.json()) as { issuer?: string; jwks_uri?: string };

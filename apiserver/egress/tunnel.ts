@@ -2,6 +2,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { isIPv6, type Socket } from 'node:net';
 import { messageOf } from '../../base/message-of.ts';
+import { limitTime } from '../../base/timeout.ts';
 import { allowPartialTrustChain } from '../../base/trusted-certificates.ts';
 import { connectUnix } from '../../base/unix-socket.ts';
 import type { ConnectProxy } from './egress-selector.ts';
@@ -32,7 +33,7 @@ export function openTunnel(
   const send = 'tls' in proxy ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
     const call = send({ method: 'CONNECT', path: authority, headers: { host: authority }, ...placeOf(proxy) });
-    call.setTimeout(timeoutMs, () => call.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+    const answered = limitTime(call, timeoutMs);
     call.on('error', (error) =>
       reject(new Error(`dialing proxy ${name} failed: ${messageOf(error)}`, { cause: error })),
     );
@@ -43,7 +44,7 @@ export function openTunnel(
         ),
       );
     call.once('connect', (answer, socket, head) => {
-      socket.setTimeout(0);
+      answered();
       socket.on('error', () => {}); // it may fail before the caller listens
       if (answer.statusCode !== 200) {
         socket.destroy();

@@ -5,6 +5,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { linkedAbort } from '../../base/linked-abort.ts';
+import { startTimeout } from '../../base/timeout.ts';
 import { allowPartialTrustChain } from '../../base/trusted-certificates.ts';
 import { unbracketed, type Egress } from './egress.ts';
 import type { HostPort } from './service-endpoints.ts';
@@ -117,7 +118,7 @@ export class WebhookClient {
     const { controller, unlink } = linkedAbort([this.#ended.signal]);
     const { signal } = controller;
     const onTimeout = (): void => controller.abort(new WebhookCallFailure('context deadline exceeded'));
-    const cancel = systemClock.after(timeoutMs, onTimeout);
+    const cancel = startTimeout(timeoutMs, onTimeout);
     try {
       for (let retries = 0; ; retries++) {
         const answer = await this.#post(target, body, timeoutMs, signal);

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
+import { startTimeout } from '../../base/timeout.ts';
 import { etcdCoreProto } from '../../proto/etcd.ts';
 import { loadProto } from '../../proto/load.ts';
-import { RunningTimeout } from './running-timeout.ts';
 import type { EtcdStream, EtcdTransport, StreamListener } from './etcd-transport.ts';
 
 export const etcdWire = loadProto(etcdCoreProto);
@@ -70,16 +70,19 @@ export class EtcdChannel {
   }
 
   async #ping(): Promise<boolean> {
-    let patience: RunningTimeout | undefined;
+    let cancel = (): void => {};
     try {
       const answer = this.unary(statusMethod, statusRequest.encode({}), pingTimeoutMsMax);
       // A member in this process answers at once. A timer would wake an idle process once more, even if it was cancelled.
       const turn = new Promise<undefined>((resolve) => systemClock.soon(() => resolve(undefined)));
       let bytes = await Promise.race([answer, turn]);
       if (bytes === undefined) {
-        patience = new RunningTimeout(pingTimeoutMs);
-        bytes = await Promise.race([answer, patience.over]);
+        const late = new Promise<undefined>(
+          (resolve) => (cancel = startTimeout(pingTimeoutMs, () => resolve(undefined))),
+        );
+        bytes = await Promise.race([answer, late]);
       }
+      if (bytes === undefined) return false;
       const status = statusResponse.decode(bytes);
       this.version = status.version;
       // a learner forwards no requests, so treat it as a member without a leader
@@ -89,7 +92,7 @@ export class EtcdChannel {
     } catch {
       return false;
     } finally {
-      patience?.cancel();
+      cancel();
     }
   }
 

@@ -1,5 +1,6 @@
 import { readAtMost } from '../../base/read-at-most.ts';
 import type { Clock } from '../../base/clock.ts';
+import { timeoutSignal } from '../../base/timeout.ts';
 import type { KubeletConnections } from '../kubelet/kubelet-connections.ts';
 import { kubeletReading } from './kubelet-reading.ts';
 import type { KubeletReading } from './kubelet-reading.ts';
@@ -12,7 +13,7 @@ const timeoutMs = 5_000;
 export async function readKubelet(kubelets: KubeletConnections, node: string, clock: Clock): Promise<KubeletReading> {
   const location = await kubelets.locate(node);
   const { statusCode, body } = await kubelets.ask(location, '/metrics/resource', {
-    signal: AbortSignal.timeout(timeoutMs),
+    signal: timeoutSignal(timeoutMs),
   });
   const answer = await readAtMost(
     body as AsyncIterable<Uint8Array>,

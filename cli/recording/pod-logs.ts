@@ -1,5 +1,6 @@
 import { isReady } from '../../api/meta/conditions.ts';
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.ts';
+import { timeoutSignal } from '../../base/timeout.ts';
 import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
@@ -54,7 +55,7 @@ export async function podLogs(client: KubeClient): Promise<RecordedFile[]> {
   const readNext = async (): Promise<void> => {
     for (let next = wanted.shift(); next !== undefined; next = wanted.shift()) {
       const text = await client
-        .request<unknown>('GET', next.url, undefined, AbortSignal.timeout(patienceMs))
+        .request<unknown>('GET', next.url, undefined, timeoutSignal(patienceMs))
         .catch(() => undefined);
       if (typeof text !== 'string' || text === '') continue;
       files.push({ path: next.path, content: lastPart(Buffer.from(text), containerBytesMax) });

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { connect, isIPv6 } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 import { stampOf } from '../../base/file-stamp.ts';
+import { limitTime } from '../../base/timeout.ts';
 import { failureOf, framed, idOf, isTruncated, messageReader, withId } from '../../node/boundary/dns-message.ts';
 import { parseResolvConf } from '../../node/kubelet/dns-config.ts';
 
@@ -38,7 +39,7 @@ const byUdp: Ask = (query, server) =>
 const byTcp: Ask = (query, server) =>
   new Promise((resolve, reject) => {
     const socket = connect({ host: server, port: dnsPort });
-    socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`${server} does not answer`)));
+    limitTime(socket, timeoutMs, `${server} does not answer`);
     socket.on('error', reject);
     socket.once('close', () => reject(new Error(`${server} ended the connection`)));
     socket.on(

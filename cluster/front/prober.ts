@@ -97,10 +97,7 @@ export class Prober {
       answer.resume();
       done(answer.statusCode);
     });
-    // this process may have been busy, so first read an answer that has arrived
-    const cancelTimeout = systemClock.after(timeoutMs, () =>
-      systemClock.soon(() => probe.destroy(new Error('no answer in time'))),
-    );
+    const cancelTimeout = systemClock.after(timeoutMs, () => probe.destroy(new Error('no answer in time')));
     probe.on('error', () => done(undefined));
     probe.end();
   }

@@ -7,6 +7,7 @@ import { sleep } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Random } from '../../base/random.ts';
+import { timeoutSignal } from '../../base/timeout.ts';
 import { Backoff } from '../../client/backoff.ts';
 import { encodeLogs, mediaTypes, rejectedIn } from './encode-logs.ts';
 import type { ExportSettings } from './export-settings.ts';
@@ -132,7 +133,7 @@ export class Collector {
           'content-length': body.length,
           ...(isGzipped && { 'content-encoding': 'gzip' }),
         },
-        signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+        signal: AbortSignal.any([signal, timeoutSignal(timeoutMs)]),
       });
       sent.on('response', (response) => void answerOf(response).then(resolve, reject));
       sent.on('error', reject);

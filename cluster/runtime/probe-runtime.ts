@@ -1,4 +1,5 @@
 import { createConnection } from 'node:net';
+import { startTimeout } from '../../base/timeout.ts';
 import { GrpcError, grpcCode } from '../../grpc/server.ts';
 import { messageOf } from '../../base/user-error.ts';
 
@@ -28,13 +29,16 @@ const socketProblems: Readonly<Record<string, RuntimeProblem>> = {
 /** Tries to connect. Resolves with the error's code, or undefined. */
 function connectError(path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket = createConnection({ path, timeout: timeoutMs });
+    const socket = createConnection({ path });
     const end = (code?: string): void => {
       socket.destroy();
       resolve(code);
     };
     socket.once('connect', () => end());
-    socket.once('timeout', () => end('ETIMEDOUT'));
+    socket.once(
+      'close',
+      startTimeout(timeoutMs, () => end('ETIMEDOUT')),
+    );
     socket.once('error', (error: NodeJS.ErrnoException) => end(error.code ?? 'unknown'));
   });
 }

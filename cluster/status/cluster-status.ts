@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import type { Node } from '../../api/types/core-v1.ts';
 import type { Lease } from '../../api/types/coordination-v1.ts';
+import { limitTime, timeoutSignal } from '../../base/timeout.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { leases, nodes } from '../../client/resources.ts';
@@ -110,14 +111,14 @@ function agentFor(ca: string): Agent {
 export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
   const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));
   return new Promise((resolve) => {
-    const probe = request({ host: '127.0.0.1', port, path: '/readyz', agent, timeout: timeoutMs }, (answer) => {
+    const probe = request({ host: '127.0.0.1', port, path: '/readyz', agent }, (answer) => {
       let body = '';
       answer.on('data', (chunk: Buffer) => (body += chunk.toString()));
       answer.on('end', () =>
         resolve(answer.statusCode === 200 ? undefined : `API server: ${body.trim().slice(0, 300)}`),
       );
     });
-    probe.on('timeout', () => probe.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+    limitTime(probe, timeoutMs);
     probe.on('error', (error) => resolve(`API server: ${error.message}`));
     probe.end();
   });
@@ -183,7 +184,7 @@ interface ApiView {
 }
 
 async function askApi(client: KubeClient): Promise<ApiView> {
-  const signal = AbortSignal.timeout(askTimeoutMs);
+  const signal = timeoutSignal(askTimeoutMs);
   const [nodeList, leaseList] = await Promise.all([
     client.resource<Node>(nodes).list({ signal, resourceVersion: '0' }),
     client.resource<Lease>(leases).list({ namespace: 'kube-system', signal }),

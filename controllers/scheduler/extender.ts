@@ -4,6 +4,7 @@ import { Agent as HttpAgent, request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
+import { timeoutSignal } from '../../base/timeout.ts';
 import type { ExtenderSettings } from './configuration/extender-settings.ts';
 import type { NodeInfo, PodInfo } from './framework.ts';
 
@@ -130,7 +131,7 @@ export class Extender {
     const url = `${urlPrefix.replace(/\/+$/, '')}/${verb}`;
     const send = url.startsWith('https:') ? httpsRequest : httpRequest;
     const headers = { 'Content-Type': 'application/json' };
-    const request = send(url, { method: 'POST', agent: this.#agent, headers, signal: AbortSignal.timeout(timeoutMs) });
+    const request = send(url, { method: 'POST', agent: this.#agent, headers, signal: timeoutSignal(timeoutMs) });
     request.end(JSON.stringify(body));
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     const answer = await readAtMost(response, answerBytesMax, tooLong);

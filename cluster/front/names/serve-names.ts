@@ -6,6 +6,7 @@ import { abort, joinSockets } from '../../../base/join-sockets.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
+import { timeoutSignal } from '../../../base/timeout.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import { silenceOf } from '../services/silence.ts';
@@ -106,7 +107,7 @@ export class NamedServices {
       const text = 'Only pages under .localhost and of 127.0.0.1 may send requests to Services here';
       throw new PageInstead({ status: 403, title: 'The request comes from a page of another site', text });
     }
-    const signal = AbortSignal.timeout(askTimeoutMs);
+    const signal = timeoutSignal(askTimeoutMs);
     const path = url.replace(/[?#].*$/s, '');
     let objects: NamedObjects = await this.#objects.get(signal);
     let route = nameRoute(host, path, objects);

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { timeoutSignal } from '../../../base/timeout.ts';
 import type { PullAuth } from './settings.ts';
 
 interface StoredLogin {
@@ -70,7 +71,7 @@ function loginIn({ auths = {} }: DockerConfig, repository: string): PullAuth | u
 async function askHelper(name: string, key: string): Promise<PullAuth | undefined> {
   const child = spawn(`docker-credential-${name}`, ['get'], {
     stdio: ['pipe', 'pipe', 'ignore'],
-    signal: AbortSignal.timeout(helperTimeoutMs),
+    signal: timeoutSignal(helperTimeoutMs),
   });
   child.stdin.on('error', () => {});
   child.stdin.end(key);

@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
+import { startTimeout } from '../../../base/timeout.ts';
 import { GrpcError, grpcCode } from '../../../grpc/server.ts';
 import type { ExecSyncResponse } from '../../cri/types.ts';
 import { ExecProcess } from './exec-process.ts';
@@ -31,7 +32,7 @@ export async function execSync(
     isLate = true;
     void process.kill();
   };
-  const cancel = timeoutMs > 0 ? clock.after(timeoutMs, kill) : () => {};
+  const cancel = timeoutMs > 0 ? startTimeout(timeoutMs, kill, clock) : () => {};
   try {
     const [exitCode, stdout, stderr] = await Promise.all([
       process.exitCode,
