@@ -11,7 +11,7 @@ import type { KubeClient, KubeObject, ResourceRef } from './types.ts';
 
 const queuedEventsMax = 500;
 const rememberedEventsMax = 2_000;
-/** As in client-go's spam filter, an object can have this many events at once, and one more every 5 minutes. */
+/** As in client-go's spam filter, an object can have this many events of each type at once, and one more every 5 minutes. */
 const burstPerObject = 25;
 const refillMs = 300_000;
 /** the time to send queued events after `stop`; then they are dropped */
@@ -86,7 +86,7 @@ class Recorder implements EventRecorder {
 
   event(ref: ResourceRef, object: KubeObject, type: EventType, reason: string, message: string): void {
     const { metadata } = object;
-    if (this.#stopped || !metadata?.name || !this.#spend(metadata.uid ?? metadata.name)) return;
+    if (this.#stopped || !metadata?.name || !this.#spend(`${metadata.uid ?? metadata.name} ${type}`)) return;
     const now = rfc3339(this.#clock.nowMs());
     const namespace = metadata.namespace ?? 'default';
     // Unique without random numbers: like in client-go, names end with the nanoseconds in hex.

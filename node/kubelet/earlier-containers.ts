@@ -10,8 +10,6 @@ export interface EarlierContainer {
   readonly startedAtMs: number;
   /** undefined if it ran */
   readonly end: { readonly atMs: number; readonly exitCode: number } | undefined;
-  readonly ready: boolean;
-  readonly started: boolean;
 }
 
 const idOf = (containerId = ''): string | undefined =>
@@ -23,22 +21,12 @@ function ended(container: Container, attempt: number, end: ContainerStateTermina
   const id = idOf(end.containerID);
   if (id === undefined) return [];
   const { startedAt, finishedAt, exitCode } = end;
-  return [
-    {
-      container,
-      attempt,
-      id,
-      startedAtMs: msOf(startedAt),
-      end: { atMs: msOf(finishedAt), exitCode },
-      ready: false,
-      started: false,
-    },
-  ];
+  return [{ container, attempt, id, startedAtMs: msOf(startedAt), end: { atMs: msOf(finishedAt), exitCode } }];
 }
 
 /** Returns a container's last run and the one before. While it waits for its next start, the last run is in `lastState`. */
 function runsOf(container: Container, status: ContainerStatus): EarlierContainer[] {
-  const { state = {}, lastState, restartCount, ready, started = false } = status;
+  const { state = {}, lastState, restartCount } = status;
   const id = idOf(status.containerID);
   const before = lastState?.terminated;
   if (state.waiting) return before ? ended(container, restartCount, before) : [];
@@ -46,7 +34,7 @@ function runsOf(container: Container, status: ContainerStatus): EarlierContainer
   if (state.terminated) return [...earlier, ...ended(container, restartCount, state.terminated)];
   if (state.running === undefined || id === undefined) return earlier;
   const startedAtMs = msOf(state.running.startedAt);
-  return [...earlier, { container, attempt: restartCount, id, startedAtMs, end: undefined, ready, started }];
+  return [...earlier, { container, attempt: restartCount, id, startedAtMs, end: undefined }];
 }
 
 /**

@@ -210,14 +210,13 @@ export class PodWorkers {
 
   /** Reads the pod from the runtime. A simulated one from a snapshot continues first. */
   async #observe(record: PodRecord): Promise<ObservedPod> {
-    const { cri, actions, probes } = this.#options;
+    const { cri, actions } = this.#options;
     const observed = await observePod(cri, record.uid);
     const { pod, admitted, deleted } = record;
     const isNew = pod !== undefined && !admitted && !deleted && observed.sandboxes.length === 0;
     if (!isNew || pod.metadata?.deletionTimestamp !== undefined) return observed;
     const earlier = await actions.resume(record, pod);
     if (earlier.length === 0) return observed;
-    for (const { id, ready, started } of earlier) probes.resume(id, { ready, started });
     return observePod(cri, record.uid);
   }
 

@@ -32,12 +32,24 @@ const probeOf: Record<ProbeKind, (container: Container) => Probe | undefined> = 
   readiness: (container) => container.readinessProbe,
 };
 
+/** Kubernetes first probes a container about a second after its start. An earlier probe may succeed, but its failure is repeated quietly. */
+const earlyMs = 1000;
+/** Timers may fire this much too early. */
+const slackMs = 50;
+
+const periodMsOf = ({ periodSeconds = 10 }: Probe): number => periodSeconds * 1000;
+
+/** Kubernetes' probes tick from the pod's start, so a container has about a period before a failure counts. */
+const countsFromMs = (probe: Probe, startedMs: number): number =>
+  startedMs + ((probe.initialDelaySeconds ?? 0) * 1000 || periodMsOf(probe));
+
+const firstMsOf = ({ kind, probe }: Worker, startedMs: number): number =>
+  kind === 'liveness' ? countsFromMs(probe, startedMs) : startedMs + (probe.initialDelaySeconds ?? 0) * 1000;
+
 /** Runs the probes of running containers, each with its own period. */
 export class ProbeManager {
   readonly #options: ProbeManagerOptions;
   readonly #watched = new Map<string, Watched>();
-  /** until the probes start */
-  readonly #earlier = new Map<string, Pick<ProbeResults, 'started' | 'ready'>>();
 
   constructor(options: ProbeManagerOptions) {
     this.#options = options;
@@ -46,7 +58,8 @@ export class ProbeManager {
   /** Returns the results. A missing probe counts as successful. */
   results(containerId: string): ProbeResults {
     const workers = this.#watched.get(containerId)?.workers;
-    const { startup, liveness, readiness } = workers ?? {};
+    if (workers === undefined) return { started: false, ready: false, live: true };
+    const { startup, liveness, readiness } = workers;
     const started = startup?.state.ok ?? true;
     const startable = !startup || !startupFailed(startup.state, startup.probe);
     return {
@@ -56,12 +69,7 @@ export class ProbeManager {
     };
   }
 
-  /** Starts the probes of a container with earlier results, so that a ready one stays ready. */
-  resume(containerId: string, results: Pick<ProbeResults, 'started' | 'ready'>): void {
-    this.#earlier.set(containerId, results);
-  }
-
-  /** Starts the probes of a running container, unless they run already. */
+  /** Starts the probes of a running container, unless they run already. One that an earlier kubelet reported as ready stays ready. */
   watch(target: ProbeTarget, startedMs: number): void {
     const known = this.#watched.get(target.containerId);
     if (known) {
@@ -70,24 +78,24 @@ export class ProbeManager {
     }
     const watched: Watched = { target, startedMs, workers: {} };
     this.#watched.set(target.containerId, watched);
-    const earlier = this.#earlier.get(target.containerId);
-    this.#earlier.delete(target.containerId);
+    const { containerStatuses = [], initContainerStatuses = [] } = target.pod.status ?? {};
+    const earlier = [...containerStatuses, ...initContainerStatuses].find(({ containerID }) =>
+      containerID?.endsWith(`//${target.containerId}`),
+    );
     const wasOk = { startup: earlier?.started === true, readiness: earlier?.ready === true, liveness: true };
     for (const kind of probeKinds) {
       const probe = probeOf[kind](target.container);
       if (probe === undefined) continue;
       const worker: Worker = { kind, probe, state: initialProbeState(kind), cancel: () => {} };
-      if (earlier && wasOk[kind]) worker.state = { ...worker.state, ok: true };
+      if (wasOk[kind]) worker.state = { ...worker.state, ok: true };
       watched.workers[kind] = worker;
-      const delayMs = startedMs + (probe.initialDelaySeconds ?? 0) * 1000 - this.#options.clock.nowMs();
-      worker.cancel = this.#options.clock.after(Math.max(0, delayMs), () => void this.#tick(watched, worker));
+      this.#schedule(watched, worker, firstMsOf(worker, startedMs));
     }
   }
 
   forget(containerId: string): void {
     const watched = this.#watched.get(containerId);
     this.#watched.delete(containerId);
-    this.#earlier.delete(containerId);
     for (const worker of Object.values(watched?.workers ?? {})) worker.cancel();
   }
 
@@ -95,34 +103,49 @@ export class ProbeManager {
     for (const id of this.#watched.keys()) this.forget(id);
   }
 
+  #schedule(watched: Watched, worker: Worker, atMs: number): void {
+    const { clock } = this.#options;
+    worker.cancel();
+    worker.cancel = clock.after(Math.max(0, atMs - clock.nowMs()), () => void this.#tick(watched, worker));
+  }
+
   async #tick(watched: Watched, worker: Worker): Promise<void> {
-    const { clock, run, changed, failed } = this.#options;
-    const { target, workers } = watched;
-    const isStarted = workers.startup?.state.ok ?? true;
-    // The startup probe runs first, and the others begin after its success.
-    const isDue = worker.kind === 'startup' ? !isStarted : isStarted;
-    if (isDue) {
-      const before = this.results(target.containerId);
-      const outcome = await run(worker.probe, target, worker.kind).catch((error: unknown): ProbeOutcome => ({
-        success: false,
-        output: messageOf(error),
-        isError: true,
-      }));
-      if (this.#watched.get(target.containerId) !== watched) return;
-      if (!outcome.isError) worker.state = afterProbe(worker.state, worker.probe, outcome.success);
-      if (!outcome.success) failed(target, worker.kind, outcome);
-      const after = this.results(target.containerId);
-      const isChanged = (['started', 'ready', 'live'] as const).some((key) => before[key] !== after[key]);
-      if (isChanged) changed(target.pod.metadata?.uid ?? '');
-    }
-    if (worker.kind === 'startup' && worker.state.ok) {
+    const { clock } = this.#options;
+    const { target, workers, startedMs } = watched;
+    const { kind, probe } = worker;
+    // only readiness matters to a pod that ends
+    if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
+    // The startup probe runs first, and starts the others after its success.
+    if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
+    const beganMs = clock.nowMs();
+    await this.#probe(watched, worker, beganMs);
+    if (this.#watched.get(target.containerId) !== watched) return;
+    if (kind === 'startup' && worker.state.ok) {
       for (const other of [workers.liveness, workers.readiness]) {
-        other?.cancel();
-        if (other) other.cancel = clock.after(0, () => void this.#tick(watched, other));
+        if (other) this.#schedule(watched, other, firstMsOf(other, startedMs));
       }
       return;
     }
-    const periodMs = (worker.probe.periodSeconds ?? 10) * 1000;
-    worker.cancel = clock.after(periodMs, () => void this.#tick(watched, worker));
+    const isTooEarly = !worker.state.ok && beganMs < startedMs + earlyMs - slackMs;
+    this.#schedule(watched, worker, beganMs + (isTooEarly ? earlyMs : periodMsOf(probe)));
+  }
+
+  async #probe(watched: Watched, worker: Worker, beganMs: number): Promise<void> {
+    const { run, changed, failed } = this.#options;
+    const { target, startedMs } = watched;
+    const before = this.results(target.containerId);
+    const outcome = await run(worker.probe, target, worker.kind).catch((error: unknown): ProbeOutcome => ({
+      success: false,
+      output: messageOf(error),
+      isError: true,
+    }));
+    if (this.#watched.get(target.containerId) !== watched) return;
+    const counts = outcome.success || (!outcome.isError && beganMs >= countsFromMs(worker.probe, startedMs) - slackMs);
+    if (counts) worker.state = afterProbe(worker.state, worker.probe, outcome.success);
+    if (!outcome.success && (outcome.isError || beganMs >= startedMs + earlyMs - slackMs))
+      failed(target, worker.kind, outcome);
+    const after = this.results(target.containerId);
+    const isChanged = (['started', 'ready', 'live'] as const).some((key) => before[key] !== after[key]);
+    if (isChanged) changed(target.pod.metadata?.uid ?? '');
   }
 }

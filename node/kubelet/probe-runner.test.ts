@@ -1,4 +1,5 @@
 import { createServer } from 'node:http';
+import { createServer as createTcpServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import type { Probe } from '../../api/types/core-v1.ts';
@@ -38,7 +39,7 @@ void t.test('an HTTP probe escapes its path', async (t) => {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.teardown(() => server.close());
   const { port } = server.address() as AddressInfo;
-  const wanted = { '/shut down/é?a=%20': '/shut%20down/%C3%A9?a=%20', healthz: '/healthz', '': '/' };
+  const wanted = { '/shut down/é?a=%20': '/shut%20down/%C3%A9?a=%20', healthz: '/healthz', '': '/', '/a#b': '/a' };
   for (const path of Object.keys(wanted)) {
     t.match(await realProbeRunner(cri)({ httpGet: { port, path } }, target, 'liveness'), { success: true });
   }
@@ -87,4 +88,62 @@ void t.test('runHook reports why a hook is impossible, and never calls simulated
   const hook = { httpGet: brokenHeader };
   t.match(await runHook(hook, target, { cri, clock: systemClock, isSimulated: () => false }), /header/);
   t.equal(await runHook(hook, target, { cri, clock: systemClock, isSimulated: () => true }), undefined);
+});
+
+void t.test('an HTTP probe accepts what Go accepts', async (t) => {
+  let [answer, asked] = ['', ''];
+  const server = createTcpServer((socket) => {
+    socket.on('error', () => {});
+    socket.once('data', (request) => {
+      asked = request.toString();
+      socket.end(answer);
+    });
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const httpHeaders = [
+    ['x-a', '1'],
+    ['X-A', '2'],
+    ['accept', ''],
+    ['host', 'example.test'],
+  ].map(([name = '', value = '']) => ({ name, value }));
+  const answers = {
+    'plain newlines': 'HTTP/1.1 200 OK\nContent-Length: 2\n\nok',
+    'long headers': `HTTP/1.1 200 OK\r\nX: ${'0'.repeat(20_000)}\r\n\r\n`,
+    'no reason, no length': 'HTTP/1.0 200\n\nok',
+    'more body than announced': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok\n',
+    'a length and chunks': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+    'a long body': `HTTP/1.1 200 OK\r\n\r\n${'0'.repeat(200_000)}`,
+  };
+  for (const [name, text] of Object.entries(answers)) {
+    answer = text;
+    const outcome = await realProbeRunner(cri)(
+      { httpGet: { port, httpHeaders }, timeoutSeconds: 30 },
+      target,
+      'liveness',
+    );
+    t.strictSame(outcome, { success: true, output: '' }, name);
+  }
+  const headers = ['Connection: close', 'Host: example.test', 'User-Agent: kube-probe/1.37', 'X-A: 1', 'X-A: 2'];
+  t.strictSame(asked.trim().split('\r\n').slice(1).sort(), headers);
+});
+
+void t.test('an exec probe gets the literal values of variables', async (t) => {
+  const call = (_: string, { cmd }: { cmd: string[] }) =>
+    Promise.resolve({ exitCode: 1, stdout: Buffer.from(cmd.join('|')), stderr: Buffer.alloc(0) });
+  const container = {
+    name: 'c',
+    env: [
+      { name: 'A', value: 'a' },
+      { name: 'B', valueFrom: {} },
+    ],
+  };
+  const probe = { exec: { command: ['$(A)', '$(B)', '$(date)', '$$(A)'] } };
+  const { output } = await realProbeRunner({ call } as unknown as CriClient)(
+    probe,
+    { ...target, container },
+    'liveness',
+  );
+  t.equal(output, 'a||$(date)|$(A)');
 });

@@ -1,9 +1,11 @@
 import { connect } from 'node:net';
 import type { Container, HTTPGetAction, Pod, Probe } from '../../api/types/core-v1.ts';
 import { hostPort } from '../../base/host-port.ts';
+import { limitTime, startTimeout } from '../../base/timeout.ts';
 import { messageOf } from '../../client/api-errors.ts';
 import { GrpcError, grpcCode } from '../../grpc/server.ts';
 import type { CriClient } from '../cri/client.ts';
+import { expand } from './environment.ts';
 import { probeGrpc } from './grpc-probe.ts';
 import { UnknownPortError, getHttp, portOf } from './http-action.ts';
 import type { ProbeKind } from './probe-state.ts';
@@ -29,19 +31,21 @@ const ok: ProbeOutcome = { success: true, output: '' };
 const failure = (output: string): ProbeOutcome => ({ success: false, output: output.slice(0, outputMax) });
 
 async function probeHttp(action: HTTPGetAction, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
-  const code = await getHttp(action, target, { purpose: 'probe', timeoutMs });
+  const late = new AbortController();
+  const cancel = startTimeout(timeoutMs, () => late.abort(new Error('context deadline exceeded')));
+  const code = await getHttp(action, target, { purpose: 'probe', signal: late.signal }).finally(cancel);
   return code >= 200 && code < 400 ? ok : failure(`HTTP probe failed with statuscode: ${code}`);
 }
 
 function probeTcp(host: string, port: number, timeoutMs: number): Promise<ProbeOutcome> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: timeoutMs });
+    const socket = connect({ host, port });
+    limitTime(socket, timeoutMs, 'i/o timeout');
     const end = (outcome: ProbeOutcome): void => {
       socket.destroy();
       resolve(outcome);
     };
     socket.on('connect', () => end(ok));
-    socket.on('timeout', () => end(failure(`dial tcp ${hostPort(host, port)}: i/o timeout`)));
     socket.on('error', (error) => end(failure(`dial tcp ${hostPort(host, port)}: ${error.message}`)));
   });
 }
@@ -65,7 +69,10 @@ export function realProbeRunner(cri: CriClient): ProbeRunner {
         return await probeGrpc(hostPort(target.podIp, port), service, timeoutMs);
       }
       if (!probe.exec) return ok;
-      const request = { containerId: target.containerId, cmd: probe.exec.command ?? [], timeout: timeoutMs / 1000 };
+      // only literal values count, as in Kubernetes
+      const variables = new Map(target.container.env?.map(({ name, value = '' }) => [name, value]));
+      const cmd = (probe.exec.command ?? []).map((word) => expand(word, variables));
+      const request = { containerId: target.containerId, cmd, timeout: timeoutMs / 1000 };
       const { exitCode, stdout, stderr } = await cri.call('ExecSync', request, { timeoutMs: timeoutMs + 5000 });
       return exitCode === 0 ? ok : failure(Buffer.concat([stdout, stderr]).toString());
     } catch (error) {
