@@ -1,4 +1,3 @@
-import type { Service } from '../../api/types/core-v1.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
@@ -43,14 +42,13 @@ interface Found {
 async function find(client: KubeClient, layout: Layout, text: string, namespace: string): Promise<Found> {
   const namesPort = namesPortOf(layout);
   const { name, isIngress } = readName(text);
-  const service: Service | undefined = isIngress
-    ? undefined
-    : await ifFound(client.resource(services).get(name, namespace));
-  if (service === undefined) {
+  const service = await ifFound(client.resource(services).get(name, namespace));
+  if (service === undefined || isIngress) {
     const ingress = await ifFound(client.resource(ingresses).get(name, namespace));
     if (ingress === undefined && isIngress) throw new UserError(`there is no Ingress ${namespace}/${name}`);
     if (ingress === undefined) throw new UserError(await missingText(client, name, namespace));
-    return { urls: [`http://${name}.${namespace}.localhost:${namesPort}`] };
+    // the plain name belongs to a Service, if there is one
+    return { urls: [`http://${service === undefined ? '' : 'ingress.'}${name}.${namespace}.localhost:${namesPort}`] };
   }
   const labelSelector = `kubernetes.io/service-name=${name}`;
   const { items: slices } = await client.resource(endpointSlices).list({ namespace, labelSelector });

@@ -4,6 +4,7 @@ import { createLog } from '../../base/log.ts';
 import { isInstalled } from '../../base/programs.ts';
 import { socketIn } from '../../base/unix-socket.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
+import type { KubeClient } from '../../client/types.ts';
 import { startClusterBoundary } from '../../node/boundary/cluster-boundary.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
@@ -22,11 +23,15 @@ export async function runBoundary(dataDir: string): Promise<void> {
   const layout = loadState(dataDir);
   const log = createLog(boundaryName);
   dieLoudly(log);
-  const client = createKubeClient({
-    servers: layout.apiAddresses.map((address) => `https://${hostPort(address, layout.config.port)}`),
-    ...(await renewedPair(layout, 'kube-proxy', log, 'ca')), // this user may read Services and endpoints, and write their status
-    userAgent: 'kuorum-dns',
-  });
+  const clientOf = async (user: string, userAgent: string): Promise<KubeClient> =>
+    createKubeClient({
+      servers: layout.apiAddresses.map((address) => `https://${hostPort(address, layout.config.port)}`),
+      ...(await renewedPair(layout, user, log, 'ca')),
+      userAgent,
+    });
+  const client = await clientOf('kube-proxy', 'kuorum-dns');
+  // kube-proxy may not read pods
+  const portsClient = await clientOf('controller-manager', 'kuorum-host-ports');
   const source = new KnownNames(client, log);
   const { podCidr, serviceCidr, nodeCidr } = layout.config.network;
   const boundary = await startClusterBoundary({
@@ -49,7 +54,7 @@ export async function runBoundary(dataDir: string): Promise<void> {
   });
   const { services } = source;
   const startAgain = (): void => void process.kill(process.pid, 'SIGTERM'); // a shell starts it again
-  const hostPorts = new HostPorts({ client, services, socket: socketIn(layout.runDir, 'ports'), log });
+  const hostPorts = new HostPorts({ client: portsClient, services, socket: socketIn(layout.runDir, 'ports'), log });
   const monitoring = await relayMetrics(layout, log);
   const parts = [
     monitoring,
@@ -57,6 +62,7 @@ export async function runBoundary(dataDir: string): Promise<void> {
     ...(isInstalled('iptables') ? [] : [onceNftIsInstalled(startAgain)]),
     { name: 'boundary', stop: () => boundary.stop() },
     { name: 'client', stop: () => client.close() },
+    { name: 'client for ports', stop: () => portsClient.close() },
     { name: 'names', stop: () => source.stop() },
     { name: 'ports of this machine', stop: () => hostPorts.stop() },
   ];

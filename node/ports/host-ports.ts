@@ -1,20 +1,22 @@
-import type { Node, Service } from '../../api/types/core-v1.ts';
+import type { Node, Pod, Service } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { createEventRecorder } from '../../client/events.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { InformerFactory } from '../../client/informer.ts';
-import { nodes as nodesRef, services as servicesRef } from '../../client/resources.ts';
-import type { Informer, KubeClient } from '../../client/types.ts';
+import { nodes as nodesRef, pods as podsRef, services as servicesRef } from '../../client/resources.ts';
+import type { Informer, KubeClient, ResourceRef } from '../../client/types.ts';
 import { SyncLoop } from '../proxy/sync-loop.ts';
 import { entranceOf, planHostPorts, portsOfNodes } from './plan-host-ports.ts';
 import type { PortWarning } from './plan-host-ports.ts';
+import { hostPortsOf, onlyHostPorts, planPodPorts } from './plan-pod-ports.ts';
 import { ownerOfNodes, PortRequests } from './port-requests.ts';
 
 /** How often to try a port again that another program uses. */
 const retryMs = 10_000;
 
 export interface HostPortsOptions {
+  /** may read nodes and pods, and write events */
   readonly client: KubeClient;
   /** watches all Services. The caller starts and stops it */
   readonly services: Informer<Service>;
@@ -28,9 +30,9 @@ const onlyAddresses = ({ metadata, status }: Node): Node => {
   return { metadata: { name, uid, resourceVersion }, status: { addresses: status?.addresses ?? [] } };
 };
 
-const idOf = ({ service, message }: PortWarning): string => `${service.metadata?.uid} ${message}`;
+const idOf = ({ object, message }: PortWarning): string => `${object.metadata?.uid} ${message}`;
 
-/** Opens NodePorts on this machine at 127.0.0.1, and at the nodes' addresses here. */
+/** Opens NodePorts and the host ports of pods on this machine at 127.0.0.1, and at the nodes' addresses here. */
 export class HostPorts {
   readonly #options: HostPortsOptions;
   readonly #requests: PortRequests;
@@ -38,6 +40,7 @@ export class HostPorts {
   readonly #loop: SyncLoop;
   readonly #factory: InformerFactory;
   readonly #nodes: Informer<Node>;
+  readonly #pods: Informer<Pod>;
   #warned: ReadonlySet<string> = new Set();
   #cancelRetry = (): void => {};
   #isStopped = false;
@@ -49,8 +52,9 @@ export class HostPorts {
     this.#requests = new PortRequests(socket, () => this.#wake());
     this.#factory = new InformerFactory(client, { log });
     this.#nodes = this.#factory.informer(nodesRef, { transform: onlyAddresses });
+    this.#pods = this.#factory.informer(podsRef, { fieldSelector: 'status.phase=Running', transform: onlyHostPorts });
     this.#loop = new SyncLoop({
-      ready: () => services.synced(),
+      ready: async () => void (await Promise.all([services.synced(), this.#factory.synced()])),
       sync: () => this.#sync(),
       texts: {
         fails: 'this machine does not reach new Services',
@@ -66,6 +70,8 @@ export class HostPorts {
       updated: (before, after) => void (entranceText(before) !== entranceText(after) && wake()),
       deleted: wake,
     });
+    const wakeFor = (pod: Pod): void => void (hostPortsOf(pod).length > 0 && wake());
+    this.#pods.addHandlers({ added: wakeFor, updated: wakeFor, deleted: wakeFor });
     this.#factory.start();
   }
 
@@ -89,16 +95,23 @@ export class HostPorts {
     const refused = await this.#requests.ask(listen);
     const entrances = this.#nodes.lister.list().flatMap((node) => entranceOf(node) ?? []);
     const refusedAtNodes = await this.#requests.ask(portsOfNodes(listen, entrances), ownerOfNodes);
-    if ([refused, refusedAtNodes].some((codes) => Object.values(codes).includes('EADDRINUSE')))
-      this.#cancelRetry = systemClock.after(retryMs, () => this.#wake());
-    this.#warn(planHostPorts(services, refused, refusedAtNodes).warnings);
+    const pods = this.#pods.lister.list();
+    const { atLocalhost, atNodes } = planPodPorts(pods, entrances);
+    const refusedPods = await this.#requests.ask(atLocalhost, 'pods');
+    const refusedPodsAtNodes = await this.#requests.ask(atNodes, 'pods at nodes');
+    const codes = [refused, refusedAtNodes, refusedPods, refusedPodsAtNodes].flatMap((each) => Object.values(each));
+    if (codes.includes('EADDRINUSE')) this.#cancelRetry = systemClock.after(retryMs, () => this.#wake());
+    const ofServices = planHostPorts(services, refused, refusedAtNodes).warnings;
+    const ofPods = planPodPorts(pods, entrances, refusedPods, refusedPodsAtNodes).warnings;
+    this.#warn(servicesRef, ofServices);
+    this.#warn(podsRef, ofPods);
+    this.#warned = new Set([...ofServices, ...ofPods].map(idOf));
   }
 
-  #warn(warnings: readonly PortWarning[]): void {
+  #warn(resource: ResourceRef, warnings: readonly PortWarning[]): void {
     for (const warning of warnings) {
       if (this.#warned.has(idOf(warning))) continue;
-      this.#events.event(servicesRef, warning.service, 'Warning', warning.reason, warning.message);
+      this.#events.event(resource, warning.object, 'Warning', warning.reason, warning.message);
     }
-    this.#warned = new Set(warnings.map(idOf));
   }
 }

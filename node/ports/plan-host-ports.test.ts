@@ -71,7 +71,7 @@ const cases: Case[] = [
     services: [service('web', 'NodePort', [port(80, 30080)])],
     refused: { 30080: tooManyPorts },
     listen: ['30080'],
-    warnings: ['web TooManyPorts: NodePort 30080 does not answer at 127.0.0.1: too many ports of Services are open'],
+    warnings: ['web TooManyPorts: NodePort 30080 does not answer at 127.0.0.1: too many ports of the cluster are open'],
   },
 ];
 for (const { name, services, refused = {}, refusedAtNodes, listen, warnings = [] } of cases) {
@@ -79,7 +79,7 @@ for (const { name, services, refused = {}, refusedAtNodes, listen, warnings = []
     const plan = planHostPorts(services, refused, refusedAtNodes);
     t.same(plan.listen.map(portId), listen);
     t.same(
-      plan.warnings.map(({ service, reason, message }) => `${service.metadata?.name} ${reason}: ${message}`),
+      plan.warnings.map(({ object, reason, message }) => `${object.metadata?.name} ${reason}: ${message}`),
       warnings,
     );
     t.end();

@@ -5,7 +5,7 @@
  *     node-1 with ExternalIP 127.25.43.1  →  and on 127.25.43.1:30080
  *     refused: 30080 (EADDRINUSE)         →  a Warning
  */
-import type { Node, Service, ServicePort } from '../../api/types/core-v1.ts';
+import type { Node, Pod, Service } from '../../api/types/core-v1.ts';
 import { keyOf } from '../../client/types.ts';
 
 export interface HostPort {
@@ -53,7 +53,7 @@ export type RefusedPorts = Readonly<Record<string, string>>;
 export const tooManyPorts = 'too many';
 
 export interface PortWarning {
-  readonly service: Service;
+  readonly object: Service | Pod;
   readonly reason: string;
   readonly message: string;
 }
@@ -63,7 +63,7 @@ export interface HostPortsPlan {
   readonly warnings: readonly PortWarning[];
 }
 
-/** Why a port does not lead to its Service. */
+/** Why a port does not lead to its Service or pod. */
 interface Problem {
   readonly reason: string;
   readonly text: string;
@@ -77,12 +77,12 @@ function problemOf(code: string): Problem {
   if (code === 'EACCES' || code === 'EPERM') {
     return { reason: 'PortNotPermitted', text: 'this machine lets only root open the port' };
   }
-  if (code === tooManyPorts) return { reason: 'TooManyPorts', text: 'too many ports of Services are open' };
+  if (code === tooManyPorts) return { reason: 'TooManyPorts', text: 'too many ports of the cluster are open' };
   return { reason: 'PortNotOpen', text: `the port could not be opened: ${code}` };
 }
 
-/** The oldest Service keeps its port. */
-const byAge = (a: Service, b: Service): number => {
+/** The oldest object keeps its port. */
+export const byAge = (a: Service | Pod, b: Service | Pod): number => {
   const [first, second] = [a, b].map((each) => `${each.metadata?.creationTimestamp} ${keyOf(each)}`) as [
     string,
     string,
@@ -96,11 +96,19 @@ const hasOnlyV6 = ({ spec }: Service): boolean =>
 
 const opensNodePorts = ({ spec }: Service): boolean => spec?.type === 'NodePort' || spec?.type === 'LoadBalancer';
 
-/** Returns undefined if the port leads to the Service. */
-function problemAt({ protocol }: ServicePort, listen: HostPort, refused: RefusedPorts): Problem | undefined {
-  if (protocol === 'SCTP') return notSctp;
-  const code = refused[portId(listen)];
-  return code === undefined ? undefined : problemOf(code);
+/** Returns a warning for `object` if the port does not open. `what` names the port in it. */
+export function portWarning(
+  object: Service | Pod,
+  what: string,
+  { protocol, id }: { readonly protocol: string | undefined; readonly id: string },
+  refused: RefusedPorts,
+  refusedAtNodes: RefusedPorts,
+): PortWarning[] {
+  const code = refused[id] ?? refusedAtNodes[id];
+  const problem = protocol === 'SCTP' ? notSctp : code === undefined ? undefined : problemOf(code);
+  if (problem === undefined) return [];
+  const place = protocol === 'SCTP' || id in refused ? atLocalhost : atNodes;
+  return [{ object, reason: problem.reason, message: `${what} does not answer at ${place}: ${problem.text}` }];
 }
 
 /** Returns the same ports at the nodes' addresses. Each leads to its own node. */
@@ -127,12 +135,9 @@ export function planHostPorts(
       const to = { port, ...(hasOnlyV6(service) && { family: 'IPv6' as const }) };
       const wanted: HostPort = { port, ...(protocol === 'UDP' && { protocol: 'UDP' }), to };
       if (protocol !== 'SCTP') listen.push(wanted);
-      const atHost = problemAt(each, wanted, refused);
-      const problem = atHost ?? problemAt(each, wanted, refusedAtNodes);
-      if (problem === undefined) continue;
-      const place = atHost === undefined ? atNodes : atLocalhost;
-      const message = `NodePort ${port} does not answer at ${place}: ${problem.text}`;
-      warnings.push({ service, reason: problem.reason, message });
+      warnings.push(
+        ...portWarning(service, `NodePort ${port}`, { protocol, id: portId(wanted) }, refused, refusedAtNodes),
+      );
     }
   }
   return { listen, warnings };

@@ -41,7 +41,8 @@ const objects = {
       'front.example.com': [path('/', 'Prefix', 'api')],
     }),
     ingress('broken', { 'broken.localhost': [path('/a', 'Prefix', 'gone'), path('/b', 'Prefix', 'web', 81)] }),
-    ingress('everyone', { '': [path('/', 'Prefix', 'api')] }),
+    ingress('everyone', { '': [path('/foo', 'Prefix', 'api')] }),
+    ingress('web', { 'web.example.com': [path('/', 'Prefix', 'api')] }),
     served,
     withRules('*.secret.example', { ingressClassName: 'nginx', tls: [{ hosts: ['*.secret.example'] }] }),
     withRules('half.example', { tls: [{ hosts: ['secret.example'] }] }),
@@ -68,7 +69,14 @@ const cases: readonly (readonly [host: string, path: string, leadsTo: string])[]
   ['one.more.any.localhost', '/', 'unknown'],
   ['front.example.com.localhost', '/', 'api:80 as front.example.com'],
   ['front.shop.localhost', '/api', 'api:80 as front.localhost'],
-  ['everyone.shop.localhost', '/', 'api:80'],
+  ['everyone.shop.localhost', '/foo', 'api:80'],
+  ['localhost:6444', '/foo/bar', 'api:80'],
+  ['127.0.0.1:6444', '/foo', 'api:80'],
+  ['[::1]:6444', '/foo', 'api:80'],
+  ['example.com', '/foo', 'refused'],
+  ['ingress.web.shop.localhost', '/', 'api:80 as web.example.com'],
+  ['Front.example.com:6444', '/', 'api:80'],
+  ['a.secret.example', '/', 'nginx:443'],
   ['broken.localhost', '/a', 'Ingress shop/broken leads to Service shop/gone, which does not exist'],
   ['broken.localhost', '/b', 'Ingress shop/broken leads to port 81 of Service shop/web, which it lacks'],
   ['broken.localhost', '/c', 'no rule of Ingress shop/broken is for the path /c'],
@@ -79,10 +87,7 @@ const cases: readonly (readonly [host: string, path: string, leadsTo: string])[]
   ['new.example.localhost', '/', 'nginx:80 as new.example'],
   ['other.example.localhost', '/', 'web:80 as other.example'],
   ['example.com', '/', 'refused'],
-  ['front.example.com', '/', 'refused'],
   ['localhost.example.com', '/', 'refused'],
-  ['127.0.0.1:6444', '/', 'refused'],
-  ['[::1]:6444', '/', 'refused'],
   ['a@b.localhost', '/', 'refused'],
   ['', '/', 'refused'],
 ];
@@ -116,15 +121,24 @@ void t.test('localName refuses names that another site’s page can have', (t) =
 });
 
 void t.test('isLocalOrigin recognizes pages of this machine', (t) => {
-  for (const origin of [undefined, 'http://web.shop.localhost:6444', 'http://localhost:3000', 'http://127.0.0.1:3000'])
-    t.ok(isLocalOrigin(origin), String(origin));
+  const isAllowed = (origin: string | undefined): boolean => isLocalOrigin(origin, objects.ingresses, 6444);
+  for (const origin of [
+    undefined,
+    'http://front.example.com:6444',
+    'http://web.shop.localhost:6444',
+    'http://localhost:3000',
+    'http://127.0.0.1:3000',
+  ])
+    t.ok(isAllowed(origin), String(origin));
   for (const origin of [
     'null',
     '',
     'https://evil.example',
+    'http://evil.example:6444',
+    'https://front.example.com',
     'http://127.0.0.1.evil.example',
     'http://localhost.evil.example',
   ])
-    t.notOk(isLocalOrigin(origin), origin);
+    t.notOk(isAllowed(origin), origin);
   t.end();
 });

@@ -3,8 +3,11 @@
  *
  *     hello.default.localhost           →  Service hello, or the rules of Ingress hello
  *     9090.hello.default.localhost      →  port 9090 of the Service; a port's name works, too
+ *     ingress.hello.default.localhost   →  the rules of Ingress hello, also if a Service has the name
  *     shop.localhost                    →  the Ingress with that host
  *     shop.example.com.localhost        →  the Ingress with the host shop.example.com
+ *     shop.example.com                  →  the same
+ *     localhost, 127.0.0.1              →  the rules without a host
  */
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.ts';
@@ -37,17 +40,30 @@ export type NameRoute =
 
 const suffix = '.localhost';
 
-/** Returns `hello.default.localhost` for `Hello.default.localhost:6444`. Undefined for a name that is not under .localhost. */
-export function localName(host = ''): string | undefined {
-  const name = /^([a-z\d._*-]+?)\.?(?::\d{1,5})?$/i.exec(host)?.[1]?.toLowerCase();
-  return name === 'localhost' || name?.endsWith(suffix) === true ? name : undefined;
+/** Returns `hello.default.localhost` for `Hello.default.localhost:6444`. Empty for a malformed header. */
+const hostName = (host = ''): string =>
+  /^([a-z\d._*-]+?|\[::1\])\.?(?::\d{1,5})?$/i.exec(host)?.[1]?.toLowerCase() ?? '';
+
+const isMachine = (name: string): boolean => /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/.test(name);
+
+/** Returns the name in a Host header. Undefined unless it means this machine, whatever a nameserver says. */
+export function localName(host: string | undefined): string | undefined {
+  const name = hostName(host);
+  return isMachine(name) || name.endsWith(suffix) ? name : undefined;
 }
 
-/** True if the request comes from a page of this machine, or from no page. Other pages could misuse their visitors to reach Services. */
-export function isLocalOrigin(origin: string | undefined): boolean {
+/** True for the port's own name, as opposed to that of a Service or an Ingress. */
+export const isPortItself = (host: string | undefined): boolean => isMachine(hostName(host));
+
+/**
+ * True if the request comes from a page of this machine, from one that an Ingress serves at `port`, or from no page. Other pages could misuse
+ * their visitors to reach Services.
+ */
+export function isLocalOrigin(origin: string | undefined, ingresses: readonly Ingress[], port: number): boolean {
   if (origin === undefined) return true;
-  const host = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1];
-  return localName(host) !== undefined || /^(127(\.\d{1,3}){3}|\[::1\])(:\d{1,5})?$/.test(host ?? '');
+  const host = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1] ?? '';
+  if (localName(host) !== undefined) return true;
+  return host.endsWith(`:${port}`) && ingresses.some((ingress) => namesHost(ingress, hostName(host)));
 }
 
 const addressesOf = ({ status }: Ingress | Service): string[] =>
@@ -81,7 +97,8 @@ function ingressRoute(ingresses: readonly Ingress[], host: string, path: string,
   // controllers redirect from HTTP to HTTPS if a host has TLS
   const isSecure = ingresses.some((each) => hasTls(each, host));
   const port = controller && ((isSecure ? httpsPortOf(controller) : undefined) ?? webPortOf(controller));
-  if (controller && port) return { kind: 'service', service: controller, port, serverName: host };
+  if (controller && port)
+    return { kind: 'service', service: controller, port, serverName: isMachine(host) ? 'localhost' : host };
   const found = ingressBackend(ingresses, host, path);
   if (found !== undefined) return backendRoute(found.ingress, found.backend, objects.services);
   const names = ingresses.map(keyOf).join(', ');
@@ -92,18 +109,31 @@ function ingressRoute(ingresses: readonly Ingress[], host: string, path: string,
 const firstHostOf = ({ spec }: Ingress): string =>
   (spec?.rules?.find(({ host }) => host)?.host ?? '').toLowerCase().replace(/^\*/, 'any');
 
+/** Follows the rules without a host, and default backends. Only a controller knows all its paths, so it gets those that match no rule. */
+function hostlessRoute(name: string, path: string, objects: NamedObjects): NameRoute {
+  const hostless = objects.ingresses.filter(
+    ({ spec }) => spec?.defaultBackend ?? spec?.rules?.some(({ host }) => !host),
+  );
+  const matching = ingressBackend(hostless, name, path)?.ingress;
+  const chosen = matching ?? hostless.find((ingress) => controllerOf(ingress, objects));
+  return chosen === undefined ? { kind: 'unknown' } : ingressRoute([chosen], name, path, objects);
+}
+
 /** `host` is the client's header. `path` has no query. */
 export function nameRoute(host: string | undefined, path: string, objects: NamedObjects): NameRoute {
   const { services, ingresses } = objects;
-  const name = localName(host);
-  if (name === undefined) return { kind: 'refused' };
+  const name = hostName(host);
   const ofHost = ingresses.filter((ingress) => namesHost(ingress, name));
   if (ofHost.length > 0) return ingressRoute(ofHost, name, path, objects);
+  if (isMachine(name)) return hostlessRoute(name, path, objects);
+  if (!name.endsWith(suffix)) return { kind: 'refused' };
   const inner = name.slice(0, -suffix.length);
   const labels = inner.split('.');
   const key = labels.slice(-2).toReversed().join('/');
   const service = services.find((each) => keyOf(each) === key);
-  if (service !== undefined && labels.length <= 3) {
+  const nameOf = ({ metadata }: Ingress): string => `${metadata?.name}.${metadata?.namespace}`;
+  const ingress = ingresses.find((each) => inner === `ingress.${nameOf(each)}` || (inner === nameOf(each) && !service));
+  if (service !== undefined && ingress === undefined && labels.length <= 3) {
     const [id] = labels.slice(0, -2);
     const port = id === undefined ? webPortOf(service) : portNamed(service, id);
     if (port !== undefined) return { kind: 'service', service, port };
@@ -112,7 +142,6 @@ export function nameRoute(host: string | undefined, path: string, objects: Named
   }
   const withHost = (route: NameRoute, own: string): NameRoute =>
     route.kind === 'service' && own !== '' ? { ...route, host: own } : route;
-  const ingress = labels.length === 2 ? ingresses.find((each) => keyOf(each) === key) : undefined;
   if (ingress !== undefined) {
     const own = firstHostOf(ingress);
     return withHost(ingressRoute([ingress], own, path, objects), own);

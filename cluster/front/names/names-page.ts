@@ -27,7 +27,11 @@ const urlOf = (key: string, port: number): string =>
 
 /** Returns the URLs of all names, first those of Services. */
 export function knownUrls({ services, ingresses }: NamedObjects, port: number): string[] {
-  const keys = [...services.filter((service) => webPortOf(service)), ...ingresses].map(keyOf);
+  const taken = new Set(services.map(keyOf));
+  const keys = [
+    ...services.filter((service) => webPortOf(service)).map(keyOf),
+    ...ingresses.map(keyOf).map((key) => (taken.has(key) ? `${key}/ingress` : key)),
+  ];
   const hosts = ingresses
     .flatMap(({ spec }) => spec?.rules ?? [])
     .flatMap(({ host = '' }) => {

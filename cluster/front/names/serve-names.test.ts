@@ -157,7 +157,7 @@ void t.test('Services open at their names under .localhost, but not for other si
   const secure = await ask(port, 'secure.example.localhost');
   t.equal(secure.text, 'secure.example secure.example', 'a controller gets requests for hosts with TLS by HTTPS');
 
-  for (const foreign of ['evil.example', `127.0.0.1:${port}`, 'web.shop.localhost.evil.example'])
+  for (const foreign of ['evil.example', 'web.shop.localhost.evil.example'])
     t.equal((await ask(port, foreign)).status, 403, foreign);
 
   const ofPage = { headers: { origin: 'https://evil.example' } };

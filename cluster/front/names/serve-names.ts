@@ -13,7 +13,7 @@ import { silenceOf } from '../services/silence.ts';
 import { isHttps } from '../services/web-port.ts';
 import type { ClusterNode } from '../cluster-routes.ts';
 import type { DialService } from '../dial-service.ts';
-import { isLocalOrigin, localName, nameRoute } from './name-route.ts';
+import { isLocalOrigin, isPortItself, localName, nameRoute } from './name-route.ts';
 import type { NamedObjects, ServiceRoute } from './name-route.ts';
 import { knownUrls, pageBody } from './names-page.ts';
 import type { Page } from './names-page.ts';
@@ -98,31 +98,33 @@ export class NamedServices {
   }
 
   async #routeOf({ headers: { host, origin }, url = '/' }: IncomingMessage): Promise<ServiceRoute> {
-    const name = localName(host);
-    if (name === undefined) {
-      const text = `This port serves names under .localhost only. Open http://localhost:${this.#options.port}/ for a list`;
-      throw new PageInstead({ status: 403, title: 'Not a name of this cluster', text });
-    }
-    if (!isLocalOrigin(origin)) {
-      const text = 'Only pages under .localhost and of 127.0.0.1 may send requests to Services here';
-      throw new PageInstead({ status: 403, title: 'The request comes from a page of another site', text });
-    }
+    const { port } = this.#options;
     const signal = timeoutSignal(askTimeoutMs);
     const path = url.replace(/[?#].*$/s, '');
     let objects: NamedObjects = await this.#objects.get(signal);
+    if (!isLocalOrigin(origin, objects.ingresses, port)) {
+      const text = 'Only pages of this machine and of Ingresses at this port may send requests to Services here';
+      throw new PageInstead({ status: 403, title: 'The request comes from a page of another site', text });
+    }
     let route = nameRoute(host, path, objects);
-    if (route.kind === 'unknown') {
+    if (route.kind === 'unknown' || route.kind === 'refused') {
       objects = await this.#objects.latest(signal);
       route = nameRoute(host, path, objects);
     }
     if (route.kind === 'service') return route;
-    const links = knownUrls(objects, this.#options.port);
+    if (route.kind === 'refused') {
+      const text = `This port serves names under .localhost and the hosts of Ingresses. Open http://localhost:${port}/ for a list`;
+      throw new PageInstead({ status: 403, title: 'Not a name of this cluster', text });
+    }
+    const name = localName(host);
+    const links = name === undefined ? [] : knownUrls(objects, port);
     if (route.kind === 'nowhere')
       throw new PageInstead({ status: 404, title: 'Nothing is here', text: route.why, links });
-    const isList = name === 'localhost';
-    const title = isList ? 'Services of this cluster' : `No Service or Ingress is named ${name}`;
     const text = 'Services open at NAME.NAMESPACE.localhost. These exist:';
-    throw new PageInstead({ status: isList ? 200 : 404, title, text, links });
+    if (!isPortItself(host))
+      throw new PageInstead({ status: 404, title: `No Service or Ingress is named ${name}`, text, links });
+    if (path === '/') throw new PageInstead({ status: 200, title: 'Services of this cluster', text, links });
+    throw new PageInstead({ status: 404, title: `No Ingress without a host has the path ${path}`, text, links });
   }
 
   async #pass(

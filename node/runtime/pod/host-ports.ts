@@ -3,6 +3,7 @@ import type { Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createConnection, createServer, isIPv6 } from 'node:net';
 import type { Server, Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { joinSockets } from '../../../base/join-sockets.ts';
 import { protocolNumber } from '../../cri/types.ts';
 import type { PortMapping } from '../../cri/types.ts';
@@ -31,9 +32,18 @@ interface Way {
 
 const anyAddressFor = (podIp: string): string => (isIPv6(podIp) ? '::' : '0.0.0.0'); // each by its own socket
 
+/** A UDP socket for all addresses would answer from the one nearest to the client, and clients drop such answers. */
+const eachAddressFor = (podIp: string): string[] =>
+  Object.values(networkInterfaces())
+    .flatMap((addresses = []) => addresses)
+    .flatMap(({ address, scopeid }) => (isIPv6(address) === isIPv6(podIp) && !scopeid ? address : []));
+
 /** A port without an address is open at all addresses of the families that the pod has. */
-function waysOf({ hostIp }: PortMapping, podIps: readonly string[]): Way[] {
-  if (!hostIp) return podIps.map((podIp) => ({ host: anyAddressFor(podIp), podIp }));
+function waysOf({ hostIp, protocol }: PortMapping, podIps: readonly string[]): Way[] {
+  const hostsFor = (podIp: string): string[] =>
+    protocol === protocolNumber['UDP'] ? [...new Set(eachAddressFor(podIp))] : [anyAddressFor(podIp)];
+  const asked = podIps.filter((podIp) => !hostIp || hostIp === anyAddressFor(podIp));
+  if (!hostIp || asked.length > 0) return asked.flatMap((podIp) => hostsFor(podIp).map((host) => ({ host, podIp })));
   const podIp = podIps.find((each) => isIPv6(each) === isIPv6(hostIp)) ?? podIps[0];
   return podIp === undefined ? [] : [{ host: hostIp, podIp }];
 }
