@@ -18,6 +18,11 @@ const say = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 /** Opens the image store, and shows its errors to the user without a stack. */
 async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {
+  if (process.platform !== 'linux') {
+    throw new UserError(
+      'images are for real containers, which need Linux. Pods on this machine are simulated and need no images',
+    );
+  }
   try {
     return await work(await ImageStore.open(imagesFolder()));
   } catch (error) {

@@ -1,5 +1,6 @@
 import { PassThrough, Readable, pipeline } from 'node:stream';
 import type { Transform } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import * as zlib from 'node:zlib';
 import { Decompress } from 'fzstd';
 import { systemClock } from '../../base/clock.ts';
@@ -21,6 +22,16 @@ function compressionOf(start: Buffer): Compression {
 
 /** Node.js has zstd from 22.15 on. */
 const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: { chunkSize: number }) => Transform };
+
+/** A frame with the one byte `a`. */
+const shortFrame = Buffer.from('28b52ffd200109000061', 'hex');
+
+/** The zstd of some versions of Node.js stops after the first frame. Layers of `zstd:chunked` have one for each file. */
+async function tryTwoFrames(): Promise<boolean> {
+  const stream = createZstdDecompress?.({ chunkSize }).end(Buffer.concat([shortFrame, shortFrame]));
+  return stream !== undefined && (await text(stream).catch(() => '')) === 'aa';
+}
+let readsAllFrames: Promise<boolean> | undefined;
 
 async function* zstdInJavaScript(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const frames = new ZstdFrames();
@@ -61,7 +72,8 @@ export async function decompressed(source: Readable): Promise<Readable> {
   }
   const compression = compressionOf(Buffer.concat(first));
   const all = chained(first, chunks);
-  if (compression === 'zstd' && createZstdDecompress === undefined) return Readable.from(zstdInJavaScript(all));
+  if (compression === 'zstd' && !(await (readsAllFrames ??= tryTwoFrames())))
+    return Readable.from(zstdInJavaScript(all));
   const out = decompressorFor(compression);
   pipeline(all, out, (error) => {
     if (error && !out.destroyed) out.destroy(error);

@@ -1,4 +1,4 @@
-import { access, mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
+import { access, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { writeWhole } from '../../base/write-whole.ts';
@@ -13,6 +13,7 @@ import { GroupedChanges } from './grouped-changes.ts';
 import { ImageError, asImageError } from './image-error.ts';
 import { ImageRecords } from './image-records.ts';
 import type { ImageRecord } from './image-records.ts';
+import { makeStoreFolders } from './images-folder.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { LayerStore } from './layer-store.ts';
 import { abandonedIn } from './leftovers.ts';
@@ -113,9 +114,7 @@ export class ImageStore {
   }
 
   static async open(folder: string, options: ImageStoreOptions = {}): Promise<ImageStore> {
-    for (const name of ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming']) {
-      await mkdir(join(folder, name), { recursive: true });
-    }
+    await makeStoreFolders(folder);
     const incoming = join(folder, 'incoming');
     for (const name of await abandonedIn(incoming)) await rm(join(incoming, name), { recursive: true, force: true });
     const store = new ImageStore(folder, await findRights(), options);
@@ -305,6 +304,10 @@ export class ImageStore {
         platform: this.#platform,
         hostsFolders: this.#hostsFolders,
         hasLayer: async (diffId) => (await this.#layers.sizeOf(diffId)) !== undefined,
+        configOf: async (name) => {
+          const image = await this.resolve(name);
+          return image && readFile(this.#blob(image.id)).catch(() => undefined);
+        },
         add: (image) => this.#add(image),
       });
     }

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { chmod, mkdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 
@@ -20,4 +21,18 @@ export function imagesFolder(
   if (KUORUM_IMAGES) return resolve(KUORUM_IMAGES);
   if (isOfRoot) return '/var/lib/kuorum/images';
   return join(XDG_DATA_HOME || join(HOME || homedir(), '.local/share'), 'kuorum/images');
+}
+
+const parts = ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming'];
+
+/**
+ * Creates a store's folders, or closes existing ones to other users, who could read private images and run their set-uid programs. A folder
+ * that the user has chosen may hold other things, so it keeps its own mode.
+ */
+export async function makeStoreFolders(store: string): Promise<void> {
+  const own = [...(store.endsWith('/kuorum/images') ? [store] : []), ...parts.map((name) => join(store, name))];
+  for (const folder of own) {
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    if (((await stat(folder)).mode & 0o077) !== 0) await chmod(folder, 0o700);
+  }
 }

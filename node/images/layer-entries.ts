@@ -5,9 +5,9 @@ import type { TarHeader } from './tar-format.ts';
 import { TarParser } from './tar-parser.ts';
 
 export interface LayerRules {
-  /** The namespace of overlayfs's extended attributes: `user` for mounts without the rights of the machine's root. */
+  /** The namespace of overlayfs's extended attributes: `user` for mounts without the rights of the machine's root, who alone can create device files. */
   readonly overlayAttributes: 'trusted' | 'user';
-  /** If false, all files belong to the current user, device files are skipped, and folders stay writable for their owner. */
+  /** If false, all files belong to the current user, and folders stay writable for their owner. */
   readonly keepsOwnership: boolean;
   /** Gives `tar` and `rm` the necessary rights. */
   readonly asRoot?: AsRoot;
@@ -20,6 +20,9 @@ const opaqueMark = '.wh..wh..opq';
 const noAttributes: ReadonlyMap<string, string> = new Map();
 /** The least disk space of a file. */
 const fileBytesMin = 4096;
+/** The most symbolic links in a path, as in Linux. */
+const linksMax = 40;
+const pathBytesMax = 4096;
 
 type Folder = Pick<TarHeader, 'mode' | 'uid' | 'gid' | 'mtime' | 'attributes'>;
 const undeclaredFolder: Folder = { mode: 0o755, uid: 0, gid: 0, mtime: 0, attributes: noAttributes };
@@ -31,6 +34,9 @@ function insideLayer(path: string): string {
   return parts.join('/');
 }
 
+/** `usr/lib/x` → `usr`, `usr/lib` */
+const parentsOf = (path: string): string[] => [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));
+
 /**
  * Turns a layer's tar stream into one that `tar` can unpack to a lower directory of overlayfs:
  *
@@ -38,7 +44,8 @@ function insideLayer(path: string): string {
  *     opt/.wh..wh..opq      →  opt/ again, with the attribute overlay.opaque=y
  *
  * A whiteout affects only lower layers, at any position in the archive (OCI image-spec, layer.md). So a folder with its own whiteout
- * becomes opaque, and a file replaces it. This class writes every header itself, so `tar` gets only checked ones.
+ * becomes opaque, and a file replaces it. This class writes every header itself, so `tar` gets only checked ones: each
+ * entry follows those of its folders, and no path leads through a symbolic link.
  */
 export class LayerEntries {
   readonly #rules: LayerRules;
@@ -50,6 +57,10 @@ export class LayerEntries {
   #keepsContent = false;
   /** the entries so far by path. Only folders have attributes that matter */
   readonly #seen = new Map<string, Folder | undefined>();
+  /** the targets of symbolic links */
+  readonly #links = new Map<string, string>();
+  readonly #undeclared = new Set<string>();
+  readonly #skipped = new Set<string>();
   readonly #whiteouts = new Set<string>();
   readonly #opaque = new Set<string>();
   #unpackedBytes = 0;
@@ -64,6 +75,11 @@ export class LayerEntries {
     return this.#unpackedBytes;
   }
 
+  /** The folders that have no entry of their own. */
+  get undeclared(): string[] {
+    return [...this.#undeclared].map((path) => Buffer.from(path, 'latin1').toString());
+  }
+
   /** Returns the next part of the new archive. */
   push(chunk: Buffer): Buffer[] {
     this.#parser.push(chunk);
@@ -74,9 +90,7 @@ export class LayerEntries {
 
   end(): Buffer[] {
     this.#parser.end();
-    const out = this.#out;
-    for (const path of this.#opaque) if (this.#seen.get(path) === undefined) this.#folder(path, undeclaredFolder, out);
-    return [...out, endOfArchive];
+    return [...this.#out, endOfArchive];
   }
 
   #header(header: TarHeader): void {
@@ -93,34 +107,73 @@ export class LayerEntries {
     if (++this.#entries > entriesMax) throw new ImageError('too-large', `the layer has more than ${entriesMax} files`);
   }
 
+  /** Follows the layer's own links in a path's folders, with the layer as the root. */
+  #resolved(text: string): string {
+    const ahead = insideLayer(text).split('/');
+    let parts: string[] = [];
+    for (let links = 0; ahead.length > 1;) {
+      const part = ahead.shift() ?? '';
+      if (part === '..') parts.pop();
+      if (part === '' || part === '.' || part === '..') continue;
+      const passed = [...parts, part].join('/');
+      if (passed.length > pathBytesMax)
+        throw new ImageError('invalid', `too long a path in the layer: ${text.slice(0, 100)}`);
+      const target = this.#links.get(passed);
+      if (target === undefined) {
+        parts.push(part);
+        continue;
+      }
+      if (++links > linksMax) throw new ImageError('invalid', `too many symbolic links in the layer's path ${text}`);
+      if (target.startsWith('/')) parts = [];
+      ahead.unshift(...target.split('/'));
+    }
+    return [...parts, ...ahead].join('/');
+  }
+
+  /** Adds the missing folders of a path. */
+  #addParents(path: string, out: Buffer[]): void {
+    for (const parent of parentsOf(path)) {
+      if (this.#seen.get(parent) !== undefined) continue;
+      if (this.#seen.has(parent)) throw new ImageError('invalid', `the layer has ${path} below a file`);
+      this.#count(parent, 0);
+      this.#undeclared.add(parent);
+      this.#folder(parent, undeclaredFolder, out);
+    }
+  }
+
   /** Returns true if the entry's content follows in the output. */
   #entry(header: TarHeader, out: Buffer[]): boolean {
-    const path = insideLayer(header.path);
+    const { type } = header;
+    const path = this.#resolved(header.path);
     const name = path.slice(path.lastIndexOf('/') + 1);
     if (name.startsWith(whiteoutPrefix)) {
       this.#whiteout(path, name, out);
       return false;
     }
-    switch (header.type) {
-      case '5':
-        this.#folder(path, header, out);
-        return false;
-      case '0':
-      case '1':
-      case '2':
-      case '6':
-        break;
-      case '3':
-      case '4':
-        if (!this.#rules.keepsOwnership) return false;
-        break;
-      default:
-        throw new ImageError('invalid', `the layer has a file of an unknown kind (${header.type}): ${header.path}`);
+    if (!'0123456'.includes(type)) {
+      throw new ImageError('invalid', `the layer has a file of an unknown kind (${type}): ${header.path}`);
+    }
+    const original = type === '1' ? this.#resolved(header.linkPath) : undefined;
+    const isDevice = type === '3' || type === '4' || (original !== undefined && this.#skipped.has(original));
+    if (isDevice && this.#rules.overlayAttributes !== 'trusted') {
+      this.#skipped.add(path);
+      return false;
+    }
+    if (original !== undefined && !this.#seen.has(original)) {
+      throw new ImageError('invalid', `${path} is a hard link to ${original}, which is not in the same layer`);
+    }
+    this.#addParents(path, out);
+    this.#undeclared.delete(path);
+    const target = type === '2' ? header.linkPath : original === undefined ? undefined : this.#links.get(original);
+    if (target === undefined) this.#links.delete(path);
+    else this.#links.set(path, target);
+    if (type === '5') {
+      this.#folder(path, header, out);
+      return false;
     }
     if (path === '') throw new ImageError('invalid', 'the layer replaces its own folder with a file');
     this.#seen.set(path, undefined);
-    const linkPath =
-      header.type === '1' ? `./${insideLayer(header.linkPath)}` : header.type === '2' ? header.linkPath : '';
+    const linkPath = original === undefined ? (target ?? '') : `./${original}`;
     out.push(...encodeHeader({ ...header, path: `./${path}`, linkPath, attributes: this.#attributes(header) }));
     return true;
   }
@@ -134,6 +187,11 @@ export class LayerEntries {
 
   #whiteout(path: string, name: string, out: Buffer[]): void {
     const parent = path.slice(0, Math.max(0, path.length - name.length - 1));
+    // a file or a whiteout already hides everything below it
+    const hides = (each: string): boolean =>
+      this.#seen.get(each) === undefined && (this.#seen.has(each) || this.#whiteouts.has(each));
+    if (parentsOf(path).some(hides)) return;
+    this.#addParents(path, out);
     if (name === opaqueMark) {
       this.#makeOpaque(parent, out);
       return;
@@ -167,8 +225,8 @@ export class LayerEntries {
   #makeOpaque(path: string, out: Buffer[]): void {
     if (this.#opaque.has(path)) return;
     this.#opaque.add(path);
-    const known = this.#seen.get(path);
-    if (known !== undefined) this.#folder(path, known, out);
+    // only the layer's own folder can be unknown
+    this.#folder(path, this.#seen.get(path) ?? undeclaredFolder, out);
   }
 
   #folder(path: string, { mode, uid, gid, mtime }: Folder, out: Buffer[]): void {

@@ -11,6 +11,7 @@ import { ImageError, asImageError } from './image-error.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { abandonedIn } from './leftovers.ts';
 import { isHeld, withLease } from './lease.ts';
+import { saveUndeclared } from './undeclared-folders.ts';
 import { unpackLayer } from './unpack.ts';
 
 const run = promisify(execFile);
@@ -118,6 +119,7 @@ export class LayerStore {
         );
       }
       await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes: layer.sizeBytes }));
+      await saveUndeclared(files, layer.undeclared);
       // a layer gets its name only when its files are durable
       await run('sync', ['-f', files]);
       await rename(temporary, join(this.#folder, name)).catch(async (error: NodeJS.ErrnoException) => {

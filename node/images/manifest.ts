@@ -104,9 +104,10 @@ const isOfImage = ({ platform }: Descriptor): boolean => platform === undefined 
 export function choosePlatform(manifests: readonly Descriptor[], wanted: Platform, image: string): Descriptor[] {
   const images = manifests.filter(isOfImage);
   const exact = images.filter(({ platform }) => platform !== undefined && isSame(platform, wanted));
-  // newer variants run older programs: 32-bit ARM has variants up to v7, and 64-bit ARM has only v8
   const variant = ({ platform }: Descriptor): number => Number(platform?.variant?.slice(1) ?? 0) || 0;
-  exact.sort((a, b) => variant(b) - variant(a));
+  // amd64's variants above v1 need instructions that this processor may lack. 32-bit ARM has variants up to v7, and 64-bit ARM v8
+  const direction = wanted.architecture === 'amd64' ? 1 : -1;
+  exact.sort((a, b) => direction * (variant(a) - variant(b)));
   const suitable = [
     ...exact.filter((one) => variant(one) <= 8),
     ...images.filter(({ platform }) => platform === undefined),

@@ -6,7 +6,7 @@ import type { Platform } from './manifest.ts';
 import { ProgressReport } from './pull-progress.ts';
 import type { ImageReference } from './reference.ts';
 import { noteAnswer } from './registry/last-answer.ts';
-import { endpointsFor, fromFirst, imageOf } from './registry/pull.ts';
+import { endpointsFor, fromFirst, imageOf, unchangedImage } from './registry/pull.ts';
 import type { RegistryImage } from './registry/pull.ts';
 import { RegistryClient } from './registry/registry-client.ts';
 import type { PullAuth } from './registry/settings.ts';
@@ -17,6 +17,8 @@ export interface PullTarget<Stored> {
   readonly platform: Platform;
   readonly hostsFolders: readonly string[];
   hasLayer(diffId: string): Promise<boolean>;
+  /** Returns the config of the image with this name, if the store has all its parts. */
+  configOf(this: void, name: string): Promise<Buffer | undefined>;
   /** Downloads the missing layers. */
   add(image: ImageContent): Promise<Stored>;
 }
@@ -40,6 +42,8 @@ export async function pullImage<Stored>(
     let report: ProgressReport | undefined;
     const onBytes = (bytes: number): void => report?.add(bytes);
     try {
+      const unchanged = await unchangedImage(client, reference, target.configOf);
+      if (unchanged !== undefined) return await target.add(unchanged);
       const image = await imageOf(client, reference, platform, join(folder, 'incoming'), onBytes);
       report = new ProgressReport(folder, image.label, await missingBytes(image, target));
       return await target.add(image);

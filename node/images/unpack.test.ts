@@ -153,6 +153,40 @@ void t.test('an unpacked layer hides lower files, with whiteouts at any position
   t.equal(seen, './file ./first/new ./kept ./last/new ./opaque/new ./opaque/newer ./replaced/new new');
 });
 
+void t.test('unpackLayer follows a layer’s own links, and adds missing folders whatever the umask', async (t) => {
+  const folder = t.testdir();
+  const umask = process.umask(0o077);
+  t.teardown(() => void process.umask(umask));
+  const { undeclared } = await unpack(
+    tarOf(
+      symlinkTo('bin', '/usr/bin'),
+      { path: 'bin/tool', content: 'tool' },
+      hardLinkTo('same', 'bin/tool'),
+      { path: 'bin/.wh.old' },
+      { path: '.wh.gone' },
+      { path: 'gone/.wh.inner' },
+      { path: '.wh.anew' },
+      { path: 'anew/file' },
+      { path: 'late/file' },
+      { path: 'late/', mode: 0o750 },
+    ),
+    folder,
+  );
+  t.strictSame(undeclared, ['usr', 'usr/bin', 'anew']);
+  t.strictSame((await readdir(join(folder, 'usr/bin'))).sort(), ['old', 'tool']);
+  t.equal(await readFile(join(folder, 'same'), 'utf8'), 'tool');
+  t.ok((await lstat(join(folder, 'gone'))).isCharacterDevice());
+  const modes = ['usr', 'usr/bin', 'anew', 'late'].map(async (path) => (await lstat(join(folder, path))).mode & 0o777);
+  t.strictSame(await Promise.all(modes), [0o755, 0o755, 0o755, 0o750]);
+});
+
+void t.test('unpackLayer skips devices, which only the machine’s root can create', async (t) => {
+  const folder = t.testdir();
+  const device = { path: 'null', type: '3', deviceMajor: 1, deviceMinor: 3 };
+  await unpack(tarOf(device, hardLinkTo('same', 'null'), { path: 'file' }), folder, { overlayAttributes: 'user' });
+  t.strictSame(await readdir(folder), ['file']);
+});
+
 void t.test('unpackLayer never writes outside its folder', async (t) => {
   const root = t.testdir({ outside: { victim: 'untouched' } });
   const outside = join(root, 'outside');
@@ -194,6 +228,8 @@ void t.test('unpackLayer refuses damaged and oversized layers by name', async (t
     ['no tar', Buffer.alloc(2000, 'hello'), {}, { code: 'invalid', message: /not a tar archive/ }],
     ['large', archive, { unpackedBytesMax: 6000 }, { code: 'too-large', message: /more than 6000 bytes/ }],
     ['many', archive, { entriesMax: 1 }, { code: 'too-large', message: /more than 1 files/ }],
+    ['lower link', tarOf(hardLinkTo('a', 'b')), {}, { code: 'invalid', message: /not in the same layer/ }],
+    ['loop', tarOf(symlinkTo('a', 'a'), { path: 'a/b' }), {}, { code: 'invalid', message: /too many symbolic links/ }],
     ['unknown kind', tarOf({ path: 'a', type: 'S' }), {}, { code: 'invalid', message: /unknown kind/ }],
   ];
   for (const [name, bytes, changed, expected] of cases) {

@@ -1,6 +1,5 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { asDecompressionError, decompressed } from './decompress.ts';
@@ -10,10 +9,35 @@ import type { LayerRules } from './layer-entries.ts';
 
 const complaintBytesMax = 4096;
 
+/** The tar of BusyBox cannot set extended attributes, and that of BSD has other options. */
+const hasGnuTar = (): boolean => spawnSync('tar', ['--version']).stdout?.includes('GNU tar') === true;
+
+function tarError(complaint: string, code: unknown): ImageError {
+  const [first = `tar ended with ${String(code)}`] = complaint.trim().split('\n');
+  // tar gives no reason if the disk accepted a part of a block
+  if (/No space left|quota exceeded|Wrote only/.test(complaint)) {
+    return new ImageError('no-space', `no space left to unpack the layer: ${first}`);
+  }
+  const [, path, owner] =
+    /^tar: \.(.*): Cannot change ownership to (uid \d+, gid \d+): Invalid argument/m.exec(complaint) ?? [];
+  if (owner !== undefined) {
+    const advice = 'Give your user more ids in /etc/subuid and /etc/subgid, or build the image with ids below 65536';
+    return new ImageError(
+      'invalid',
+      `${path} in the image belongs to ${owner}, beyond your subordinate ids. ${advice}`,
+    );
+  }
+  if (hasGnuTar()) return new ImageError('invalid', `cannot unpack the layer: ${first}`);
+  return new ImageError(
+    'unavailable',
+    'cannot unpack images without GNU tar. Install the package tar, and let it come first in PATH',
+  );
+}
+
 function startTar(
   folder: string,
   { keepsOwnership, asRoot = (words) => words }: LayerRules,
-): { stdin: NodeJS.WritableStream; done: Promise<void> } {
+): { stdin: NodeJS.WritableStream; failure: Promise<ImageError | undefined> } {
   const owner = keepsOwnership ? '--same-owner' : '--no-same-owner';
   const attributes = ['--xattrs', '--xattrs-include=*'];
   const order = ['--delay-directory-restore', '--warning=no-timestamp'];
@@ -26,21 +50,19 @@ function startTar(
   });
   // the exit status and the messages report the reason
   tar.stdin.on('error', () => {});
-  const done = once(tar, 'close').then(([code]) => {
-    if (code === 0 && complaint === '') return;
-    const [first = `tar ended with ${code}`] = complaint.trim().split('\n');
-    // tar gives no reason if the disk accepted a part of a block
-    const isFull = /No space left|quota exceeded|Wrote only/.test(complaint);
-    if (isFull) throw new ImageError('no-space', `no space left to unpack the layer: ${first}`);
-    throw new ImageError('invalid', `cannot unpack the layer: ${first}`);
+  tar.on('error', (error) => (complaint ||= error.message));
+  const failure = new Promise<ImageError | undefined>((resolve) => {
+    tar.once('close', (code) => resolve(code === 0 && complaint === '' ? undefined : tarError(complaint, code)));
   });
-  return { stdin: tar.stdin, done };
+  return { stdin: tar.stdin, failure };
 }
 
 export interface UnpackedLayer {
   /** the digest of the uncompressed archive */
   readonly diffId: string;
   readonly sizeBytes: number;
+  /** the folders that the archive has no entries for */
+  readonly undeclared: readonly string[];
 }
 
 /**
@@ -51,14 +73,6 @@ export async function unpackLayer(source: Readable, folder: string, rules: Layer
   const entries = new LayerEntries(rules);
   const hash = createHash('sha256');
   const tar = startTar(folder, rules);
-  // handle the error here, because tar may end before the pipeline
-  const ended = tar.done.then(
-    () => undefined,
-    (error: unknown) =>
-      (error as NodeJS.ErrnoException).code === 'ENOENT'
-        ? new ImageError('unavailable', 'cannot unpack images: the program tar is not installed', { cause: error })
-        : error,
-  );
   const rewritten = async function* (chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
       hash.update(chunk);
@@ -72,12 +86,12 @@ export async function unpackLayer(source: Readable, folder: string, rules: Layer
     await pipeline(await decompressed(source), rewritten, tar.stdin);
   } catch (error) {
     tar.stdin.end();
-    const failure = await ended;
+    const failure = await tar.failure;
     const { code } = error as NodeJS.ErrnoException;
     const isOfPipe = code === 'EPIPE' || code === 'ERR_STREAM_PREMATURE_CLOSE' || code === 'ECONNRESET';
     throw isOfPipe && failure !== undefined ? failure : asDecompressionError(error);
   }
-  const failure = await ended;
+  const failure = await tar.failure;
   if (failure !== undefined) throw failure;
-  return { diffId: `sha256:${hash.digest('hex')}`, sizeBytes: entries.unpackedBytes };
+  return { diffId: `sha256:${hash.digest('hex')}`, sizeBytes: entries.unpackedBytes, undeclared: entries.undeclared };
 }

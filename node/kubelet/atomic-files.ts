@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { chmod, chown, lstat, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
 import { MissingSourceError } from './missing-source.ts';
-import { asFarAsAllowed, giveToGroup, mayRead } from './volume-ownership.ts';
+import { giveTo, giveToGroup, mayRead } from './volume-ownership.ts';
 
 export interface VolumeFile {
   readonly data: Buffer;
@@ -76,7 +76,7 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
     await mkdir(dirname(target), { recursive: true });
     await writeFile(target, file.data);
     await chmod(target, file.mode ?? access.mode);
-    if (file.user !== undefined) await chown(target, file.user, -1).catch(asFarAsAllowed);
+    if (file.user !== undefined) await giveTo(target, file.user, -1);
   }
   if (access.group !== undefined) await giveToGroup(data, access.group, mayRead);
   await rm(`${link}_tmp`, { force: true });

@@ -8,9 +8,17 @@ export const mayRead = 0o440;
 export const mayWrite = 0o660;
 
 /** Ignores the error if the kubelet is not root, and so cannot change owners. Simulated containers do not need that. */
-export const asFarAsAllowed = (error: NodeJS.ErrnoException): void => {
+const asFarAsAllowed = (error: NodeJS.ErrnoException): void => {
   if (error.code !== 'EPERM') throw error;
 };
+
+/** Changes a file's owner as far as allowed. -1 keeps the user or the group. */
+export const giveTo = (path: string, user: number, group: number): Promise<void> =>
+  lchown(path, user, group).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EINVAL') return asFarAsAllowed(error);
+    const [id, file] = user === -1 ? [`group ${group}`, '/etc/subgid'] : [`user ${user}`, '/etc/subuid'];
+    throw new Error(`this node has too few ids for ${id}: choose a lower one, or give your user more in ${file}`);
+  });
 
 /** Gives a file, or a folder with its content, to a group, with rights to read or write. New files in the folder also belong to the group. */
 export async function giveToGroup(path: string, group: number, rights: number): Promise<void> {
@@ -18,7 +26,7 @@ export async function giveToGroup(path: string, group: number, rights: number): 
   if (found.isDirectory()) {
     for (const name of await readdir(path)) await giveToGroup(join(path, name), group, rights);
   }
-  await lchown(path, -1, group).catch(asFarAsAllowed);
+  await giveTo(path, -1, group);
   if (found.isSymbolicLink()) return; // a link has its target's mode
   const more = found.isDirectory() ? setGroupId | execute : 0;
   await chmod(path, (found.mode & 0o7777) | rights | more).catch(asFarAsAllowed);

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 
 /** The files with the trusted certificates on different Linux distributions. */
@@ -18,9 +19,18 @@ function readIfThere(path: string | undefined): string | undefined {
   }
 }
 
+function filesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder).map((name) => join(folder, name));
+  } catch {
+    return [];
+  }
+}
+
 /** Returns the PEM of all authorities that this machine trusts. Node.js uses only its own list, but companies add theirs to the machine. */
 export function trustedAuthorities(environment: NodeJS.ProcessEnv = process.env): string[] {
-  const { SSL_CERT_FILE, NODE_EXTRA_CA_CERTS } = environment;
+  const { SSL_CERT_FILE, SSL_CERT_DIR = '', NODE_EXTRA_CA_CERTS } = environment;
   const ofMachine = (SSL_CERT_FILE ? [SSL_CERT_FILE] : bundles).map(readIfThere).find((text) => text !== undefined);
-  return [...rootCertificates, ofMachine, readIfThere(NODE_EXTRA_CA_CERTS)].filter((text) => text !== undefined);
+  const more = [NODE_EXTRA_CA_CERTS, ...SSL_CERT_DIR.split(':').flatMap(filesIn)].map(readIfThere);
+  return [...new Set([...rootCertificates, ofMachine, ...more])].filter((text) => text !== undefined);
 }

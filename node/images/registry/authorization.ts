@@ -69,5 +69,5 @@ export async function authorizationFor(
     return `Bearer ${await tokenIn(await http.post(url, new URLSearchParams({ ...question, ...grant })), url.host)}`;
   }
   for (const [key, value] of Object.entries(question)) url.searchParams.set(key, value);
-  return `Bearer ${await tokenIn(await http.get(url, basic === undefined ? {} : { authorization: basic }), url.host)}`;
+  return `Bearer ${await tokenIn(await http.get(url, {}, new Map([[url.origin, basic]])), url.host)}`;
 }

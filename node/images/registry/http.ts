@@ -1,16 +1,20 @@
 import { readAtMost } from '../../../base/read-at-most.ts';
-import { BlockList, isIPv4 } from 'node:net';
-import { createSecureContext } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { Agent, EnvHttpProxyAgent, request } from 'undici';
 import type { Dispatcher } from 'undici';
 import { messageOf } from '../../../base/message-of.ts';
+import { trustingContext } from '../../../base/trusted-certificates.ts';
 import { ImageError } from '../image-error.ts';
 import { trustedAuthorities } from './authorities.ts';
+import { proxyFor } from './proxy-settings.ts';
 import { isLoopback } from './settings.ts';
 import type { Endpoint } from './settings.ts';
 
-export type Answer = Dispatcher.ResponseData;
+/** `url` is the address that has answered, after any redirects. */
+export type Answer = Dispatcher.ResponseData & { readonly url: URL };
+
+/** The `Authorization` header for each origin. */
+export type Authorizations = ReadonlyMap<string, string | undefined>;
 
 const redirectsMax = 5;
 const connectTimeoutMs = 10_000;
@@ -23,29 +27,20 @@ let usualContext: SecureContext | undefined;
 /** Returns the TLS context, which is kept, because it takes long to read all authorities. */
 function contextFor({ ca, clientCertificates }: Endpoint['connection']): SecureContext {
   if (ca.length === 0 && clientCertificates.length === 0) {
-    return (usualContext ??= createSecureContext({ ca: trustedAuthorities() }));
+    return (usualContext ??= trustingContext({ ca: trustedAuthorities() }));
   }
-  return createSecureContext({
+  return trustingContext({
     ca: [...trustedAuthorities(), ...ca],
     cert: clientCertificates.map(({ cert }) => cert),
     key: clientCertificates.map(({ key }) => key),
   });
 }
 
-/** True if `NO_PROXY` contains a range with the address. Go's programs support ranges, but undici only names. */
-function isExemptAddress(host: string, noProxy = process.env['no_proxy'] ?? process.env['NO_PROXY'] ?? ''): boolean {
-  if (!isIPv4(host)) return false;
-  const ranges = new BlockList();
-  for (const [, network = '', bits] of noProxy.matchAll(/(\d+\.\d+\.\d+\.\d+)\/(\d+)/g)) {
-    if (isIPv4(network) && Number(bits) <= 32) ranges.addSubnet(network, Number(bits));
-  }
-  return ranges.check(host);
-}
-
 /** The connections of one pull, through the proxies in the environment. */
 export class Http {
-  readonly #direct: Agent;
-  readonly #proxied: EnvHttpProxyAgent;
+  readonly #connect: { timeout: number; secureContext: SecureContext; rejectUnauthorized: boolean };
+  /** by the URL of their proxy */
+  readonly #agents = new Map<string | undefined, Dispatcher>();
   readonly #allowsPlainHttp: boolean;
   readonly #origin: string;
   /** headers for the registry itself, not for targets of redirects */
@@ -53,17 +48,28 @@ export class Http {
 
   constructor({ base, connection, allowsPlainHttp }: Pick<Endpoint, 'base' | 'connection' | 'allowsPlainHttp'>) {
     const { skipsVerification, headers, connectTimeoutMs: timeout = connectTimeoutMs } = connection;
-    const connect = { timeout, secureContext: contextFor(connection), rejectUnauthorized: !skipsVerification };
-    this.#direct = new Agent({ connect });
-    // plain HTTP needs no tunnel, which many proxies allow only to port 443
-    this.#proxied = new EnvHttpProxyAgent({ connect, requestTls: connect, proxyTls: connect, proxyTunnel: false });
+    this.#connect = { timeout, secureContext: contextFor(connection), rejectUnauthorized: !skipsVerification };
     this.#allowsPlainHttp = allowsPlainHttp;
     this.#origin = base.origin;
     this.#headers = headers;
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#direct.destroy(), this.#proxied.destroy()]);
+    await Promise.all([...this.#agents.values()].map((agent) => agent.destroy()));
+  }
+
+  #agentFor(url: URL): Dispatcher {
+    const proxy = proxyFor(url);
+    const connect = this.#connect;
+    // plain HTTP needs no tunnel, which many proxies allow only to port 443
+    const options = { connect, requestTls: connect, proxyTls: connect, proxyTunnel: false };
+    const agent =
+      this.#agents.get(proxy) ??
+      (proxy === undefined
+        ? new Agent({ connect })
+        : new EnvHttpProxyAgent({ ...options, httpProxy: proxy, httpsProxy: '' }));
+    this.#agents.set(proxy, agent);
+    return agent;
   }
 
   async #send(
@@ -77,14 +83,16 @@ export class Http {
         `refusing ${url.protocol}//${url.host}: only registries that are set to plain HTTP, or on this machine, may use it`,
       );
     }
+    const dispatcher = this.#agentFor(url);
     try {
-      return await request(url, {
+      const answer = await request(url, {
         ...options,
         headers: { 'user-agent': 'kuorum', ...(url.origin === this.#origin && this.#headers), ...headers },
-        dispatcher: isLoopback(url) || isExemptAddress(url.hostname) ? this.#direct : this.#proxied,
+        dispatcher,
         headersTimeout: silenceMs,
         bodyTimeout: silenceMs,
       });
+      return { ...answer, url };
     } catch (error) {
       throw new ImageError('unavailable', `cannot reach ${url.host}: ${reasonOf(error, url)}`, { cause: error });
     }
@@ -95,18 +103,22 @@ export class Http {
     return this.#send(url, { method: 'POST', body: form.toString() }, headers);
   }
 
-  /** Sends a GET and follows redirects. Other hosts get no credentials. */
-  async get(url: URL, headers: Readonly<Record<string, string>>): Promise<Answer> {
+  /** Sends a request and follows redirects. Each origin gets only its own credentials. */
+  async get(
+    url: URL,
+    headers: Readonly<Record<string, string>>,
+    authorizations: Authorizations,
+    method: 'GET' | 'HEAD' = 'GET',
+  ): Promise<Answer> {
     let target = url;
-    const sent = { ...headers };
     for (let i = 0; i <= redirectsMax; i++) {
-      const answer = await this.#send(target, { method: 'GET' }, sent);
+      const authorization = authorizations.get(target.origin);
+      const answer = await this.#send(target, { method }, { ...headers, ...(authorization && { authorization }) });
       const { location } = answer.headers;
       if (!redirects.has(answer.statusCode) || typeof location !== 'string') return answer;
       await answer.body.dump();
       const next = URL.canParse(location, target.href) ? new URL(location, target) : undefined;
       if (next === undefined) throw new ImageError('invalid', `${target.host} redirects to a malformed address`);
-      if (next.origin !== target.origin) delete sent['authorization'];
       target = next;
     }
     throw new ImageError('invalid', `${url.host} redirects more than ${redirectsMax} times`);

@@ -10,6 +10,7 @@ import { digestOf } from '../digest.ts';
 import { ImageStore } from '../image-store.ts';
 import { makeImage } from '../testing/images.ts';
 import { startRegistry } from '../testing/registry.ts';
+import { proxyFor } from './proxy-settings.ts';
 
 /** Leads every host to `port` of this machine. */
 async function startProxy(t: Test, port: () => number): Promise<{ address: string; targets: string[] }> {
@@ -43,7 +44,7 @@ void t.test('pulls go through HTTPS_PROXY and trust the authorities of the machi
   const names = ['HTTPS_PROXY', 'https_proxy', 'HTTP_PROXY', 'http_proxy', 'NO_PROXY', 'no_proxy'] as const;
   const before = names.map((name) => process.env[name]);
   for (const name of names) delete process.env[name];
-  process.env['HTTPS_PROXY'] = proxy.address;
+  process.env['HTTPS_PROXY'] = proxy.address.replace('http://', '');
   t.teardown(() => {
     for (const [i, name] of names.entries()) {
       if (before[i] === undefined) delete process.env[name];
@@ -57,4 +58,15 @@ void t.test('pulls go through HTTPS_PROXY and trust the authorities of the machi
   const store = await ImageStore.open(join(root, 'store'), { hostsFolders: [join(root, 'hosts')] });
   t.equal((await store.pull('registry.test/app')).id, digestOf(image.config));
   t.strictSame(new Set(proxy.targets), new Set(['registry.test:443']));
+});
+
+void t.test('proxyFor reads the variables as Go does, and names one that is wrong', (t) => {
+  const registry = new URL('https://registry.test');
+  t.equal(proxyFor(registry, { https_proxy: 'localhost:3128' }), 'http://localhost:3128');
+  t.equal(proxyFor(registry, { https_proxy: '', HTTPS_PROXY: 'socks5h://proxy:1080' }), 'socks5://proxy:1080');
+  t.equal(proxyFor(registry, { https_proxy: 'proxy:1', no_proxy: 'localhost, *' }), undefined);
+  t.equal(proxyFor(new URL('https://10.1.2.3'), { https_proxy: 'proxy:1', NO_PROXY: '10.0.0.0/8' }), undefined);
+  t.equal(proxyFor(new URL('http://localhost:5000'), { http_proxy: 'ftp://proxy' }), undefined);
+  t.throws(() => proxyFor(registry, { HTTPS_PROXY: 'ftp://proxy' }), { message: /^HTTPS_PROXY must be/ });
+  t.end();
 });

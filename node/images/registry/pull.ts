@@ -39,6 +39,27 @@ export interface RegistryImage extends ImageContent {
   readonly layerBytes: readonly number[];
 }
 
+const byDigest = (reference: ImageReference, digest: string): string =>
+  nameOf({ ...reference, tag: undefined, digest });
+
+const namesOf = (reference: ImageReference, digest: string): string[] => [
+  ...new Set([nameOf(reference), byDigest(reference, digest)]),
+];
+
+/** Returns the image without any download, if `storedConfig` has it under the digest that the registry now tells. */
+export async function unchangedImage(
+  client: RegistryClient,
+  reference: ImageReference,
+  storedConfig: (name: string) => Promise<Buffer | undefined>,
+): Promise<ImageContent | undefined> {
+  const digest = await client.digestOf(reference.digest ?? reference.tag ?? 'latest');
+  const config = digest === undefined ? undefined : await storedConfig(byDigest(reference, digest));
+  if (digest === undefined || config === undefined) return undefined;
+  const label = nameOf(reference);
+  const openLayer = () => Promise.reject(new ImageError('unavailable', `${label} was removed during its pull`));
+  return { label, names: namesOf(reference, digest), config, openLayer };
+}
+
 /** Returns an image of a registry. It downloads layers into `folder` when the store needs them. */
 export async function imageOf(
   client: RegistryClient,
@@ -58,10 +79,9 @@ export async function imageOf(
       `${label} has ${manifest.layers.length} layers, but its config lists ${diffIds.length}`,
     );
   }
-  const byDigest = nameOf({ ...reference, tag: undefined, digest });
   return {
     label,
-    names: reference.digest === undefined ? [label, byDigest] : [byDigest],
+    names: namesOf(reference, digest),
     config,
     layerBytes: manifest.layers.map(({ size }) => size),
     openLayer: async (index) => {

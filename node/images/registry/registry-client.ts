@@ -3,6 +3,7 @@ import { digestOf, isDigest } from '../digest.ts';
 import { ImageError } from '../image-error.ts';
 import { documentBytesMax } from '../manifest.ts';
 import { authorizationFor, parseChallenge } from './authorization.ts';
+import { userLogin } from './docker-login.ts';
 import { Http, readBounded } from './http.ts';
 import type { Answer } from './http.ts';
 import type { Endpoint } from './settings.ts';
@@ -15,6 +16,7 @@ const manifestTypes = [
 ].join(', ');
 
 const attemptsMax = 4;
+const challengersMax = 5;
 const pauseMs = 250;
 const pauseMsMax = 10_000;
 const errorBytesMax = 64 * 1024;
@@ -39,9 +41,10 @@ export class RegistryClient {
   readonly #http: Http;
   readonly #answered: () => Promise<void>;
   #isAnswered = false;
-  #authorization: string | undefined;
-  /** The request for a token, which simultaneous downloads share. */
-  #newAuthorization: Promise<void> | undefined;
+  /** by origin, because a registry may redirect to another one */
+  readonly #authorizations = new Map<string, string | undefined>();
+  /** The requests for tokens, which simultaneous downloads share. */
+  readonly #renewals = new Map<string, Promise<void>>();
 
   /** Calls `answered` once, at the first successful answer. */
   constructor(endpoint: Endpoint, repository: string, answered: () => Promise<void>) {
@@ -55,39 +58,53 @@ export class RegistryClient {
     return this.#http.close();
   }
 
-  async #authorize(answer: Answer, refused: string | undefined): Promise<void> {
-    // another request has already renewed the token
-    if (this.#authorization !== refused) return;
-    const header = answer.headers['www-authenticate'];
+  async #renew({ headers, url }: Answer): Promise<void> {
+    const header = headers['www-authenticate'];
     const challenge = parseChallenge((Array.isArray(header) ? header[0] : header) ?? '');
-    const { auth } = this.#endpoint;
-    this.#newAuthorization ??= authorizationFor(this.#http, challenge, this.#repository, auth)
-      .then((authorization) => void (this.#authorization = authorization))
-      .finally(() => (this.#newAuthorization = undefined));
-    await this.#newAuthorization;
+    const { base, auth } = this.#endpoint;
+    // the pull's credentials are only for the registry that the image names
+    const own = url.origin === base.origin ? auth : (await userLogin(url.host, this.#repository))?.auth;
+    this.#authorizations.set(url.origin, await authorizationFor(this.#http, challenge, this.#repository, own));
+  }
+
+  /** Answers the challenge in `answer`, unless another request has already replaced the refused token. */
+  async #authorize(answer: Answer, refused: string | undefined): Promise<void> {
+    const { origin } = answer.url;
+    if (this.#authorizations.get(origin) !== refused) return;
+    const renewal = this.#renewals.get(origin) ?? this.#renew(answer).finally(() => this.#renewals.delete(origin));
+    this.#renewals.set(origin, renewal);
+    await renewal;
+  }
+
+  /** Sends a request, and again after the first challenge of each origin. */
+  async #send(path: string, headers: Readonly<Record<string, string>>, method?: 'HEAD'): Promise<Answer> {
+    const { base, namespace } = this.#endpoint;
+    const url = new URL(`${this.#repository}/${path}`, base);
+    if (namespace !== undefined) url.searchParams.set('ns', namespace);
+    const challengers = new Set<string>();
+    for (;;) {
+      const sent = new Map(this.#authorizations);
+      const answer = await this.#http.get(url, headers, sent, method);
+      if (answer.statusCode < 500 && !this.#isAnswered) {
+        this.#isAnswered = true;
+        await this.#answered();
+      }
+      const { origin } = answer.url;
+      if (answer.statusCode !== 401 || challengers.has(origin) || challengers.size >= challengersMax) return answer;
+      challengers.add(origin);
+      await answer.body.dump();
+      await this.#authorize(answer, sent.get(origin));
+      if (this.#authorizations.get(origin) === undefined) return answer;
+    }
   }
 
   /** Resolves with a status below 400, or 416. Retries errors that may be temporary. */
   async #get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<Answer> {
-    const { base, namespace } = this.#endpoint;
-    const url = new URL(`${this.#repository}/${path}`, base);
-    if (namespace !== undefined) url.searchParams.set('ns', namespace);
-    let mayAuthorize = true;
+    const { base } = this.#endpoint;
     for (let attempt = 1; ; attempt++) {
-      const authorization = this.#authorization;
-      const answer = await this.#http.get(url, { ...headers, ...(authorization !== undefined && { authorization }) });
+      const answer = await this.#send(path, headers);
       const { statusCode } = answer;
-      if (statusCode < 500 && !this.#isAnswered) {
-        this.#isAnswered = true;
-        await this.#answered();
-      }
       if (statusCode < 400 || statusCode === 416) return answer;
-      if (statusCode === 401 && mayAuthorize) {
-        mayAuthorize = false;
-        await answer.body.dump();
-        await this.#authorize(answer, authorization);
-        if (this.#authorization !== undefined) continue;
-      }
       const reason = `${base.host}/${this.#repository}/${path}: status ${statusCode}${await reasonIn(answer)}`;
       if (statusCode === 401 || statusCode === 403) throw new ImageError('unauthorized', reason);
       if (statusCode === 404) throw new ImageError('not-found', reason);
@@ -98,6 +115,14 @@ export class RegistryClient {
       const wishedMs = Number(answer.headers['retry-after']) * 1000;
       await sleep(Math.min(pauseMsMax, wishedMs > 0 ? wishedMs : pauseMs * 2 ** attempt));
     }
+  }
+
+  /** Asks for a manifest's digest by HEAD, which Docker Hub does not count as a pull. Undefined if the registry does not tell it. */
+  async digestOf(reference: string): Promise<string | undefined> {
+    const { statusCode, headers, body } = await this.#send(`manifests/${reference}`, { accept: manifestTypes }, 'HEAD');
+    await body.dump();
+    const digest = isDigest(reference) ? reference : headers['docker-content-digest'];
+    return statusCode === 200 && typeof digest === 'string' && isDigest(digest) ? digest : undefined;
   }
 
   /** Gets a manifest by its tag or digest, and checks its content. */

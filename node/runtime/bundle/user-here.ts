@@ -20,5 +20,7 @@ export function userHere(user: OciUser, uids: readonly IdRange[], gids: readonly
   if (hasUser && hasGroup) return { user: { ...user, additionalGids }, isReplaced: false };
   if (countOf(uids) === 1) return { user: { uid: 0, gid: 0, additionalGids: [] }, isReplaced: true };
   const [kind, id, ranges] = hasUser ? ['group', user.gid, gids] : ['user', user.uid, uids];
-  throw new Error(`${kind} ${id} does not exist here: an ordinary user's containers have ${countOf(ranges)} ids`);
+  throw new Error(
+    `${kind} ${id} does not exist here: an ordinary user's containers have ${countOf(ranges)} ids, from /etc/subuid and /etc/subgid`,
+  );
 }

@@ -15,6 +15,7 @@ import type { StoredImage } from '../../images/image-store.ts';
 import type { Images } from '../images.ts';
 import type { Shortcomings } from '../shortcomings.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
+import { declaredVolumes, inheritFolders } from './image-folders.ts';
 import { withImageVolume } from './image-volumes.ts';
 import { withSource } from './mount-source.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
@@ -100,6 +101,7 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
     },
   });
   const rootPath = join(folder, 'rootfs');
+  await inheritFolders(rootPath, image.layers);
   const passwd = await textInRoot(rootPath, '/etc/passwd');
   const group = await textInRoot(rootPath, '/etc/group');
   const ofImage = image.mounts.map(({ source, destination }): Mount => ({
@@ -112,9 +114,10 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
   );
   const sources = await Promise.all([...ofImage, ...asked].map((mount, i) => withSource(mount, i, folder)));
   const found = sources.slice(ofImage.length);
+  const declared = await declaredVolumes(rootPath, Object.keys(image.config.Volumes ?? {}), found);
   const { ids, machine } = rest;
   const owned = ids === undefined ? found : await ownedByPod(rootPath, found, { podUid, ids, machine, commands });
-  const mounts = [...sources.slice(0, ofImage.length), ...owned];
+  const mounts = [...sources.slice(0, ofImage.length), ...(security.readonlyRootfs ? declared : []), ...owned];
   const { user, isReplaced } = userHere(processUser(security, image.config.User ?? '', { passwd, group }), uids, gids);
   if (isReplaced) shortcomings.add('users', withoutUsers);
   const config: ContainerConfig = isReplaced ? withoutRights({ ...rest.config, mounts }) : { ...rest.config, mounts };

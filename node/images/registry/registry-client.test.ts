@@ -1,0 +1,68 @@
+import { join } from 'node:path';
+import t from 'tap';
+import type { Test } from 'tap';
+import { createCa, issueCertificate } from '../../../cluster/pki/certificate.ts';
+import { digestOf } from '../digest.ts';
+import { ImageStore } from '../image-store.ts';
+import { makeImage } from '../testing/images.ts';
+import { startRegistry } from '../testing/registry.ts';
+import type { TestRegistry } from '../testing/registry.ts';
+import { trustedAuthorities } from './authorities.ts';
+
+const image = makeImage([['app']]);
+
+async function registryWithImage(t: Test, tls?: Parameters<typeof startRegistry>[0]): Promise<TestRegistry> {
+  const registry = await startRegistry(tls);
+  t.teardown(() => registry.close());
+  registry.putImage('latest', image);
+  return registry;
+}
+const storeIn = (t: Test): Promise<ImageStore> => ImageStore.open(t.testdir(), { hostsFolders: [] });
+
+void t.test('the pull of a stored image sends only HEAD, unless the registry refuses that', async (t) => {
+  const [registry, store] = [await registryWithImage(t), await storeIn(t)];
+  const name = `${registry.host}/app`;
+  const { id } = await store.pull(name);
+  registry.putImage('same', image);
+  registry.requests.length = 0;
+  await store.pull(name);
+  t.strictSame((await store.pull(`${name}:same`)).names, [`${name}:latest`, `${name}:same`]);
+  t.strictSame(registry.requests, ['HEAD /v2/app/manifests/latest', 'HEAD /v2/app/manifests/same']);
+  registry.intercept = ({ method }, response) => method === 'HEAD' && response.writeHead(405).end() !== undefined;
+  t.equal((await store.pull(name)).id, id);
+});
+
+void t.test('a registry behind a redirect gets its own token, and not the pull’s credentials', async (t) => {
+  const [gateway, registry, store] = [await registryWithImage(t), await registryWithImage(t), await storeIn(t)];
+  gateway.intercept = ({ url, headers }, response) => {
+    if (headers.authorization === undefined) response.writeHead(401, { 'www-authenticate': 'Basic realm="a"' }).end();
+    else response.writeHead(307, { location: `http://${registry.host}${url}` }).end();
+    return true;
+  };
+  registry.intercept = ({ url = '', headers }, response) => {
+    if (headers.authorization === 'Bearer good') return false;
+    if (url.startsWith('/token')) response.end('{"token":"good"}');
+    else response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${registry.host}/token"` }).end();
+    return true;
+  };
+  t.equal((await store.pull(`${gateway.host}/app`, { username: 'ann', password: 'a' })).id, digestOf(image.config));
+  t.notMatch(registry.requests.join(), /Basic/);
+  t.notMatch(gateway.requests.join(), /Bearer/);
+});
+
+void t.test('a chain may end at a trusted certificate that is no root', async (t) => {
+  const subject = { commonName: 'registry', names: ['127.0.0.1'], usages: ['server'] } as const;
+  const pair = await issueCertificate(await createCa('company', 2), subject, 1);
+  const { host } = await registryWithImage(t, pair);
+  const server = `server = "https://${host}"\n`;
+  const root = t.testdir({
+    trusted: { 'own.crt': pair.cert },
+    without: { [host]: { 'hosts.toml': server } },
+    with: { [host]: { 'hosts.toml': `${server}ca = "own.crt"`, 'own.crt': pair.cert } },
+  });
+  const pull = async (hosts: string) =>
+    (await ImageStore.open(join(root, 'store'), { hostsFolders: [join(root, hosts)] })).pull(`${host}/app`);
+  await t.rejects(pull('without'), { message: /certificate/ });
+  t.equal((await pull('with')).id, digestOf(image.config));
+  t.ok(trustedAuthorities({ SSL_CERT_DIR: `${root}/none:${root}/trusted` }).includes(pair.cert), 'SSL_CERT_DIR');
+});
