@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { componentEnvironment } from '../cluster/processes/component-environment.ts';
 import { lastWords } from '../cluster/processes/last-words.ts';
-import { ownProgram } from '../cluster/processes/own-program.ts';
+import { ownProgram } from '../cluster/layout/own-program.ts';
 import type { Answer, HostCalls, Request } from './messages.ts';
 
 interface Waiting {

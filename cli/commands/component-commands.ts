@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import type { IpFamily } from '../../base/ip-block.ts';
 import { resolve } from 'node:path';
 import { etcdVersion } from '../../store/etcd/options/version.ts';
 import { apiserverHelp } from '../apiserver/help.ts';
@@ -166,6 +167,13 @@ export function registerComponentCommands(program: Command): void {
     .command('host-cluster', { hidden: true })
     .description('run a cluster for the library, which sends requests to this process')
     .action(async () => (await import('../../library/host.ts')).hostCluster(readFlags));
+  program
+    .command('try-node <families...>', { hidden: true })
+    .description('report what works in the node around this process, which must be one for a trial')
+    .action(async (families: IpFamily[]) => {
+      const { runNodeTrial } = await import('../../cluster/runtime/node-trial.ts');
+      process.stdout.write(`${JSON.stringify(await runNodeTrial(families))}\n`);
+    });
   program
     .command('component <name>', { hidden: true })
     .description('run one component of a local cluster, as `kuorum up` does')

@@ -8,8 +8,9 @@ import { prefersOci } from '../../cluster/layout/node-network.ts';
 import { checkIpv6 } from '../../cluster/config/check-kernel.ts';
 import { checkNetworks } from '../../cluster/config/check-networks.ts';
 import { lossText, lostReplicas } from '../../cluster/membership/lost-replicas.ts';
+import { familiesOf } from '../../cluster/config/network-ranges.ts';
 import { networkLack } from '../../cluster/runtime/network-note.ts';
-import { ociProblem } from '../../cluster/runtime/probe-oci.ts';
+import { probeOci } from '../../cluster/runtime/probe-oci.ts';
 import { runtimeProblem } from '../../cluster/runtime/probe-runtime.ts';
 import { containerdSocket } from '../../cluster/runtime/choose-runtime.ts';
 import { fault, faultOf, ok, warning } from '../../base/finding.ts';
@@ -37,17 +38,26 @@ export function checkRanges({ config }: Layout): Finding {
   }
 }
 
-export async function checkRuntime(layout: Layout): Promise<Finding> {
+export async function checkRuntime(layout: Layout): Promise<Finding[]> {
   const { count, runtime } = layout.config.nodes;
-  if (count === 0 || runtime === 'embedded') return ok('runtime', 'containers are simulated, as configured');
-  if (prefersOci(layout)) {
-    const problem = await ociProblem();
-    const lack = networkLack();
-    if (problem === undefined && lack !== undefined) return warning('runtime', lack.what, lack.next);
-    if (problem === undefined) return ok('runtime', 'runc or crun runs the containers of all nodes');
-    if (runtime === 'oci') return fault('runtime', problem.what, problem.next);
-    return warning('runtime', `containers are simulated, because ${problem.what}`, problem.next);
+  if (count === 0 || runtime === 'embedded') return [ok('runtime', 'containers are simulated, as configured')];
+  if (!prefersOci(layout)) return [await checkSocket(runtime)];
+  const probed = await probeOci(familiesOf(layout.config.network.podCidr));
+  if (probed.problem !== undefined) {
+    const { what, next } = probed.problem;
+    return [
+      runtime === 'oci'
+        ? fault('runtime', what, next)
+        : warning('runtime', `containers are simulated, because ${what}`, next),
+    ];
   }
+  const lacks = [networkLack(), ...probed.lacks].flatMap((lack) =>
+    lack ? [warning('runtime', lack.what, lack.next)] : [],
+  );
+  return [...lacks, ok('runtime', `${probed.runtime} runs the containers of all nodes`)];
+}
+
+async function checkSocket(runtime: string): Promise<Finding> {
   const endpoint = runtime === 'auto' ? `unix://${containerdSocket}` : runtime;
   const problem = await runtimeProblem(endpoint);
   if (problem === undefined) return ok('runtime', `${endpoint} runs the containers of node-1`);

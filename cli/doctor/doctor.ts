@@ -37,7 +37,7 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
     checkRanges(layout),
     ...(await checkFolder(layout.dataDir)),
     await checkPorts(layout, hasData),
-    await checkRuntime(layout),
+    ...(await checkRuntime(layout)),
   ];
   if (!hasData) return findings;
   const own = [checkClock(layout), checkCertificates(layout), ...checkData(layout), ...(await checkProcesses(layout))];

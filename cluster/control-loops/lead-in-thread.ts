@@ -4,7 +4,7 @@ import { systemClock, wallClockAheadMs } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { onClockFault } from '../faults/clock-fault.ts';
 import type { LoopMonitor } from './loop-monitor.ts';
-import { ownProgram } from '../processes/own-program.ts';
+import { ownProgram } from '../layout/own-program.ts';
 import type { ControlLoopTask, ThreadMessage } from './task.ts';
 
 /** Returns the built program. Threads always use it, even if the process runs from its sources. */

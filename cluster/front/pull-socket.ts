@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../base/unix-socket.ts';
 import type { Layout } from '../layout/layout.ts';
-import { ownProgram } from '../processes/own-program.ts';
+import { ownProgram } from '../layout/own-program.ts';
 
 /** The most simultaneous pulls. Others wait for their turn. */
 const pullsMax = 4;

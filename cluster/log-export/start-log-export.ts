@@ -6,7 +6,7 @@ import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { Part } from '../lifecycle/process-life.ts';
-import { ownProgram } from '../processes/own-program.ts';
+import { ownProgram } from '../layout/own-program.ts';
 import { exportSettingsOf } from './export-settings.ts';
 
 const restartMs = 10_000;

@@ -10,7 +10,7 @@ import type { Layout } from '../layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/process-table.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import { componentEnvironment } from './component-environment.ts';
-import { ownProgram } from './own-program.ts';
+import { ownProgram } from '../layout/own-program.ts';
 
 /** The record of a component's process in <data-dir>/run. No other process has to supervise it. */
 interface RunFile {

@@ -4,25 +4,25 @@ import { searchPath } from '../../base/programs.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { halvesOf } from '../../node/cri/pod-addresses.ts';
 import { Ground } from '../../node/ground/ground.ts';
-import { hasServiceRules } from '../../node/proxy/nft.ts';
+import { hasServiceRules, refusedVariable } from '../../node/proxy/nft.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
 import { boundaryName } from '../layout/layout.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
-import { ownProgram } from './own-program.ts';
+import { programFolders } from '../layout/own-program.ts';
 import { machineRangeOf } from '../layout/machine-range.ts';
+import type { RuntimeChoice } from '../runtime/choose-runtime.ts';
 import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf } from './processes.ts';
 import type { ComponentProgram } from './processes.ts';
 
 /** Returns the namespaces of nodes with real containers. A node's kubelet is one process among others there. */
 export function groundOf(layout: Layout): Ground {
-  const program = ownProgram().file;
   return new Ground({
     folder: join(layout.runDir, 'ground'),
     stateFile: layout.stateFile,
     writable: [layout.dataDir, imagesFolder(), ...layout.config.nodes.writablePaths],
-    visible: [dirname(process.execPath), dirname(program), dirname(dirname(program))],
+    visible: programFolders(),
     apiAddresses: [
       ...layout.apiAddresses,
       ...layout.apiServiceAddresses,
@@ -32,13 +32,10 @@ export function groundOf(layout: Layout): Ground {
   });
 }
 
-/** True if the node gets real containers on this machine now. If that is unknown, the node's process reports the reason. */
-async function runsRealContainers(layout: Layout, node: NodePlace): Promise<boolean> {
+/** Returns the node's runtime on this machine now. If that is unknown, the node's process reports the reason. */
+async function chosenRuntime(layout: Layout, node: NodePlace): Promise<RuntimeChoice | undefined> {
   const { runtimeForNode } = await import('../runtime/choose-runtime.ts');
-  return runtimeForNode(layout, node).then(
-    ({ endpoint }) => endpoint === 'oci',
-    () => false,
-  );
+  return runtimeForNode(layout, node).catch(() => undefined);
 }
 
 /** Variables with folders of this machine, which a node does not have. */
@@ -99,7 +96,8 @@ export async function startComponent(layout: Layout, component: string): Promise
   if (component === boundaryName) return ensureBoundary(layout);
   const node = layout.nodes.find(({ name }) => name === component);
   if (node !== undefined) keepKubeletConfiguration(layout, node);
-  if (node === undefined || !(await runsRealContainers(layout, node))) {
+  const runtime = node && (await chosenRuntime(layout, node));
+  if (node === undefined || runtime?.endpoint !== 'oci') {
     startProcess(layout, component);
     return;
   }
@@ -117,7 +115,7 @@ export async function startComponent(layout: Layout, component: string): Promise
       addresses,
       podCidr,
       simulatedPodCidr: halvesOf(podCidr)[1],
-      machineRange: hasServiceRules() ? machineRangeOf(layout) : undefined,
+      machineRange: hasServiceRules(runtime.refusedRules) ? machineRangeOf(layout) : undefined,
       visible: staticPodFolder(node),
     })
     .catch((error: unknown) => {
@@ -130,6 +128,7 @@ export async function startComponent(layout: Layout, component: string): Promise
     environment: {
       ...environment,
       PATH: searchPath(),
+      [refusedVariable]: runtime.refusedRules?.join(',') ?? '',
       KUORUM_IMAGES: imagesFolder(),
     },
   };

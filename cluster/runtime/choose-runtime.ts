@@ -3,15 +3,16 @@ import { join } from 'node:path';
 import type { RuntimeEndpoint } from '../../node/kubelet/runtime-connection.ts';
 import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
+import { familiesOf } from '../config/network-ranges.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
 import { machineAddresses } from '../layout/machine-addresses.ts';
 import { prefersOci } from '../layout/node-network.ts';
 import { autoRuntimeOf } from '../layout/state.ts';
 import type { AutoRuntime } from '../layout/state.ts';
 import { networkNote } from './network-note.ts';
-import { ociProblem } from './probe-oci.ts';
+import { probeOci } from './probe-oci.ts';
+import type { OciProbe } from './probe-oci.ts';
 import { runtimeProblem } from './probe-runtime.ts';
-import type { RuntimeProblem } from './probe-runtime.ts';
 
 export const containerdSocket = '/run/containerd/containerd.sock';
 
@@ -19,24 +20,33 @@ export interface RuntimeChoice {
   readonly endpoint: RuntimeEndpoint;
   /** why `auto` simulates containers and how to change that; undefined if there is nothing to report */
   readonly note?: string;
+  /** the features that real containers lack on this machine, each with its fix */
+  readonly lacks?: readonly string[];
+  /** the programs that the node must not use for rules */
+  readonly refusedRules?: readonly string[];
 }
 
 interface Surroundings {
   /** the preference of `auto` */
   readonly auto?: AutoRuntime;
   readonly socket?: string;
-  readonly problemOfOci?: () => Promise<RuntimeProblem | undefined>;
+  readonly probe?: () => Promise<OciProbe>;
 }
 
 /** Resolves `nodes.runtime` for this machine. Throws if a named runtime cannot run pods. */
 export async function chooseRuntime(
   runtime: string,
-  { auto = 'containerd', socket = containerdSocket, problemOfOci = ociProblem }: Surroundings = {},
+  { auto = 'containerd', socket = containerdSocket, probe = probeOci }: Surroundings = {},
 ): Promise<RuntimeChoice> {
   if (runtime === 'embedded') return { endpoint: 'embedded' };
   const isOci = runtime === 'oci' || (runtime === 'auto' && auto === 'oci');
   const endpoint = isOci ? 'oci' : runtime === 'auto' ? (`unix://${socket}` as const) : (runtime as RuntimeEndpoint);
-  const problem = await (isOci ? problemOfOci() : runtimeProblem(endpoint));
+  const probed = isOci ? await probe() : undefined;
+  if (probed !== undefined && probed.problem === undefined) {
+    const { lacks, refusedRules } = probed;
+    return { endpoint, lacks: lacks.map(({ what, next }) => `${what}. ${next}`), refusedRules };
+  }
+  const problem = probed === undefined ? await runtimeProblem(endpoint) : { ...probed.problem, isAbsent: false };
   if (problem === undefined) return { endpoint };
   const { what, next, isAbsent } = problem;
   if (runtime !== 'auto') {
@@ -61,7 +71,8 @@ export async function runtimeForNode(
   const { runtime } = layout.config.nodes;
   const isForNode = prefersOci(layout) || node.name === layout.nodes[0]?.name;
   const auto = autoRuntimeOf(layout.dataDir);
-  const choice = await chooseRuntime(isForNode ? runtime : 'embedded', { ...surroundings, auto });
+  const probe = (): Promise<OciProbe> => probeOci(familiesOf(node.podCidr));
+  const choice = await chooseRuntime(isForNode ? runtime : 'embedded', { probe, ...surroundings, auto });
   if (choice.note !== undefined && runtimeOf(node)?.endpoint === 'oci') {
     const simulate = 'To simulate its pods from now on, run `kuorum up --runtime simulated`';
     throw new UserError(`${node.name} has run real containers, but now ${choice.note}. ${simulate}`);
@@ -90,7 +101,8 @@ export function runtimeNoteOf(node: NodePlace): string | undefined {
   if (choice?.endpoint.startsWith('unix:') === true) {
     return machineAddresses(node.podCidr).length === 0 ? hostNetworkNote : undefined;
   }
-  return choice?.endpoint === 'oci' ? networkNote() : choice?.note;
+  if (choice?.endpoint !== 'oci') return choice?.note;
+  return [networkNote(), ...(choice.lacks ?? [])].filter((text) => text !== undefined).join('. Also, ') || undefined;
 }
 
 /** If an older cluster simulates containers that this machine could run, tells how to change that. */
@@ -98,7 +110,7 @@ export async function switchHint(layout: Layout): Promise<string | undefined> {
   const [node] = layout.nodes;
   const isOld = layout.config.nodes.runtime === 'auto' && !prefersOci(layout);
   if (!isOld || node === undefined || runtimeOf(node)?.endpoint !== 'embedded') return undefined;
-  if ((await ociProblem()) !== undefined) return undefined;
+  if ((await probeOci()).problem !== undefined) return undefined;
   return (
     'This cluster was made when Kuorum simulated all containers, and goes on with that. ' +
     'To run real ones: `kuorum down`, then `kuorum up --runtime oci`'

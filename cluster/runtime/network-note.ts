@@ -1,15 +1,9 @@
 import { isInstalled } from '../../base/programs.ts';
 import { installCommand } from '../../base/install-command.ts';
+import type { Lack } from './machine-advice.ts';
 
-export interface NetworkLack {
-  /** the features that pods lack, and the reason */
-  readonly what: string;
-  /** the command that changes this. Running nodes notice it within seconds */
-  readonly next: string;
-}
-
-/** Returns the features that real pods lack if this machine has neither nft nor iptables. */
-export function networkLack(has = isInstalled): NetworkLack | undefined {
+/** Returns the features that real pods lack if this machine has neither nft nor iptables. Running nodes notice an installation within seconds. */
+export function networkLack(has = isInstalled): Lack | undefined {
   if (has('nft') || has('iptables')) return undefined;
   const what =
     'pods cannot reach addresses outside of the cluster, NetworkPolicies have no effect and Services are slower, ' +

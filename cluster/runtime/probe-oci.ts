@@ -1,51 +1,61 @@
-import { existsSync } from 'node:fs';
-import { findOciRuntime } from '../../node/runtime/oci/find-oci-runtime.ts';
-import { namespacesProblem } from '../../node/ground/namespaces-problem.ts';
+import { dirname } from 'node:path';
+import type { IpFamily } from '../../base/ip-block.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { installCommand } from '../../base/install-command.ts';
-import { namespacesAdvice } from './namespaces-advice.ts';
-import type { RuntimeProblem } from './probe-runtime.ts';
+import { tryInNode } from '../../node/ground/try-in-node.ts';
+import { ownProgram, programFolders } from '../layout/own-program.ts';
+import * as advice from './machine-advice.ts';
+import type { Lack } from './machine-advice.ts';
+import type { TrialReport } from './node-trial.ts';
 
-export interface Machine {
-  readonly platform: string;
-  /** resolves with why this user cannot create nodes' namespaces, or undefined */
-  readonly namespacesProblem: () => Promise<string | undefined>;
-  /** Rejects if no OCI runtime works here. */
-  readonly findOciRuntime: () => Promise<unknown>;
+export type OciProbe =
+  /** why this machine cannot run containers with runc or crun, and how to change that */
+  | { readonly problem: Lack }
+  | {
+      readonly problem?: undefined;
+      /** such as `crun 1.21` */
+      readonly runtime: string;
+      readonly lacks: readonly Lack[];
+      /** the programs that nodes must not use for rules */
+      readonly refusedRules: readonly string[];
+    };
+
+const outputLengthMax = 500;
+
+async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> {
+  const { file, flags } = ownProgram();
+  const words = [process.execPath, ...flags, file, 'try-node', ...families].map(shellQuote).join(' ');
+  // the machine's /tmp may forbid programs, and the node's /run does not
+  const output = await tryInNode(`cd ${shellQuote(dirname(file))} && TMPDIR=/run ${words}`, programFolders());
+  const report = /^\{.*\}$/m.exec(output)?.[0];
+  if (report === undefined) throw new Error(`Kuorum does not run in it: ${output.trim().slice(0, outputLengthMax)}`);
+  return JSON.parse(report) as TrialReport;
 }
 
-const programs = ['runc', 'crun'].flatMap((name) =>
-  ['/usr/bin', '/usr/sbin', '/usr/local/bin'].map((folder) => `${folder}/${name}`),
-);
+/** One trial serves all nodes that this process starts. */
+const trials = new Map<string, Promise<TrialReport>>();
+function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
+  const trial = trials.get(families.join()) ?? trialInNode(families);
+  trials.set(families.join(), trial);
+  return trial;
+}
 
-/** Looks for an OCI runtime. Ordinary users can create containers only inside the nodes' namespaces. */
-const hasOciRuntime = (): Promise<unknown> =>
-  programs.some((path) => existsSync(path))
-    ? Promise.resolve()
-    : Promise.reject(new Error('neither crun nor runc is installed'));
-
-let found: Promise<unknown> | undefined;
-let tried: Promise<string | undefined> | undefined;
-// both checks create namespaces, so do them only once for all nodes
-const thisMachine: Machine = {
-  platform: process.platform,
-  namespacesProblem: () => (tried ??= namespacesProblem()),
-  findOciRuntime: () => (found ??= process.getuid?.() === 0 ? findOciRuntime() : hasOciRuntime()),
-};
-
-/** Returns why this machine cannot run containers with runc or crun, and how to change that. Undefined if it can. */
-export async function ociProblem(machine = thisMachine): Promise<RuntimeProblem | undefined> {
-  const problem = (what: string, next: string): RuntimeProblem => ({ what, next, isAbsent: false });
-  if (machine.platform !== 'linux') {
-    return problem('real containers need Linux', 'Run Kuorum in a Linux virtual machine');
-  }
-  try {
-    await machine.findOciRuntime();
-  } catch (error) {
-    return problem(messageOf(error), `Run \`${installCommand('runc')}\``);
-  }
-  const refusal = await machine.namespacesProblem();
-  return refusal === undefined
-    ? undefined
-    : problem(`this user cannot have namespaces of its own (${refusal})`, namespacesAdvice(refusal));
+/** Starts a node for a trial, which mounts six layers, loads the rules for Services of these families, and runs a container. */
+export async function probeOci(
+  families: readonly IpFamily[] = ['IPv4'],
+  machine = advice.thisMachine,
+  trial = sharedTrial,
+): Promise<OciProbe> {
+  const failed = (what: string, next: string): OciProbe => ({ problem: { what, next } });
+  if (machine.platform !== 'linux')
+    return failed('real containers need Linux', 'Run Kuorum in a Linux virtual machine');
+  const missing = advice.missingPrograms(machine);
+  if (missing !== undefined) return { problem: missing };
+  const report = await trial(families).catch(messageOf);
+  if (typeof report === 'string') return failed(`no node starts (${report})`, advice.namespacesAdvice(machine));
+  const { layersError, containerError, runtime, refusedRules } = report;
+  if (layersError !== undefined)
+    return failed(`images cannot be mounted (${layersError})`, advice.layersAdvice(machine));
+  if (runtime === undefined) return failed(`no container starts (${containerError})`, advice.containerAdvice(machine));
+  return { runtime, lacks: advice.lacksOf(report, machine), refusedRules: refusedRules.map(({ program }) => program) };
 }

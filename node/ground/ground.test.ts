@@ -8,7 +8,7 @@ import { eventually } from '../../client/testing/eventually.ts';
 import type { FirstProcess } from './first-process.ts';
 import { Ground } from './ground.ts';
 import { removeLeftCgroups } from './left-cgroups.ts';
-import { namespacesProblem } from './namespaces-problem.ts';
+import { tryInNode } from './try-in-node.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-ground-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
@@ -58,7 +58,7 @@ touch ${shown}/file 2>&1 | grep -o 'Read-only'
 const inCgroups = (command: string): string =>
   `[ -f /sys/fs/cgroup/cgroup.controllers ] || for each in /sys/fs/cgroup/*; do [ ! -f "$each/cgroup.procs" ] || ${command}; done 2>/dev/null`;
 
-const problem = process.platform === 'linux' ? await namespacesProblem() : 'needs Linux';
+const problem = process.platform === 'linux' ? await tryInNode(':').then(() => undefined, String) : 'needs Linux';
 
 void t.test(
   'Ground makes nodes with a network, files and processes of their own',

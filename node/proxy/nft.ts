@@ -9,13 +9,14 @@ const program = 'nft';
 
 /** Names the programs whose rules this machine's kernel has refused in a trial, such as `nft,iptables`. A node does without them. */
 export const refusedVariable = 'KUORUM_REFUSED_RULES';
-const isRefused = (name: string): boolean => process.env[refusedVariable]?.split(',').includes(name) === true;
+const refusedHere = (): readonly string[] => process.env[refusedVariable]?.split(',') ?? [];
 
-export const hasNft = (): boolean => isInstalled(program) && !isRefused(program);
-export const hasIptables = (): boolean => isInstalled('iptables-restore') && !isRefused('iptables');
+export const hasNft = (refused = refusedHere()): boolean => isInstalled(program) && !refused.includes(program);
+export const hasIptables = (refused = refusedHere()): boolean =>
+  isInstalled('iptables-restore') && !refused.includes('iptables');
 
 /** True if the kernel can lead connections to Services. Otherwise a process forwards them, which is slower, and NetworkPolicies have no effect. */
-export const hasServiceRules = (): boolean => hasNft() || hasIptables();
+export const hasServiceRules = (refused = refusedHere()): boolean => hasNft(refused) || hasIptables(refused);
 
 /** Runs nft in this process' network namespace. */
 export const runNft: RunNft = (script) =>

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { messageOf } from '../../../base/message-of.ts';
 import { ociRuntimePaths, programPaths } from '../../../base/programs.ts';
 import { newId } from '../new-id.ts';
+import { hasReaperProgram, reaperProgram } from './reaper.ts';
 import { emptyContainer } from './empty-container.ts';
 import { Cgroups } from './cgroups.ts';
 import { OciCommands } from './oci-runtime.ts';
@@ -17,7 +18,7 @@ const run = promisify(execFile);
 const candidatesFor = (cgroups: Cgroups): string[] =>
   cgroups.areThere && !cgroups.isUnified ? ['runc', 'crun'].flatMap(programPaths) : ociRuntimePaths();
 
-/** Makes a container and removes it. Throws what the OCI runtime says against it. */
+/** Runs a container and removes it. Throws what the OCI runtime says against it. */
 async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-try-'));
   const id = `kuorum-try-${newId().slice(0, 12)}`;
@@ -25,10 +26,12 @@ async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
   try {
     const root = join(folder, 'rootfs');
     for (const name of ['proc', 'dev']) await mkdir(join(root, name), { recursive: true });
-    await writeFile(join(root, 'program'), '', { mode: 0o755 });
+    // without a program for this processor, the trial stops before the container's start
+    const canStart = hasReaperProgram(process.arch);
+    await writeFile(join(root, 'program'), canStart ? reaperProgram(process.arch) : '', { mode: 0o755 });
     const config = emptyContainer(root, '/program', cgroups.ociPath(`/${id}`));
     await writeFile(join(folder, 'config.json'), JSON.stringify(config));
-    await commands.create(id, folder);
+    await (canStart ? commands.startDetached(id, folder) : commands.create(id, folder));
   } finally {
     await commands.remove(id).catch(() => {}); // the first error says more
     await cgroups.removeEmpty(`/${id}`);

@@ -4,7 +4,7 @@ import type { Cgroups } from '../oci/cgroups.ts';
 import { shiftOwners } from '../oci/shift-owners.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { emptyContainer } from '../oci/empty-container.ts';
-import { reaperProgram } from './reaper.ts';
+import { reaperProgram } from '../oci/reaper.ts';
 import type { inUserNamespace } from '../bundle/pod-ids.ts';
 
 interface ReaperPlace {

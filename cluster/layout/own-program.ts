@@ -22,3 +22,6 @@ export function ownProgram(): OwnProgram {
   const isKuorum = started === installed || started === fromSources;
   return isKuorum ? { file: started, flags: process.execArgv } : { file: installed, flags: [] };
 }
+
+/** Returns the folders that a node must see to run this program. */
+export const programFolders = (): string[] => [dirname(process.execPath), root];

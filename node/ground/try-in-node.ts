@@ -1,0 +1,44 @@
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { sleep } from '../../base/clock.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { Ground } from './ground.ts';
+
+/** Tells commands that they run in a node for a trial, which they may spoil. */
+export const trialVariable = 'KUORUM_TRIAL';
+const secondsMax = 120;
+const pollMs = 10;
+
+/**
+ * Starts a node as a cluster does, runs shell commands in it, and removes it. Resolves with their output, including errors. Rejects with
+ * the cause if the node does not start. `visible` are folders of this machine that the commands need.
+ */
+export async function tryInNode(commands: string, visible: readonly string[] = []): Promise<string> {
+  const top = realpathSync(mkdtempSync(join(tmpdir(), 'kuorum-try-')));
+  const [stateFile, output] = [join(top, 'state'), join(top, 'output')];
+  const options = { stateFile, writable: [top], visible, apiAddresses: ['10.95.0.1'], secondsMax };
+  const ground = new Ground({ ...options, folder: join(top, 'ground') });
+  try {
+    writeFileSync(stateFile, '');
+    const first = await ground.ensureNode({
+      name: 'trial',
+      files: join(top, 'node'),
+      addresses: ['10.95.0.2'],
+      podCidr: '10.244.1.0/24',
+      simulatedPodCidr: '10.244.1.128/25',
+    });
+    await first.run(
+      'trial',
+      `(export ${trialVariable}=1\n${commands}\n) >output 2>&1; mv output ${shellQuote(output)}`,
+    );
+    while (!existsSync(output)) {
+      if (first.pid === undefined) throw new Error(`a trial in a node did not finish within ${secondsMax} s`);
+      await sleep(pollMs);
+    }
+    return readFileSync(output, 'utf8');
+  } finally {
+    await ground.end();
+    rmSync(top, { recursive: true, force: true });
+  }
+}
