@@ -58,6 +58,7 @@ function helpOf(command: Command): string {
 
 void t.test('the help of every command has a description and examples', (t) => {
   const cluster = ['up', 'status', 'kill', 'pause', 'resume', 'stop', 'start', 'down', 'reset', 'doctor'];
+  const habits = ['list', 'prune', 'version', 'completion'];
   const look = ['kubeconfig', 'logs', 'url', 'chaos', 'image', 'dashboard', 'top'];
   const data = ['backup', 'snapshot', 'restore', 'verify', 'member', 'replace', 'recover'];
   const alone = [
@@ -79,7 +80,7 @@ void t.test('the help of every command has a description and examples', (t) => {
   const shownBy = (command: Command): Command[] =>
     [...command.createHelp().visibleCommands(command)].filter((inner) => inner.name() !== 'help');
   const commands = shownBy(program);
-  t.same(commands.map((command) => command.name()).sort(), [...cluster, ...look, ...data, ...alone].sort());
+  t.same(commands.map((command) => command.name()).sort(), [...cluster, ...habits, ...look, ...data, ...alone].sort());
   for (const command of [program, ...commands, ...commands.flatMap(shownBy)]) {
     // the example of envtest begins with a variable
     const example = command.name() === 'envtest' ? /Examples:\n {2}\S/ : /Examples:\n {2}kuorum /;

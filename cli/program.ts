@@ -5,6 +5,7 @@ import { registerClusterCommands } from './commands/cluster-commands.ts';
 import { registerDashboardCommand } from './commands/dashboard-command.ts';
 import { registerComponentCommands } from './commands/component-commands.ts';
 import { registerTestCommands } from './commands/test-commands.ts';
+import { registerHabitCommands } from './commands/habit-commands.ts';
 import { registerImageCommands } from './commands/image-commands.ts';
 import { registerMembershipCommands } from './commands/membership-commands.ts';
 import { closest } from '../base/suggest.ts';
@@ -44,6 +45,7 @@ export function createProgram(): Command {
   registerComponentCommands(program);
   registerTestCommands(program);
   registerChaosCommand(program);
+  registerHabitCommands(program);
   suggestFlags(program);
   return program;
 }

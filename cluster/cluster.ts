@@ -141,7 +141,7 @@ export class Cluster {
     const own = readdirSync(dataDir).filter((name) => isOfCluster(name) && join(dataDir, name) !== stateFile);
     const nodes = own.filter((name) => name.startsWith('node-')).map((name) => join(dataDir, name));
     if (process.getuid?.() !== 0 && nodes.some((node) => existsSync(join(node, 'kubelet')))) {
-      const { removeAsRoot } = await import('../node/ground/remove-files.ts');
+      const { removeAsRoot } = await import('../node/ground/container-files.ts');
       await removeAsRoot(nodes);
     }
     // delete the state file last, because an interrupted deletion needs it to begin again

@@ -37,7 +37,7 @@ const pollMs = 20;
 async function configOf(options: HostOptions): Promise<ClusterConfig> {
   const { replicas, controllers, nodes = controllers === false ? 0 : undefined, runtime, dataDir } = options;
   const existing = findState(dataDir)?.config;
-  if (existing) return withChoices({ ...existing, dataDir }, { replicas, nodes, runtime }, 'names', false);
+  if (existing) return withChoices(existing, { replicas, nodes, runtime }, 'names', false);
   const choices = { replicas: replicas ?? 1, nodes: nodes ?? 1, runtime: runtime ?? 'simulated' };
   const config = withChoices({ ...parseClusterConfig('', 'startCluster'), dataDir }, choices, 'names', true);
   return onReservedPorts(config);

@@ -87,6 +87,7 @@ export const rooms: Readonly<Record<string, readonly string[]>> = {
     'folders',
     'config',
     'layout',
+    'project',
     'pki',
     'faults',
     'lifecycle',

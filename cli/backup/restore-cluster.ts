@@ -4,16 +4,17 @@ import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { type Restored, restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { UserError } from '../../base/user-error.ts';
 import { counted } from '../../base/counted.ts';
-import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
+import { withClusterFolder } from '../../cluster/changes/cluster-folder.ts';
 import { notice } from '../choice/change-cluster.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
 import { everyComponent, stateOf } from '../../cluster/processes/processes.ts';
 import { findState, saveState } from '../../cluster/layout/state.ts';
 import { storeFlagsOf } from '../../cluster/layout/store-flags.ts';
 import { doWork, finishWork } from '../../cluster/changes/unfinished-work.ts';
-import { loadClusterConfig } from '../../cluster/config/cluster-config.ts';
-import { homePath } from '../../cluster/config/home-path.ts';
-import { checkBackupFile, clusterFolderFault, refuse } from '../../cluster/folders/refuse-folder.ts';
+import { noteOrigin } from '../../cluster/project/origin.ts';
+import { findFolder } from '../choice/data-dir.ts';
+import { wantedFor } from '../choice/wanted-config.ts';
+import { checkBackupFile } from '../../cluster/folders/refuse-folder.ts';
 import { restoredDirOf } from '../../cluster/changes/restored-stores.ts';
 import { fromLogText, inWords } from './snapshot-actions.ts';
 
@@ -54,12 +55,15 @@ async function makeStores(layout: Layout, backup: string, options: RestoreCluste
  */
 export async function restoreCluster(backup: string, options: RestoreClusterOptions): Promise<void> {
   checkBackupFile(backup);
-  const fromFile = loadClusterConfig(options.file);
-  const dataDir = options.dataDir === undefined ? fromFile.dataDir : homePath(options.dataDir);
-  refuse(clusterFolderFault(dataDir));
-  await aloneAtWork(dataDir, async () => {
+  const place = findFolder(options, 'project');
+  const restore = async (dataDir: string): Promise<void> => {
     // the existing cluster, or the one in cluster.yaml if its folder is lost
-    const layout = findState(dataDir) ?? saveState({ ...fromFile, dataDir });
+    let layout = findState(dataDir);
+    if (layout === undefined) {
+      const { config, origin } = wantedFor({ file: options.file, dataDir: options.dataDir }, place, dataDir);
+      layout = saveState(config);
+      noteOrigin(dataDir, origin);
+    }
     refuseRunning(layout);
     await finishWork(layout, notice);
     const [{ revision, records, leases, fromLog }] = (await makeAll(layout, backup, options)) as [Restored];
@@ -70,7 +74,8 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     );
     if (fromLog > 0) say(fromLogText(fromLog));
     say('`kuorum up` starts the cluster from there.');
-  });
+  };
+  await withClusterFolder(place, restore, notice);
 }
 
 /** Makes the stores of all replicas, or of none. */

@@ -1,9 +1,10 @@
 import { changeCluster as change } from '../../cluster/changes/cluster-lock.ts';
 import type { Layout } from '../../cluster/cluster.ts';
+import { renewLinks } from '../../cluster/project/links.ts';
 
 /** Prints to standard error, because work that another command left is not part of this command's output. */
 export const notice = (line: string): void => void process.stderr.write(`kuorum: ${line}\n`);
 
 /** Changes a cluster while no other command changes it. */
 export const changeCluster = <T>(dataDir: string, work: (layout: Layout) => Promise<T>): Promise<T> =>
-  change(dataDir, work, notice);
+  change(dataDir, (layout) => work(layout).finally(() => renewLinks(layout.dataDir)), notice);

@@ -1,21 +1,89 @@
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { delimiter, dirname, join, relative, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { loadClusterConfig } from '../../cluster/config/cluster-config.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { ClusterFolder } from '../../cluster/changes/cluster-folder.ts';
+import { loadDescription } from '../../cluster/config/cluster-config.ts';
 import { homePath } from '../../cluster/config/home-path.ts';
+import { dataBehind } from '../../cluster/folders/linked-folder.ts';
+import { originalOf } from '../../cluster/project/origin.ts';
 
 export interface ClusterPlace {
   readonly dataDir?: string;
   readonly file?: string;
 }
 
-export const dataDirText = "the cluster's folder (default: .kuorum beside cluster.yaml)";
+export const dataDirText = "the cluster's folder (default: that of this project, or of KUBECONFIG)";
 
 /** Adds the two flags that name a cluster. `fileFlag` replaces `-f, --file` if -f has another meaning. */
 export const withCluster = (command: Command, fileFlag = '-f, --file'): Command =>
   command
     .option('--data-dir <dir>', dataDirText)
-    .option(`${fileFlag} <cluster.yaml>`, "the cluster's configuration file (default: ./cluster.yaml)");
+    .option(`${fileFlag} <cluster.yaml>`, "the cluster's configuration file (default: the project's cluster.yaml)");
 
-/** Returns `--data-dir`, or the folder in the cluster's description. */
-export function dataDirOf({ dataDir, file }: ClusterPlace): string {
-  return dataDir === undefined ? loadClusterConfig(file).dataDir : homePath(dataDir);
+export interface FoundFolder extends ClusterFolder {
+  /** the configuration file that names this folder */
+  readonly file?: string | undefined;
+}
+
+export const hasCluster = (folder: string): boolean => existsSync(join(folder, 'cluster.json'));
+
+/** Returns the project's cluster.yaml, with a path as short as the user would write it. */
+export function fileIn(project: string): string | undefined {
+  const path = join(project, 'cluster.yaml');
+  return existsSync(path) ? relative('.', path) : undefined;
+}
+
+function folderOfFile(file: string | undefined, project: string): FoundFolder {
+  const folder = loadDescription(file, project).config.dataDir;
+  return { folder, file, isDefault: folder === join(project, '.kuorum') };
+}
+
+/** Returns the cluster of a folder above. The search ends at the top of a Git repository, below the home, and at folders of other users. */
+function folderAbove(): FoundFolder | undefined {
+  for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {
+    const project = dirname(below);
+    const isHome = [below, project].includes(homePath('~'));
+    if (project === below || isHome) return undefined;
+    const { uid, mode } = statSync(project);
+    if (uid !== process.getuid?.() || (mode & 0o002) !== 0) return undefined;
+    try {
+      const found = folderOfFile(fileIn(project), project);
+      if (found.file !== undefined || hasCluster(found.folder)) return found;
+    } catch (error) {
+      // other tools have files of that name, too
+      if (hasCluster(join(project, '.kuorum'))) throw error;
+    }
+  }
+  return undefined;
+}
+
+/** Returns the cluster whose own kubeconfig is in $KUBECONFIG. */
+function folderOfKubeconfig(): FoundFolder | undefined {
+  const paths = (process.env['KUBECONFIG'] ?? '').split(delimiter).filter(existsSync);
+  const folder = paths.flatMap((path) => [resolve(path), realpathSync(path)].map(dirname)).find(hasCluster);
+  return folder === undefined ? undefined : { folder, isDefault: false };
+}
+
+/** How far a command looks if the current folder has no cluster. Commands that create or destroy data do not follow KUBECONFIG. */
+export type Search = 'here' | 'project' | 'anywhere';
+
+/** Returns the folder that the flags name. Else that of the current folder's cluster, of KUBECONFIG, or of a project above. */
+export function findFolder({ dataDir, file }: ClusterPlace, search: Search): FoundFolder {
+  if (dataDir !== undefined) return { folder: homePath(dataDir), isDefault: false };
+  if (file !== undefined) return folderOfFile(file, dirname(homePath(file)));
+  const here = folderOfFile(fileIn(resolve('.')), resolve('.'));
+  if (search === 'here' || hasCluster(here.folder)) return here;
+  const named = search === 'anywhere' ? folderOfKubeconfig() : undefined;
+  return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove() : undefined) ?? here;
+}
+
+/** Returns the data folder of the cluster that a command is about. */
+export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): string {
+  const { folder } = findFolder(place, search);
+  const original = originalOf(folder);
+  if (original === undefined) return dataBehind(folder);
+  throw new UserError(
+    `this project is a copy of ${dirname(original)}, and has no cluster of its own yet. \`kuorum up\` makes a copy of that cluster`,
+  );
 }

@@ -1,11 +1,18 @@
+import { existsSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
 import type { ClusterConfig } from '../../cluster/cluster.ts';
-import { loadClusterConfig } from '../../cluster/config/cluster-config.ts';
+import { loadDescription } from '../../cluster/config/cluster-config.ts';
 import { homePath } from '../../cluster/config/home-path.ts';
 import { withChoices } from '../../cluster/config/with-choices.ts';
 import type { Choices } from '../../cluster/config/with-choices.ts';
+import { keptFromFlags, withEdits } from '../../cluster/config/with-edits.ts';
 import { findState } from '../../cluster/layout/state.ts';
 import { onReservedPorts } from '../../cluster/processes/reserve-ports.ts';
-import type { ClusterPlace } from './data-dir.ts';
+import { originOf } from '../../cluster/project/origin.ts';
+import type { Origin } from '../../cluster/project/origin.ts';
+import { dataBehind } from '../../cluster/folders/linked-folder.ts';
+import { fileIn, findFolder } from './data-dir.ts';
+import type { ClusterPlace, FoundFolder } from './data-dir.ts';
 
 export interface UpOptions extends ClusterPlace, Choices {
   readonly detach?: boolean;
@@ -14,20 +21,49 @@ export interface UpOptions extends ClusterPlace, Choices {
 /** `--port 0` asks for any free port. An existing cluster keeps its own. */
 const anyPort = 0;
 
-/** Returns the configuration. Flags override cluster.yaml. An existing cluster keeps all values that neither sets. */
-export function wantedConfig(options: UpOptions): ClusterConfig {
-  const fromFile = loadClusterConfig(options.file);
-  const dataDir = options.dataDir === undefined ? fromFile.dataDir : homePath(options.dataDir);
-  const existing = findState(dataDir)?.config;
-  // users need not repeat the flags of the first start
-  const base = existing !== undefined && options.file === undefined ? existing : fromFile;
-  const port = options.port === anyPort ? undefined : options.port;
-  return withChoices({ ...base, dataDir }, { ...options, port }, 'flags', existing === undefined);
+/** A name or a port asks for a cluster of this folder, even inside a project that has one. */
+export const folderToStart = (options: UpOptions): FoundFolder =>
+  findFolder(options, (options.name ?? options.port) === undefined ? 'project' : 'here');
+
+export interface Wanted {
+  readonly config: ClusterConfig;
+  /** to be noted once the cluster has this configuration */
+  readonly origin: Origin;
+  /** tells the user which settings of files count */
+  readonly notes: readonly string[];
 }
 
-/** Returns the configuration for a start. */
-export function configToStart(options: UpOptions): ClusterConfig | Promise<ClusterConfig> {
-  const config = wantedConfig(options);
-  const choosesPort = options.port === anyPort && findState(config.dataDir) === undefined;
-  return choosesPort ? onReservedPorts(config) : config;
+/** Returns the file of `-f`. Else an existing cluster keeps to the file of its last start. */
+function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined, isNew: boolean): string | undefined {
+  if (options.file !== undefined) return options.file;
+  if (last !== undefined && existsSync(resolve(place.folder, last))) return relative('.', resolve(place.folder, last));
+  if (place.file !== undefined || options.dataDir === undefined) return place.file;
+  const here = fileIn(resolve('.'));
+  return isNew || dataBehind(loadDescription(here).config.dataDir) === dataBehind(place.folder) ? here : undefined;
 }
+
+/** Flags override cluster.yaml. An existing cluster takes the keys that have changed in the file, and keeps all other values. */
+export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: string): Wanted {
+  const existing = findState(dataDir)?.config;
+  const last = originOf(dataDir);
+  const folder = dataDir === place.folder ? (last.links ?? dataDir) : place.folder;
+  const file = fileOf(options, { ...place, folder }, last.file, existing === undefined);
+  const now = loadDescription(file);
+  const isWhole = existing === undefined || (options.file !== undefined && last.given === undefined);
+  const edited = isWhole ? now.config : file === undefined ? existing : withEdits(existing, last.given, now);
+  const port = options.port === anyPort ? undefined : options.port;
+  const config = withChoices({ ...edited, dataDir }, { ...options, port }, 'flags', existing === undefined);
+  if (file === undefined) return { config, origin: { given: last.given ?? {} }, notes: [] };
+  const kept = keptFromFlags(config, now.given, options);
+  const notes = [
+    ...(kept.length > 0 ? [`Earlier flags still override ${file}: ${kept.join(', ')}`] : []),
+    ...(place.file !== undefined && homePath(place.file) !== homePath(file)
+      ? [`This cluster follows ${file}. To use ${place.file} instead, add -f ${place.file}`]
+      : []),
+  ];
+  return { config, origin: { file: relative(folder, homePath(file)), given: now.given }, notes };
+}
+
+/** Gives a new cluster free ports if the user has asked for them. */
+export const onWantedPorts = (config: ClusterConfig, { port }: UpOptions): ClusterConfig | Promise<ClusterConfig> =>
+  port === anyPort && findState(config.dataDir) === undefined ? onReservedPorts(config) : config;

@@ -31,7 +31,7 @@ const withStore = (command: Command): Command =>
     .option('--key <file>', 'private key of the client certificate')
     .option('--user <name>', 'name:password, or only the name with --password; the user needs the role root')
     .option('--password <password>', "the user's password")
-    .option('--data-dir <dir>', 'folder of the local cluster (default: .kuorum beside cluster.yaml)')
+    .option('--data-dir <dir>', dataDirText)
     .option('-f, --file <cluster.yaml>', 'configuration file of that cluster (default: ./cluster.yaml)');
 
 async function addressOf(options: StoreOptions): Promise<StoreAddress> {

@@ -1,20 +1,16 @@
-import { readFileSync, readdirSync, rmdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { UserError } from '../../base/user-error.ts';
-import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import type { Layout } from '../../cluster/cluster.ts';
-import { deleteLeftFolders } from '../../cluster/folders/left-files.ts';
 import { kubeconfigPaths } from '../../cluster/kubeconfig/kubeconfig-place.ts';
-import { mergeKubeconfig, removeMerged } from '../../cluster/kubeconfig/merged-contexts.ts';
-import { removeLeftCgroups } from '../../node/ground/left-cgroups.ts';
-import { loadState, loadStateOrDefaults } from '../../cluster/layout/state.ts';
+import { mergeKubeconfig } from '../../cluster/kubeconfig/merged-contexts.ts';
+import { loadState } from '../../cluster/layout/state.ts';
 import { noteStarted } from '../../cluster/membership/lost-replicas.ts';
 import { missingMajority } from '../../cluster/membership/majority.ts';
 import { isInFleet } from '../../cluster/processes/fleet.ts';
 import { ownComponents } from '../../cluster/processes/own-components.ts';
+import { renewLinks } from '../../cluster/project/links.ts';
 import { beginStart, endStart } from '../../cluster/start/start-one.ts';
-import { ask, canAsk } from '../ask.ts';
 import { statusText } from '../status/status-text.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -95,38 +91,6 @@ export async function down(dataDir: string): Promise<void> {
   });
 }
 
-async function confirmReset({ config }: Layout, dataDir: string, yes: boolean): Promise<void> {
-  if (yes || !canAsk()) return; // scripts need no confirmation
-  const answer = await ask(`Delete the cluster ${config.name} with all its data in ${dataDir}? [y/N] `);
-  if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');
-}
-
-export async function reset(dataDir: string, yes: boolean): Promise<void> {
-  if (await deleteLeftFolders(dataDir)) {
-    rmdirSync(dataDir);
-    print(`Deleted what \`rm\` had left of a cluster in ${dataDir}`);
-    return;
-  }
-  // never delete a folder without our state file
-  await confirmReset(loadStateOrDefaults(dataDir), dataDir, yes);
-  const { config } = await aloneAtWork(dataDir, async () => {
-    const layout = loadStateOrDefaults(dataDir);
-    const cluster = new Cluster(layout);
-    await cluster.stop(undefined, 2000);
-    for (const problem of await removeMerged(layout)) print(problem);
-    await cluster.delete();
-    removeLeftCgroups();
-    return layout;
-  });
-  let kept = '';
-  try {
-    rmdirSync(dataDir);
-  } catch {
-    kept = `. Other files in that folder stay: ${readdirSync(dataDir).join(', ')}`;
-  }
-  print(`Deleted ${config.name} and all its data in ${dataDir}${kept}`);
-}
-
 export async function status(dataDir: string, output: string | undefined): Promise<void> {
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
   const current = await Cluster.open(dataDir).status();
@@ -148,6 +112,7 @@ export async function kubeconfig(dataDir: string, { path, merge, context }: Kube
     return;
   }
   const merged = await mergeKubeconfig(layout, { file: merge === true ? undefined : merge, context });
+  renewLinks(layout.dataDir);
   print(`kubectl now uses this cluster: context "${merged.name}" in ${merged.file}`);
   if (kubeconfigPaths().includes(merged.file) || merge !== true) return;
   print('KUBECONFIG is set to another file in this shell. Run `unset KUBECONFIG` to use this one');

@@ -130,9 +130,24 @@ function registerReset(program: Command): void {
     .description('stop the cluster and delete all its data')
     .option('--yes', 'delete without asking (the default without a terminal)')
     .action(async (options: ClusterPlace & { yes?: boolean }) => {
-      await (await import('./cluster-actions.ts')).reset(dataDirOf(options), options.yes === true);
+      await (await import('./reset.ts')).reset(options, options.yes === true);
     });
   examples(reset, 'kuorum reset\nkuorum reset --yes');
+}
+
+function registerList(program: Command): void {
+  const list = program
+    .command('list')
+    .description('list your clusters on this machine')
+    .option('-o, --output <format>', 'json (default: a table)')
+    .action(async ({ output }: { output?: string }) => (await import('./cluster-list.ts')).list(output));
+  examples(list, 'kuorum list\nkuorum list -o json');
+  const prune = program
+    .command('prune')
+    .description('delete the clusters whose project folder is gone, with all their data')
+    .option('--yes', 'delete without asking')
+    .action(async ({ yes }: { yes?: boolean }) => (await import('./cluster-list.ts')).prune(yes === true));
+  examples(prune, 'kuorum prune\nkuorum prune --yes');
 }
 
 export function registerClusterCommands(program: Command): void {
@@ -149,5 +164,6 @@ export function registerClusterCommands(program: Command): void {
     });
   }
   registerReset(program);
+  registerList(program);
   registerDoctor(program);
 }

@@ -73,6 +73,6 @@ export function registerMembershipCommands(program: Command): void {
     )
     .action(async ({ dataDir, yes }: { dataDir?: string[]; yes?: boolean }) => {
       const { recover } = await import('../recovery/recover.ts');
-      await recover(dataDir ?? [dataDirOf({})], yes === true);
+      await recover(dataDir ?? [dataDirOf({}, 'project')], yes === true);
     });
 }

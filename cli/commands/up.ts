@@ -1,20 +1,21 @@
-import { rmdirSync } from 'node:fs';
 import { counted } from '../../base/counted.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withClusterFolder } from '../../cluster/changes/cluster-folder.ts';
 import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import type { ClusterConfig } from '../../cluster/cluster.ts';
+import { componentOptionsOf } from '../../cluster/components/component-options.ts';
 import { notifyReady } from '../../cluster/lifecycle/notify-systemd.ts';
-import { clusterFolderFault, refuse } from '../../cluster/folders/refuse-folder.ts';
-import { componentsOf } from '../../cluster/layout/layout.ts';
+import { componentsOf, layoutOf } from '../../cluster/layout/layout.ts';
 import { isStoppedByCommand } from '../../cluster/processes/processes.ts';
+import { noteOrigin } from '../../cluster/project/origin.ts';
 import { switchHint } from '../../cluster/runtime/choose-runtime.ts';
 import { colors as pc } from '../colors.ts';
 import { statusLine } from '../status/status-line.ts';
 import { greeting } from './greeting.ts';
-import { configToStart, wantedConfig } from '../choice/wanted-config.ts';
+import type { FoundFolder } from '../choice/data-dir.ts';
+import { folderToStart, onWantedPorts, wantedFor } from '../choice/wanted-config.ts';
 import type { UpOptions } from '../choice/wanted-config.ts';
 
 const statusPeriodMs = 2000;
@@ -85,9 +86,9 @@ async function stopAll(cluster: Cluster, { name }: Interrupted): Promise<void> {
   print('Stopped. The data is kept; `kuorum up` starts the cluster again.');
 }
 
-async function startAll(config: ClusterConfig): Promise<Running> {
-  const cluster = await Cluster.prepare(config, print);
+async function startAll(cluster: Cluster): Promise<Running> {
   const { layout } = cluster;
+  const { config } = layout;
   const ranBefore = componentsOf(layout).every((component) => cluster.stateOf(component).pid !== undefined);
   const interrupted = untilInterrupted();
   const size = `${counted(config.replicas, 'replica')}, ${counted(config.nodes.count, 'node')}`;
@@ -104,30 +105,27 @@ async function startAll(config: ClusterConfig): Promise<Running> {
   return { cluster, interrupted, ranBefore, faults };
 }
 
-/** Removes the folder that the lock created, if the start was refused. */
-function removeIfEmpty(dataDir: string): void {
-  try {
-    rmdirSync(dataDir);
-  } catch {
-    // the folder is not empty, or does not exist
+/** Checks what the user wants, and writes it as the cluster's configuration. */
+async function prepare(options: UpOptions, place: FoundFolder, dataDir: string): Promise<Cluster> {
+  const { config, origin, notes } = wantedFor(options, place, dataDir);
+  for (const note of notes) print(note);
+  const components = componentOptionsOf(config);
+  if (components.flags) {
+    const { checkClusterFlags } = await import('../components/cluster-flags.ts');
+    for (const note of checkClusterFlags(layoutOf(config), components)) print(note);
   }
+  const cluster = await Cluster.prepare(await onWantedPorts(config, options), print);
+  noteOrigin(dataDir, origin);
+  return cluster;
 }
 
 export async function up(options: UpOptions): Promise<void> {
   const began = systemClock.monotonicMs();
   // if the terminal closes, this process must still stop the cluster
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
-  // read it again while no other command can change it
-  const { dataDir } = wantedConfig(options);
-  refuse(clusterFolderFault(dataDir));
-  const waiting = (pid: number): void => print(`Waiting for another \`kuorum\` command to finish (process ${pid})`);
-  const start = async (): Promise<Running> => startAll(await configToStart(options));
-  const { cluster, interrupted, ranBefore, faults } = await aloneAtWork(dataDir, start, patienceMs, waiting).catch(
-    (error: unknown) => {
-      removeIfEmpty(dataDir);
-      throw error;
-    },
-  );
+  const place = folderToStart(options);
+  const start = async (dataDir: string): Promise<Running> => startAll(await prepare(options, place, dataDir));
+  const { cluster, interrupted, ranBefore, faults } = await withClusterFolder(place, start, print, patienceMs);
   if (faults === undefined) process.exit(0);
   const { layout } = cluster;
   print(greeting(layout, systemClock.monotonicMs() - began));
@@ -146,6 +144,6 @@ export async function up(options: UpOptions): Promise<void> {
     process.exit(0);
   }
   const stop = (): Promise<void> => stopAll(cluster, interrupted);
-  await aloneAtWork(dataDir, stop).catch(stop); // stop even if another command is changing the cluster
+  await aloneAtWork(layout.dataDir, stop).catch(stop); // stop even if another command is changing the cluster
   process.exit(0);
 }

@@ -2,18 +2,20 @@ import { Command, CommanderError } from 'commander';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
+import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ComponentOptions, ComponentSettings, Flags } from '../../cluster/components/component-options.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
 import { readSchedulerFile } from '../../cluster/layout/scheduler-configuration.ts';
 import { readApiserverFlags } from '../apiserver/read-flags.ts';
+import type { ApiserverSettings } from '../apiserver/read-flags.ts';
 import { serverSettings } from '../apiserver/server-settings.ts';
 import { controllerManagerFlags, schedulerFlags } from './component-flags.ts';
 import { addFlags } from '../flags/flags.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';
 
-/** Reads the flags that `startCluster()` gives to the components of its cluster, by the code of `kuorum apiserver` and the others. */
+/** Reads the flags that cluster.yaml or `startCluster()` give to the components of its cluster, by the code of `kuorum apiserver` and the others. */
 
 /** The cluster chooses its own ports, addresses, folders and authorities. */
 const ofCluster: ReadonlySet<string> = new Set(
@@ -38,7 +40,7 @@ const wordsOf = (flags: Flags): string[] =>
   );
 
 /** The flags of the cluster's API server, so that a user's flag changes only a part of a setting. */
-function ownFlags({ replicas, pkiDir }: Layout, { controllers }: ComponentOptions): string[] {
+function ownFlags({ replicas, pkiDir, config }: Layout, { controllers }: ComponentOptions): string[] {
   const file = (name: string): string => join(pkiDir, name);
   return wordsOf({
     'etcd-servers': replicas.map(({ clientUrl }) => clientUrl),
@@ -49,16 +51,22 @@ function ownFlags({ replicas, pkiDir }: Layout, { controllers }: ComponentOption
     'kubelet-client-key': file('apiserver-kubelet-client.key'),
     'kubelet-certificate-authority': file('ca.crt'),
     'kubelet-preferred-address-types': 'InternalIP,ExternalIP,Hostname',
+    'feature-gates': config.apiServer.featureGates,
+    'runtime-config': config.apiServer.runtimeConfig,
     ...(controllers === false && { 'disable-admission-plugins': 'ServiceAccount' }),
   });
 }
 
-function apiserverOptions(layout: Layout, options: ComponentOptions, log: Log): Partial<ApiServerOptions> {
+function apiserverFlagsOf(layout: Layout, options: ComponentOptions): ApiserverSettings {
   const flags = options.flags?.['kube-apiserver'] ?? {};
   const taken = Object.keys(flags).find((name) => ofCluster.has(name));
   if (taken !== undefined) throw new UserError(`the cluster itself sets --${taken} of kube-apiserver`);
+  return readApiserverFlags([...ownFlags(layout, options), ...wordsOf(flags)]);
+}
+
+function apiserverOptions(layout: Layout, options: ComponentOptions, log: Log): Partial<ApiServerOptions> {
   const own = ownFlags(layout, options);
-  const settings = readApiserverFlags([...own, ...wordsOf(flags)]);
+  const settings = apiserverFlagsOf(layout, options);
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
   const changed = Object.entries(serverSettings(settings, log)).filter(
@@ -87,6 +95,13 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
     throw error;
   }
   return read();
+}
+
+/** Refuses unknown flags and invalid values before the cluster has its files. Returns a text for each flag without an effect. */
+export function checkClusterFlags(layout: Layout, options: ComponentOptions): string[] {
+  readClusterFlags(layout, { flags: { ...options.flags, 'kube-apiserver': undefined } }, silentLog);
+  const { notices } = apiserverFlagsOf(layout, options);
+  return notices.map(({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`);
 }
 
 export function readClusterFlags(layout: Layout, options: ComponentOptions, log: Log): ComponentSettings {

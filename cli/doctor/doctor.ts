@@ -5,7 +5,8 @@ import { componentsOf, layoutOf } from '../../cluster/layout/layout.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
 import { stateOf } from '../../cluster/processes/processes.ts';
 import { colors as pc } from '../colors.ts';
-import { wantedConfig } from '../choice/wanted-config.ts';
+import { dataDirFor } from '../../cluster/changes/cluster-folder.ts';
+import { folderToStart, wantedFor } from '../choice/wanted-config.ts';
 import type { UpOptions } from '../choice/wanted-config.ts';
 import { counted } from '../../base/counted.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
@@ -47,7 +48,8 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
 /** Returns the described or existing cluster, or a finding if neither is readable. */
 function subjectOf(options: UpOptions): { layout: Layout; hasData: boolean } | Finding {
   try {
-    const config = wantedConfig(options);
+    const place = folderToStart(options);
+    const { config } = wantedFor(options, place, dataDirFor(place));
     const existing = findState(config.dataDir);
     return { layout: existing ?? layoutOf(config), hasData: existing !== undefined };
   } catch (error) {

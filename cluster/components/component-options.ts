@@ -1,5 +1,6 @@
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
 import type { LoopSettings } from '../control-loops/campaign.ts';
 import type { Layout } from '../layout/layout.ts';
 
@@ -31,7 +32,11 @@ export type FlagReader = (layout: Layout, options: ComponentOptions, log: Log) =
 /** Processes of their own read the choices from this variable, as JSON. */
 export const componentOptionsVariable = 'KUORUM_COMPONENT_OPTIONS';
 
-export function componentOptionsFrom(environment: NodeJS.ProcessEnv): ComponentOptions {
-  const text = environment[componentOptionsVariable];
-  return text === undefined || text === '' ? {} : (JSON.parse(text) as ComponentOptions);
+/** Returns the flags of cluster.yaml. Those that the library gives to a component replace them. */
+export function componentOptionsOf(config: ClusterConfig, environment: NodeJS.ProcessEnv = {}): ComponentOptions {
+  const options = JSON.parse(environment[componentOptionsVariable] || '{}') as ComponentOptions;
+  const own = Object.entries(config.flags).filter(
+    ([name, flags]) => name !== 'kubelet' && Object.keys(flags).length > 0,
+  );
+  return own.length === 0 ? options : { ...options, flags: { ...Object.fromEntries(own), ...options.flags } };
 }

@@ -18,9 +18,10 @@ import type { NamedServices } from '../front/names/serve-names.ts';
 import { exportedKinds } from '../log-export/export-settings.ts';
 import { auditLogOf } from '../log-export/log-names.ts';
 import { certificateRenewal } from './certificate-renewal.ts';
-import { componentOptionsFrom } from './component-options.ts';
+import { componentOptionsOf } from './component-options.ts';
 import type { FlagReader } from './component-options.ts';
 import { logBound } from './log-bound.ts';
+import { projectGuard } from './project-guard.ts';
 import { dieLoudly, liveUntilSignal } from '../lifecycle/process-life.ts';
 import type { Part } from '../lifecycle/process-life.ts';
 
@@ -114,6 +115,7 @@ async function runFront(layout: Layout): Promise<void> {
   const { startLogExport } = await import('../log-export/start-log-export.ts');
   const parts = [
     folderGuard(layout),
+    projectGuard(layout),
     logBound(layout, 'front', log),
     ...startLogExport(layout, log),
     certificateRenewal(layout, log),
@@ -138,7 +140,7 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   dieLoudly(log);
   growHeapSlowly();
   const { startReplica } = await import('./replica.ts');
-  const options = componentOptionsFrom(process.env);
+  const options = componentOptionsOf(layout.config, process.env);
   const settings = options.flags && (await readFlags(layout, options, log));
   const exportsAudit = exportedKinds(layout.config.otlp, process.env).includes('audit');
   const audit = exportsAudit ? (await import('../log-export/audit-log.ts')).auditToFile(layout, name, log) : undefined;

@@ -5,6 +5,7 @@ import { socketIn } from '../../base/unix-socket.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { shutdownMs } from '../../node/kubelet/shutdown/plan-shutdown.ts';
 import { familiesOf } from '../config/network-ranges.ts';
+import { marksOf } from '../config/node-groups.ts';
 import { kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
 import { clusterDomain } from '../layout/layout.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
@@ -72,7 +73,10 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     metrics: requests,
   });
   const server = await kubeletServerOf(layout, node.name, log);
-  const settings = kubeletConfigurationOf(node);
+  const configured = kubeletConfigurationOf(node);
+  // `up` gives a node its taints, too, but a pod could arrive before that
+  const { taints } = marksOf(layout.config.nodes.groups, node.name);
+  const settings = { ...configured, registerWithTaints: [...configured.registerWithTaints, ...taints] };
   const anyAddress = familiesOf(node.podCidr).includes('IPv6') ? '::' : '0.0.0.0';
   const proxy = inNode ? await serviceProxyOf(layout, node, log) : undefined;
   const kubelet = await startKubelet({

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { loadClusterConfig, parseClusterConfig } from './cluster-config.ts';
+import { loadDescription, parseClusterConfig } from './cluster-config.ts';
 
 const refusals: Readonly<Record<string, [string, RegExp]>> = {
   'an unknown key, with its line and the known keys': [
@@ -11,7 +11,7 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
   ],
   'an unknown key in a group': [
     'nodes:\n  number: 2\n',
-    /^c\.yaml:2: unknown key "nodes\.number"; known here: count, runtime, offline, /,
+    /^c\.yaml:2: unknown key "nodes\.number"; known here: count, groups, runtime, offline, /,
   ],
   'an even number of replicas': ['replicas: 4', /^c\.yaml:1: replicas must be one of 1, 3, 5, 7 .*, not 4$/],
   'a word for a number': ['\n\nport: http', /^c\.yaml:3: port must be a whole number from 1024 to 65000, not "http"$/],
@@ -77,7 +77,7 @@ void t.test('cluster.yaml may have Windows or old Mac line ends, and ~ is the ho
   t.teardown(() => rmSync(dir, { recursive: true, force: true }));
   const file = join(dir, 'c.yaml');
   writeFileSync(file, '\ufeff# mine\rreplicas: 5\rdataDir: ~/clusters/a\r', 'utf16le');
-  t.match(loadClusterConfig(file), { replicas: 5, dataDir: join(homedir(), 'clusters', 'a') });
+  t.match(loadDescription(file).config, { replicas: 5, dataDir: join(homedir(), 'clusters', 'a') });
   t.end();
 });
 

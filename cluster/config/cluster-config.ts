@@ -4,21 +4,32 @@ import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument } from 'yam
 import type { Document, Node, ParsedNode, YAMLMap } from 'yaml';
 import { yamlText } from '../../base/yaml-text.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withFlagPaths } from './component-flags.ts';
+import { valuesOf } from './config-keys.ts';
+import type { KeyValues } from './config-keys.ts';
 import { configSchema } from './config-schema.ts';
-import type { ClusterConfig, Rule } from './config-schema.ts';
+import type { ClusterConfig } from './config-schema.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { homePath } from './home-path.ts';
 import { completeNetwork } from './network-ranges.ts';
+import { adviceForOtherTool } from './other-tools.ts';
+import { isTexts } from './rule.ts';
+import type { Outcome, Rule, TreeRule, Written, WrittenMap } from './rule.ts';
 
+type AnyRule = Rule<unknown> | TreeRule<unknown>;
 interface SchemaLevel {
-  readonly [key: string]: Rule<unknown> | SchemaLevel;
+  readonly [key: string]: AnyRule | SchemaLevel;
 }
-const isRule = (entry: Rule<unknown> | SchemaLevel): entry is Rule<unknown> => typeof entry['read'] === 'function';
+const isRule = (entry: AnyRule | SchemaLevel): entry is AnyRule => 'fallback' in entry;
 
 interface Reading {
   readonly path: string;
   readonly lines: LineCounter;
   readonly document: Document;
+  /** the full names of the keys that have a value */
+  readonly given: string[];
+  /** the number of values so far */
+  values: number;
 }
 
 function refuse(reading: Reading, node: Node | undefined | null, problem: string): never {
@@ -26,14 +37,24 @@ function refuse(reading: Reading, node: Node | undefined | null, problem: string
   throw new UserError(`${reading.path}:${line}: ${problem}`);
 }
 
-/** Returns a value's text, which is the same for `007` and `"007"`. Undefined if it is neither a single value nor a list of them. */
-function textOf(node: unknown, document: Document): string | string[] | undefined {
-  const target = isAlias(node) ? node.resolve(document) : node;
-  if (isScalar(target))
-    return typeof target.value === 'string' ? target.value : (target.source ?? String(target.value));
-  if (!isSeq(target)) return undefined;
-  const items = target.items.map((item) => textOf(item, document));
-  return items.every((item) => typeof item === 'string') ? items : undefined;
+/** Aliases can multiply a small file, or form a circle. */
+const [valuesMax, depthMax] = [100_000, 10];
+
+function writtenOf(node: unknown, reading: Reading, depth = 0): Written {
+  const target = isAlias(node) ? node.resolve(reading.document) : node;
+  if (++reading.values > valuesMax || depth > depthMax)
+    refuse(reading, node as Node, 'too many values, or nested too deeply');
+  const inner = (item: unknown): Written => writtenOf(item, reading, depth + 1);
+  if (isSeq(target)) return target.items.map(inner);
+  if (isMap(target))
+    return Object.fromEntries(target.items.map(({ key, value }) => [inner(key), inner(value)])) as WrittenMap;
+  if (!isScalar(target)) return '';
+  return typeof target.value === 'string' ? target.value : (target.source ?? JSON.stringify(target.value));
+}
+
+function readValue(rule: AnyRule, written: Written): Outcome<unknown> {
+  if ('readTree' in rule) return rule.readTree(written);
+  return isTexts(written) ? rule.read(written) : { problem: 'must be a single value or a list, not a map' };
 }
 
 /** Returns the key's name in the schema, in any letter case. */
@@ -58,21 +79,20 @@ function readLevel(map: YAMLMap | undefined, schema: SchemaLevel, at: string, re
       return [key, readLevel(empty ? undefined : (node as YAMLMap), entry, `${at}${key}.`, reading)];
     }
     if (empty) return [key, entry.fallback];
-    const text = textOf(node, reading.document);
-    if (text === undefined) refuse(reading, node, `${at}${key} must be a single value or a list, not a map`);
-    const result = entry.read(text);
+    reading.given.push(`${at}${key}`);
+    const result = readValue(entry, writtenOf(node, reading));
     return 'problem' in result ? refuse(reading, node, `${at}${key} ${result.problem}`) : [key, result.value];
   });
   return Object.fromEntries(entries) as unknown;
 }
 
-/** Reads a cluster.yaml. Errors have the form `file:line: reason`. */
-export function parseClusterConfig(source: string, path: string): ClusterConfig {
+/** Reads a cluster.yaml. Errors have the form `file:line: reason`. `given` receives the names of the keys that it sets. */
+export function parseClusterConfig(source: string, path: string, given: string[] = []): ClusterConfig {
   const lines = new LineCounter();
   const isSame = (a: ParsedNode, b: ParsedNode): boolean =>
     isScalar(a) && isScalar(b) && String(a.value).toLowerCase() === String(b.value).toLowerCase();
   const document = parseDocument(source, { lineCounter: lines, uniqueKeys: isSame });
-  const reading: Reading = { path, lines, document };
+  const reading: Reading = { path, lines, document, given, values: 0 };
   const broken = document.errors[0];
   if (broken) {
     const summary = broken.message.split('\n')[0]?.replace(/ at line \d+, column \d+:?$/, '') ?? 'not YAML';
@@ -80,6 +100,15 @@ export function parseClusterConfig(source: string, path: string): ClusterConfig 
   }
   const root = document.contents;
   if (root !== null && !isMap(root)) refuse(reading, root, 'expected keys with values, such as "replicas: 3"');
+  if (root?.has('apiVersion')) {
+    const top = root.items.filter(
+      ({ key }) => isScalar(key) && /^(apiVersion|kind|nodes|servers|agents)$/.test(String(key.value)),
+    );
+    const advice = adviceForOtherTool(
+      Object.fromEntries(top.map(({ key, value }) => [String(key), writtenOf(value, reading)])),
+    );
+    if (advice !== undefined) refuse(reading, root, advice);
+  }
   const read = readLevel(root ?? undefined, configSchema, '', reading) as ClusterConfig;
   const config = { ...read, network: completeNetwork(read.network) };
   if (config.timeouts.election < 5 * config.timeouts.heartbeat) {
@@ -103,12 +132,15 @@ function readText(path: string): string {
 
 /** Resolves paths in the file, which are relative to its folder. */
 function withPaths(config: ClusterConfig, folder: string): ClusterConfig {
-  const { nodes, cloud, dataDir, otlp, schedulerConfig } = config;
+  const { nodes, cloud, dataDir, flags, otlp, schedulerConfig } = config;
   const kubeletConfig = nodes.kubeletConfig && homePath(nodes.kubeletConfig, folder);
+  const all = (paths: readonly string[]): string[] => paths.map((path) => homePath(path, folder));
+  const components = Object.entries(flags).map(([name, own]) => [name, withFlagPaths(own, folder)]);
   const isFile = cloud !== 'local' && cloud !== 'external';
   return {
     ...config,
-    nodes: { ...nodes, kubeletConfig },
+    flags: Object.fromEntries(components) as typeof flags,
+    nodes: { ...nodes, kubeletConfig, writablePaths: all(nodes.writablePaths) },
     otlp: { ...otlp, auditPolicy: otlp.auditPolicy && homePath(otlp.auditPolicy, folder) },
     schedulerConfig: schedulerConfig && homePath(schedulerConfig, folder),
     dataDir: homePath(dataDir, folder),
@@ -116,14 +148,21 @@ function withPaths(config: ClusterConfig, folder: string): ClusterConfig {
   };
 }
 
-/** Reads `file` or ./cluster.yaml. If there is none, returns the defaults. `dataDir` becomes absolute. */
-export function loadClusterConfig(file: string | undefined): ClusterConfig {
-  const path = homePath(file ?? 'cluster.yaml');
-  if (!existsSync(path)) {
-    if (file !== undefined) throw new UserError(`${file}: no such file`);
-    const config = parseClusterConfig('', path);
-    return { ...config, dataDir: homePath(config.dataDir) };
-  }
-  const config = parseClusterConfig(readText(path), file ?? 'cluster.yaml');
-  return withPaths(config, dirname(path));
+/** What a cluster.yaml says. */
+export interface Description {
+  /** with defaults for all other keys, and absolute paths */
+  readonly config: ClusterConfig;
+  /** the keys that the file sets */
+  readonly given: KeyValues;
+}
+
+/** Reads `file`. Without one, returns the defaults for this folder. */
+export function loadDescription(file: string | undefined, folder = '.'): Description {
+  if (file === undefined) return { config: withPaths(parseClusterConfig('', ''), folder), given: {} };
+  const path = homePath(file);
+  if (!existsSync(path)) throw new UserError(`${file}: no such file`);
+  const keys: string[] = [];
+  const config = withPaths(parseClusterConfig(readText(path), file, keys), dirname(path));
+  if (config.nodes.writablePaths.includes('/')) throw new UserError(`${file}: nodes.writablePaths must not name /`);
+  return { config, given: valuesOf(config, keys) };
 }

@@ -1,14 +1,11 @@
 import { gatePattern } from '../../api/schema/features.ts';
 import { IpBlock } from '../../base/ip-block.ts';
 import { goDurationMs, wholeOrDecimal } from '../../base/go-duration.ts';
+import { flagMap } from './component-flags.ts';
+import { nodeGroups } from './node-groups.ts';
+import type { Rule } from './rule.ts';
 
 /** The keys of cluster.yaml, each with a rule. A rule reads a value's text and describes errors in it. */
-
-export interface Rule<T> {
-  readonly fallback: T;
-  /** returns the value or a description of the error. A list has one text for each item */
-  read(value: string | readonly string[]): { value: T } | { problem: string };
-}
 
 const show = (value: string | readonly string[]): string =>
   typeof value === 'string' && /^[-+.\d]+$/.test(value) ? value : JSON.stringify(value);
@@ -194,11 +191,13 @@ export const configSchema = {
     featureGates: textList(gatePattern, 'feature gates that Kuorum follows, such as GenericWorkload=true'),
     runtimeConfig: textList(/^[^=\s]+(=(true|false))?$/, 'API versions such as scheduling.k8s.io/v1beta1=true'),
   },
+  flags: { 'kube-apiserver': flagMap, 'kube-controller-manager': flagMap, 'kube-scheduler': flagMap, kubelet: flagMap },
   nodes: {
     count: integer(2, 0, 5000),
+    groups: nodeGroups,
     runtime,
     offline: word('simulate', ['simulate', 'wait']),
-    writablePaths: textList(/^\/[^/\0]/, 'absolute paths'),
+    writablePaths: textList(/^(?!\/+$)[^\0]+$/, 'folders other than /'),
     // '': none
     kubeletConfig: text('', /^[^\0]*$/, 'the path of a file'),
   },
@@ -234,5 +233,5 @@ export const configSchema = {
   },
 } as const;
 
-type ValuesOf<S> = { readonly [K in keyof S]: S[K] extends Rule<infer T> ? T : ValuesOf<S[K]> };
+type ValuesOf<S> = { readonly [K in keyof S]: S[K] extends { readonly fallback: infer T } ? T : ValuesOf<S[K]> };
 export type ClusterConfig = ValuesOf<typeof configSchema>;

@@ -1,7 +1,8 @@
 import { UserError } from '../../base/user-error.ts';
 import { configSchema } from './config-schema.ts';
-import type { ClusterConfig, Rule } from './config-schema.ts';
+import type { ClusterConfig } from './config-schema.ts';
 import { roomFor, withRanges } from './network-ranges.ts';
+import type { Rule } from './rule.ts';
 
 /** The user's choices that are not in cluster.yaml. */
 export interface Choices {
@@ -21,7 +22,7 @@ export interface Choices {
 }
 
 /** Returns the flag of a name, such as `--cluster-cidr` for `clusterCidr`. */
-const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
 /**
  * Returns the configuration with these choices. Throws a UserError that names an invalid choice or its flag. `isNew` is true if no

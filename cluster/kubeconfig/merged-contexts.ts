@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { isSameFile } from '../../base/same-file.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
@@ -77,7 +78,7 @@ export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Prom
   const name = target.context ?? layout.config.name;
   const entry = entryOf(layout, name);
   // $KUBECONFIG may name the cluster's own file, as `up` suggests, but that is no target for a merge
-  const others = kubeconfigPaths().filter((path) => path !== layout.kubeconfig);
+  const others = kubeconfigPaths().filter((path) => !isSameFile(path, layout.kubeconfig));
   const read = target.file !== undefined ? [homePath(target.file)] : others.length > 0 ? others : kubeconfigPaths({});
   const file = placeToWrite(read);
   for (const path of read) {

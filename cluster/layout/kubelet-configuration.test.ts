@@ -1,15 +1,23 @@
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig } from '../config/cluster-config.ts';
-import { keepKubeletConfiguration, kubeletConfigurationOf, readKubeletConfiguration } from './kubelet-configuration.ts';
+import { keepKubeletConfiguration, kubeletConfigurationOf } from './kubelet-configuration.ts';
 import { layoutOf } from './layout.ts';
+
+/** Returns what a node gets of a cluster with this file and these flags. */
+function settingsOf(path: string, runtime: string, flags = '{}') {
+  const source = `nodes: { kubeletConfig: '${path}', runtime: '${runtime}' }\nflags: { kubelet: ${flags} }`;
+  const layout = layoutOf({ ...parseClusterConfig(source, 'c'), dataDir: join(dirname(path), 'data') });
+  keepKubeletConfiguration(layout, layout.nodes[0]!);
+  return kubeletConfigurationOf(layout.nodes[0]!);
+}
 
 const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n';
 
 void t.test('readKubeletConfiguration returns only the settings in the file', (t) => {
   const path = join(t.testdir({ 'k.yaml': `${head}shutdownGracePeriod: 30s\n` }), 'k.yaml');
-  t.match(readKubeletConfiguration(path, 'auto'), { shutdownGracePeriod: 30_000, imageGCHighThresholdPercent: 100 });
-  t.same(readKubeletConfiguration(path, 'auto').evictionHard, {}, 'eviction stays off on your own machine');
+  t.match(settingsOf(path, 'auto'), { shutdownGracePeriod: 30_000, imageGCHighThresholdPercent: 100 });
+  t.same(settingsOf(path, 'auto').evictionHard, {}, 'eviction stays off on your own machine');
   t.end();
 });
 
@@ -17,12 +25,7 @@ void t.test('a relative staticPodPath begins at the file, also in the copy of a 
   const folder = t.testdir({ 'k.yaml': `${head}staticPodPath: manifests\n`, manifests: {} });
   const path = join(folder, 'k.yaml');
   const staticPodPath = join(folder, 'manifests');
-  t.match(readKubeletConfiguration(path, 'auto'), { staticPodPath });
-  const config = parseClusterConfig(`nodes: { kubeletConfig: '${path}' }`, join(folder, 'cluster.yaml'));
-  const layout = layoutOf({ ...config, dataDir: join(folder, 'data') });
-  const [node] = layout.nodes;
-  keepKubeletConfiguration(layout, node!);
-  t.match(kubeletConfigurationOf(node!), { staticPodPath });
+  t.match(settingsOf(path, 'auto'), { staticPodPath });
   t.end();
 });
 
@@ -41,8 +44,8 @@ const refused: Readonly<Record<string, [text: string, told: RegExp]>> = {
 for (const [name, [text, told]] of Object.entries(refused)) {
   void t.test(`readKubeletConfiguration refuses ${name}, and names the file`, (t) => {
     const path = join(t.testdir({ 'k.yaml': text }), 'k.yaml');
-    t.throws(() => readKubeletConfiguration(path, 'auto'), told);
-    t.throws(() => readKubeletConfiguration(path, 'auto'), /nodes\.kubeletConfig: .*k\.yaml/);
+    t.throws(() => settingsOf(path, 'auto'), told);
+    t.throws(() => settingsOf(path, 'auto'), /nodes\.kubeletConfig: .*k\.yaml/);
     t.end();
   });
 }
@@ -52,8 +55,28 @@ void t.test('readKubeletConfiguration accepts a nameserver for the pods of conta
     t.testdir({ 'k.yaml': `${head}clusterDNS: [10.88.0.1]\nclusterDomain: cluster.local\n` }),
     'k.yaml',
   );
-  const settings = readKubeletConfiguration(path, 'unix:///run/containerd/containerd.sock');
+  const settings = settingsOf(path, 'unix:///run/containerd/containerd.sock');
   t.match(settings, { clusterDNS: ['10.88.0.1'], clusterDomain: 'cluster.local' });
-  t.throws(() => readKubeletConfiguration(path, 'oci'), /the cluster itself sets clusterDomain, clusterDNS/);
+  t.throws(() => settingsOf(path, 'oci'), /the cluster itself sets clusterDomain, clusterDNS/);
+  t.end();
+});
+
+void t.test('flags.kubelet overrides the file, with the types of its fields', (t) => {
+  const path = join(t.testdir({ 'k.yaml': `${head}maxPods: 5\npodsPerCore: 7\n` }), 'k.yaml');
+  const flags = `{ max-pods: 50, eviction-hard: 'memory.available<1Gi,nodefs.available<5%', system-reserved: [cpu=1],
+    allowed-unsafe-sysctls: 'net.*', cgroups-per-qos: False, file-check-frequency: 2s, container-log-max-size: 1Ki }`;
+  t.hasStrict(settingsOf(path, 'auto', flags), {
+    maxPods: 50,
+    podsPerCore: 7,
+    evictionHard: { 'memory.available': '1Gi', 'nodefs.available': '5%' },
+    systemReserved: { cpu: '1' },
+    allowedUnsafeSysctls: ['net.*'],
+    cgroupsPerQOS: false,
+    fileCheckFrequency: 2000,
+    containerLogMaxSize: 1024,
+  });
+  t.throws(() => settingsOf(path, 'auto', '{ max-pods: many }'), /flags.kubelet: maxPods: "many" is not a whole/);
+  t.throws(() => settingsOf(path, 'auto', '{ max-pod: 1 }'), /--max-pod cannot be set here.*mean max-pods/);
+  t.throws(() => settingsOf(path, 'auto', '{ node-labels: a=b }'), /use nodes.groups/);
   t.end();
 });

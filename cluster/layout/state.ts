@@ -5,6 +5,7 @@ import { writeWholeSync } from '../../base/write-whole.ts';
 import { freeNodeCidr } from '../config/network-ranges.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
+import { dataBehind } from '../folders/linked-folder.ts';
 import { betterPlace } from '../folders/refuse-folder.ts';
 import { layoutOf } from './layout.ts';
 import type { Layout } from './layout.ts';
@@ -92,7 +93,8 @@ function readState(dataDir: string): StateFile | undefined {
 }
 
 /** Returns undefined if the folder contains no cluster. */
-export function findState(dataDir: string): Layout | undefined {
+export function findState(folder: string): Layout | undefined {
+  const dataDir = dataBehind(folder);
   const state = readState(dataDir);
   if (state === undefined) return undefined;
   // older clusters use the defaults of newer keys
@@ -113,7 +115,7 @@ export function loadState(dataDir: string): Layout {
     const why = betterPlace(dataDir);
     const where = why === undefined ? '' : ` (${why})`;
     throw new UserError(
-      `no cluster in ${dataDir}${where}; start one with \`kuorum up\`, or name the folder of an existing one with --data-dir`,
+      `no cluster in ${dataDir}${where}; start one with \`kuorum up\`, or name the folder of an existing one with --data-dir (\`kuorum list\` shows them)`,
     );
   }
   return layout;
@@ -141,7 +143,7 @@ export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void 
     if (is === wants) continue;
     throw new UserError(
       `the cluster in ${existing.dataDir} was created with ${key} ${String(is)}, which cannot change to ${String(wants)}. ` +
-        'Create another cluster with --data-dir, or delete this one with `kuorum reset`',
+        'Keep the old value, create another cluster with --data-dir, or delete this one with `kuorum reset`',
     );
   }
 }

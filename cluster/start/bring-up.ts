@@ -10,18 +10,21 @@ import { adminClient } from '../pki/admin-client.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
-import { ensureFirstObjects } from './first-objects.ts';
+import { ensureFirstObjects, untilAnswered } from './first-objects.ts';
 import { removeLeftCgroups } from '../../node/ground/left-cgroups.ts';
 import { haltsOf } from '../processes/fleet.ts';
 import { boundaryName, fleetName } from '../layout/layout.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
+import { isRestored } from '../layout/state.ts';
 import { ownComponents } from '../processes/own-components.ts';
 import { logBytesOf, stateOf } from '../processes/processes.ts';
 import { nodeReadiness } from './node-readiness.ts';
+import { copyRestoredVolumes } from './restored-volumes.ts';
 import { startNow, untilReady } from './start-one.ts';
 import type { Start } from './start-one.ts';
 import { StartOutcome } from './start-outcome.ts';
 import type { Progress } from './start-outcome.ts';
+import { ensureWantedNodes } from './wanted-nodes.ts';
 
 /** Checks the nodes of a fleet, except for halted ones. */
 async function fleetReadiness(layout: Layout, client: KubeClient): Promise<string | undefined> {
@@ -79,6 +82,11 @@ export async function bringUp(layout: Layout, progress: Progress): Promise<reado
       await outcome.add(replica.name, 'joined', joined);
     }
     await ensureFirstObjects(client, layout, isNew);
+    const restored = isRestored(layout.dataDir);
+    if (!isNew || restored || layout.config.nodes.groups.length > 0) {
+      await untilAnswered(() => ensureWantedNodes(client, layout.config));
+    }
+    if (restored) await copyRestoredVolumes(client, layout, progress);
   } finally {
     await client.close();
   }

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
+import { counted } from '../../base/counted.ts';
 import { refuseFault } from '../../base/finding.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { finishWork } from '../changes/unfinished-work.ts';
 import { checkIpv6 } from '../config/check-kernel.ts';
 import { checkNetworks } from '../config/check-networks.ts';
+import { changedKeys, valuesOf } from '../config/config-keys.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { nodesApartMax } from '../config/network-ranges.ts';
 import { readKubeletConfiguration } from '../layout/kubelet-configuration.ts';
@@ -18,20 +20,21 @@ import { stopComponents } from '../processes/stop-components.ts';
 import { chooseRuntime } from '../runtime/choose-runtime.ts';
 import { checkLoopback } from './loopback.ts';
 
-const restartKeys = ['timeouts', 'store', 'tls', 'network', 'cloud', 'schedulerConfig', 'apiServer'] as const;
-
-/** Returns the changed groups of cluster.yaml that running processes read only at their start. */
-const changedGroups = (running: ClusterConfig, wanted: ClusterConfig): string[] => [
-  ...restartKeys.filter((key) => JSON.stringify(running[key]) !== JSON.stringify(wanted[key])),
-  ...(['runtime', 'offline', 'writablePaths', 'kubeletConfig'] as const)
-    .filter((key) => JSON.stringify(running.nodes[key]) !== JSON.stringify(wanted.nodes[key]))
-    .map((key) => `nodes.${key}`),
-];
+/** Returns the changed keys of cluster.yaml that running processes read only at their start. */
+const keysForRestart = (running: ClusterConfig, wanted: ClusterConfig): string[] =>
+  changedKeys(valuesOf(running), valuesOf(wanted)).filter((key) => key !== 'nodes.count' && key !== 'nodes.groups');
 
 /** Checks a configuration before the first write. It does not check an existing cluster's settings again. */
-async function checkConfig(config: ClusterConfig, existing: Layout | undefined): Promise<void> {
-  const { count, runtime, kubeletConfig } = config.nodes;
-  if (kubeletConfig !== '') readKubeletConfiguration(kubeletConfig, runtime);
+async function checkConfig(config: ClusterConfig, existing: Layout | undefined, say: Say): Promise<void> {
+  const { count, runtime } = config.nodes;
+  if (readKubeletConfiguration(config) !== undefined && count > nodesApartMax) {
+    say(
+      `nodes.kubeletConfig and flags.kubelet have no effect on more than ${nodesApartMax} nodes, which have no kubelets`,
+    );
+  }
+  const lastOfGroups = Math.max(0, ...config.nodes.groups.flatMap(({ nodes }) => nodes.map(([, last]) => last)));
+  if (lastOfGroups > count)
+    say(`nodes.groups names node-${lastOfGroups}, but the cluster has ${counted(count, 'node')}`);
   if (config.schedulerConfig !== '') readSchedulerFile(config.schedulerConfig, 'schedulerConfig');
   if (config.apiServer.runtimeConfig.length > 0) {
     const { readRuntimeConfig } = await import('../../apiserver/registry/runtime-config.ts');
@@ -66,10 +69,10 @@ export async function prepareCluster(config: ClusterConfig, say: Say): Promise<L
   const existing = findState(config.dataDir);
   if (existing) checkSameCluster(existing, config);
   refuseFault(await checkLoopback());
-  await checkConfig(config, existing);
+  await checkConfig(config, existing, say);
   await checkPorts(wanted, existing !== undefined);
   const running = everyComponent(wanted).filter((component) => stateOf(wanted, component).pid !== undefined);
-  const changed = existing === undefined ? [] : changedGroups(existing.config, config);
+  const changed = existing === undefined ? [] : keysForRestart(existing.config, config);
   if (changed.length > 0 && running.length > 0) {
     say(
       `Running components keep their old settings (${changed.join(', ')}). To apply the new ones, run \`kuorum down\` and \`kuorum up\``,

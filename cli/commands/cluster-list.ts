@@ -1,0 +1,84 @@
+import { dirname } from 'node:path';
+import { counted } from '../../base/counted.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { loadState } from '../../cluster/layout/state.ts';
+import { everyComponent, stateOf } from '../../cluster/processes/processes.ts';
+import { hasLostProject, originOf } from '../../cluster/project/origin.ts';
+import { forgetGoneClusters, knownClusters } from '../../cluster/project/state-home.ts';
+import { ask, canAsk } from '../ask.ts';
+import { alignColumns } from '../status/status-text.ts';
+import { deleteCluster } from './reset.ts';
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+interface Entry {
+  readonly dataDir: string;
+  readonly state: 'running' | 'stopped' | 'unreadable';
+  /** why it is unreadable */
+  readonly problem?: string;
+  readonly name?: string;
+  readonly replicas?: number;
+  readonly nodes?: number;
+  readonly server?: string;
+  readonly kubeconfig?: string;
+  /** null if the cluster's data is in a folder that the user has named */
+  readonly project?: string | null;
+  readonly isProjectGone?: boolean;
+}
+
+function entryOf(dataDir: string): Entry {
+  try {
+    const layout = loadState(dataDir);
+    const { config, frontUrl: server, kubeconfig } = layout;
+    const { links } = originOf(dataDir);
+    const runs = everyComponent(layout).some((name) => stateOf(layout, name).pid !== undefined);
+    return {
+      name: config.name,
+      state: runs ? 'running' : 'stopped',
+      replicas: config.replicas,
+      nodes: config.nodes.count,
+      server,
+      kubeconfig,
+      dataDir,
+      project: links === undefined ? null : dirname(links),
+      isProjectGone: hasLostProject(dataDir),
+    };
+  } catch (error) {
+    return { dataDir, state: 'unreadable', problem: messageOf(error) };
+  }
+}
+
+function tableOf(entries: readonly Entry[]): string {
+  const rows = entries.map(({ name, state, replicas, nodes, server, project, dataDir, isProjectGone }) => [
+    ...[name, state, replicas, nodes, server].map((cell) => String(cell ?? '-')),
+    `${project ?? dataDir}${isProjectGone ? ' (gone)' : ''}`,
+  ]);
+  return alignColumns([['NAME', 'STATE', 'REPLICAS', 'NODES', 'SERVER', 'FOLDER'], ...rows]).join('\n');
+}
+
+/** `kuorum list` */
+export function list(output: string | undefined): void {
+  if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
+  const entries = knownClusters().map(entryOf);
+  if (output === 'json') return print(JSON.stringify(entries, null, 2));
+  print(entries.length === 0 ? 'No clusters; `kuorum up` creates one' : tableOf(entries));
+  for (const { problem } of entries) if (problem !== undefined) print(`\n${problem}`);
+  const gone = entries.filter(({ isProjectGone }) => isProjectGone);
+  if (gone.length > 0) print(`\n\`kuorum prune\` deletes ${counted(gone.length, 'cluster')} whose project is gone`);
+}
+
+/** `kuorum prune` */
+export async function prune(yes: boolean): Promise<void> {
+  forgetGoneClusters();
+  const gone = knownClusters()
+    .map(entryOf)
+    .filter(({ isProjectGone }) => isProjectGone);
+  if (gone.length === 0) return print('Nothing to delete: every cluster has its project');
+  if (!yes) {
+    print(`${tableOf(gone)}\n\nA project that you have moved counts as gone until you run \`kuorum up\` in it.`);
+    if (!canAsk()) throw new UserError('nothing was deleted; add --yes to delete these clusters with all their data');
+    const answer = await ask('Delete these clusters with all their data? [y/N] ');
+    if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');
+  }
+  for (const { dataDir } of gone) if (hasLostProject(dataDir)) await deleteCluster(dataDir);
+}

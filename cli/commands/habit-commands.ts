@@ -1,0 +1,60 @@
+import { Argument } from 'commander';
+import type { Command } from 'commander';
+import { UserError } from '../../base/user-error.ts';
+import { dataDirOf } from '../choice/data-dir.ts';
+import { version } from '../version.ts';
+import { complete, completionScripts } from './completion.ts';
+import { examples } from './describe-command.ts';
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+const create = '`kuorum up --detach` creates a cluster for this folder and starts it; see `kuorum up --help`';
+const list = '`kuorum list` shows your clusters';
+const remove = '`kuorum down` stops the cluster of this folder, and `kuorum reset` deletes it with all its data';
+const kubeconfig = '`kuorum kubeconfig` prints the kubeconfig, and with --merge adds it to your own';
+
+/** Answers to commands of kind, k3d and minikube: the first whose pattern fits. */
+const answers: readonly (readonly [RegExp, string])[] = [
+  [/^(get|export) kubeconfig|^update-context/, kubeconfig],
+  [/^export logs/, '`kuorum record FILE` saves objects, events and logs; `kuorum logs` prints logs'],
+  [/^load/, '`kuorum image load NAME` loads an image of Docker or Podman, or an archive'],
+  [/^get nodes|^node/, '`kuorum status` shows the nodes, and `kuorum up --nodes N` changes their number'],
+  [/^(get clusters?|cluster (list|ls|get)|ls|clusters|profile)\b|^get$/, list],
+  [/^(delete( clusters?| -.*|$)|cluster (delete|rm|stop)|destroy)/, remove],
+  [/^(create( cluster| -.*|$)|init|new|cluster)/, create],
+  [/^(get|create|delete|apply)/, 'kubectl works with objects: export KUBECONFIG="$(kuorum kubeconfig --path)"'],
+];
+const foreignWords =
+  'apply cluster clusters create delete destroy export get init load ls new node profile update-context';
+
+async function printCompletions(program: Command, words: readonly string[]): Promise<void> {
+  const { findState } = await import('../../cluster/layout/state.ts');
+  const { componentsOf } = await import('../../cluster/layout/layout.ts');
+  const components = (): string[] => {
+    const layout = findState(dataDirOf({}));
+    return layout === undefined ? [] : componentsOf(layout);
+  };
+  for (const word of complete(program, words, components)) print(word);
+}
+
+/** Registers the commands that people expect of any such tool. */
+export function registerHabitCommands(program: Command): void {
+  const versionCommand = program.command('version').description('print the version');
+  examples(versionCommand, 'kuorum version');
+  versionCommand.action(() => print(`kuorum ${version}`));
+  const completion = program
+    .command('completion')
+    .description('print a script that completes commands and flags in your shell')
+    .addArgument(new Argument('<shell>').choices(Object.keys(completionScripts)))
+    .action((shell: string) => print(completionScripts[shell] ?? ''));
+  examples(completion, 'kuorum completion fish | source\nsource <(kuorum completion bash)');
+  const hidden = (name: string): Command =>
+    program.command(`${name} [words...]`, { hidden: true }).helpOption(false).allowUnknownOption().passThroughOptions();
+  hidden('__complete').action((words: string[]) => printCompletions(program, words));
+  for (const name of foreignWords.split(' ')) {
+    hidden(name).action((words: string[]) => {
+      const answer = answers.find(([pattern]) => pattern.test([name, ...words].join(' ')))?.[1];
+      throw new UserError(`there is no command "${name}". ${answer ?? 'See `kuorum --help`'}`);
+    });
+  }
+}

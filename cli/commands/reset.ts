@@ -1,0 +1,72 @@
+import { rmdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { isSameFile } from '../../base/same-file.ts';
+import { UserError } from '../../base/user-error.ts';
+import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
+import { Cluster } from '../../cluster/cluster.ts';
+import { deleteLeftFolders } from '../../cluster/folders/left-files.ts';
+import { dataBehind, linkTarget } from '../../cluster/folders/linked-folder.ts';
+import { removeMerged } from '../../cluster/kubeconfig/merged-contexts.ts';
+import { loadStateOrDefaults } from '../../cluster/layout/state.ts';
+import { removeFolder, removeLinks } from '../../cluster/project/links.ts';
+import { originOf, originalOf } from '../../cluster/project/origin.ts';
+import { forgetGoneClusters } from '../../cluster/project/state-home.ts';
+import { removeLeftCgroups } from '../../node/ground/left-cgroups.ts';
+import { ask, canAsk } from '../ask.ts';
+import { findFolder, hasCluster } from '../choice/data-dir.ts';
+import type { ClusterPlace } from '../choice/data-dir.ts';
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+/** Stops a cluster, and deletes its data and the links of its project. `folder` is the one by which the user has named it. */
+export async function deleteCluster(folder: string): Promise<void> {
+  const dataDir = dataBehind(folder);
+  const projects = [folder, originOf(dataDir).links ?? folder].filter(
+    (each) => linkTarget(each) !== undefined && isSameFile(dataBehind(each), dataDir),
+  );
+  const { config } = await aloneAtWork(dataDir, async () => {
+    const layout = loadStateOrDefaults(dataDir);
+    const cluster = new Cluster(layout);
+    await cluster.stop(undefined, 2000);
+    for (const problem of await removeMerged(layout)) print(problem);
+    await cluster.delete();
+    removeLeftCgroups();
+    return layout;
+  });
+  for (const links of projects) removeLinks(links);
+  const kept = [...new Set([dataDir, ...projects])].flatMap(removeFolder);
+  forgetGoneClusters();
+  const stay = kept.length === 0 ? '' : `. Other files in that folder stay: ${kept.join(', ')}`;
+  print(`Deleted ${config.name} and all its data in ${folder}${stay}`);
+}
+
+/** Deletes the remains of a cluster that is not there, or that belongs to another project. Returns false if there are none. */
+async function deleteRemains(folder: string): Promise<boolean> {
+  const original = originalOf(folder);
+  if (original !== undefined || (linkTarget(folder) !== undefined && !hasCluster(folder))) {
+    removeLinks(folder);
+    removeFolder(folder);
+    print(
+      `Deleted the links in ${folder}${original === undefined ? '' : `. The cluster of ${dirname(original)} stays`}`,
+    );
+    return true;
+  }
+  if (!(await deleteLeftFolders(folder))) return false;
+  rmdirSync(folder);
+  print(`Deleted what \`rm\` had left of a cluster in ${folder}`);
+  return true;
+}
+
+/** `kuorum reset` */
+export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
+  const { folder } = findFolder(place, 'project');
+  if (await deleteRemains(folder)) return;
+  // never delete a folder without our state file
+  const { config } = loadStateOrDefaults(dataBehind(folder));
+  // scripts need no confirmation
+  if (!yes && canAsk()) {
+    const answer = await ask(`Delete the cluster ${config.name} with all its data in ${folder}? [y/N] `);
+    if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');
+  }
+  await deleteCluster(folder);
+}

@@ -1,0 +1,35 @@
+import { systemClock } from '../../base/clock.ts';
+import { aloneAtWork } from '../changes/cluster-lock.ts';
+import type { Layout } from '../layout/layout.ts';
+import { loadState } from '../layout/state.ts';
+import type { Part } from '../lifecycle/process-life.ts';
+import { everyComponent } from '../processes/processes.ts';
+import { stopComponents } from '../processes/stop-components.ts';
+import { hasLostProject } from '../project/origin.ts';
+
+const checkMs = 2000;
+
+/** Stops the cluster when its project is deleted or moved, so that it does not keep its ports unseen. It runs in the front. */
+export function projectGuard({ dataDir }: Layout): Part {
+  let cancel = (): void => {};
+  const failed = new Promise<Error>((fail) => {
+    const stopAll = async (): Promise<void> => {
+      if (!hasLostProject(dataDir)) return; // `up` has run in the project's new place
+      const layout = loadState(dataDir);
+      const others = everyComponent(layout).filter((name) => name !== 'front');
+      await stopComponents(layout, others.reverse());
+      fail(new Error('the project of this cluster was deleted or moved'));
+      await new Promise(() => {}); // keep the lock until this process has ended
+    };
+    const check = async (): Promise<void> => {
+      if (hasLostProject(dataDir)) await aloneAtWork(dataDir, stopAll);
+    };
+    let checking: Promise<void> | undefined;
+    cancel = systemClock.every(checkMs, () => {
+      checking ??= check()
+        .catch(() => {}) // the next check tries again
+        .finally(() => (checking = undefined));
+    });
+  });
+  return { name: 'project', failed, stop: () => Promise.resolve(cancel()) };
+}

@@ -1,0 +1,33 @@
+import { homePath } from './home-path.ts';
+import { isTexts, isWrittenMap } from './rule.ts';
+import type { TreeRule } from './rule.ts';
+
+/** Flags without `--`. A list repeats the flag. */
+export type FlagMap = Readonly<Record<string, string | readonly string[]>>;
+
+/** The rule for the flags of one component. */
+export const flagMap: TreeRule<FlagMap> = {
+  fallback: {},
+  readTree(written) {
+    if (!isWrittenMap(written)) return { problem: 'must be a map of flags and their values, such as {v: 4}' };
+    const value: Record<string, string | readonly string[]> = {};
+    for (const [name, given] of Object.entries(written)) {
+      if (!isTexts(given)) return { problem: `has a map for ${name}; write a text or a list of texts` };
+      value[name.replace(/^--/, '').toLowerCase()] = given;
+    }
+    return { value };
+  },
+};
+
+const namesPath = /(config|-file|-path|-dir|-certificate|-certificate-authority|-key)$/;
+
+/** Resolves the flags that name files, from the folder of cluster.yaml. `-` means standard output. */
+export function withFlagPaths(flags: FlagMap, folder: string): FlagMap {
+  const resolved = (text: string): string => (text === '' || text === '-' ? text : homePath(text, folder));
+  return Object.fromEntries(
+    Object.entries(flags).map(([name, value]) => {
+      if (!namesPath.test(name) || name === 'runtime-config') return [name, value];
+      return [name, typeof value === 'string' ? resolved(value) : value.map(resolved)];
+    }),
+  );
+}

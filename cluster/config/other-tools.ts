@@ -1,0 +1,33 @@
+import { isWrittenMap } from './rule.ts';
+import type { Written, WrittenMap } from './rule.ts';
+
+const listOf = (value: Written | undefined): readonly Written[] => (Array.isArray(value) ? value : []);
+
+function sizeText(planes: number, workers: number): string {
+  const replicas = [1, 3, 5].find((count) => count >= planes) ?? 7;
+  // control planes of kind and k3d run pods if there is no worker
+  return `\n\nreplicas: ${replicas}\nnodes:\n  count: ${workers || 1}\n\n`;
+}
+
+const elsewhere =
+  'Labels and taints go to nodes.groups, flags of components to flags, and mounted folders to nodes.writablePaths. ' +
+  'NodePorts, hostPorts and Ingresses open on this machine without a mapping of ports.';
+
+/** Returns advice if the file is for kind, k3d or Kubernetes itself. */
+export function adviceForOtherTool(file: WrittenMap): string | undefined {
+  const { apiVersion, kind } = file;
+  if (typeof apiVersion !== 'string' || typeof kind !== 'string') return undefined;
+  const same = (tool: string, size: string): string =>
+    `this is a file of ${tool}, which Kuorum does not read. This cluster.yaml gives the same size:${size}${elsewhere}`;
+  if (/^kind\.(x-k8s|sigs\.k8s)\.io\//.test(apiVersion)) {
+    const nodes = listOf(file['nodes']);
+    const workers = nodes.filter((node) => isWrittenMap(node) && node['role'] === 'worker').length;
+    return same('kind', sizeText(nodes.length - workers, workers));
+  }
+  if (apiVersion.startsWith('k3d.io/'))
+    return same('k3d', sizeText(Number(file['servers']) || 1, Number(file['agents'])));
+  return (
+    `this is a ${kind} of ${apiVersion}, not a configuration of Kuorum. Name another file with -f; ` +
+    'an empty one gives the defaults. To create the object, use `kubectl apply -f`'
+  );
+}

@@ -1,0 +1,39 @@
+import type { Description } from './cluster-config.ts';
+import { changedKeys, valueAt, valuesOf, withValues } from './config-keys.ts';
+import type { KeyValues } from './config-keys.ts';
+import type { ClusterConfig } from './config-schema.ts';
+import { flagOf } from './with-choices.ts';
+import type { Choices } from './with-choices.ts';
+
+/** The keys that a flag of `up` can override. */
+const choiceOf: Readonly<Record<string, keyof Choices>> = {
+  name: 'name',
+  replicas: 'replicas',
+  port: 'port',
+  'nodes.count': 'nodes',
+  'nodes.runtime': 'runtime',
+  'network.podCidr': 'clusterCidr',
+  'network.serviceCidr': 'serviceClusterIpRange',
+  'network.nodeCidr': 'clusterCidr', // it follows the pods' range
+  'otlp.endpoint': 'otlpEndpoint',
+  'otlp.logs': 'otlpLogs',
+};
+
+/**
+ * Returns the cluster's configuration with the keys that its file has added, changed or lost since `before`. Older versions did not note
+ * the file; then a value that a flag may have given stays.
+ */
+export function withEdits(existing: ClusterConfig, before: KeyValues | undefined, now: Description): ClusterConfig {
+  const known = before ?? Object.fromEntries(Object.entries(now.given).filter(([key]) => key in choiceOf));
+  return withValues(existing, valuesOf(now.config, changedKeys(known, now.given)));
+}
+
+/** Returns texts such as `--nodes 3 (the file has 2)` for the file's keys that neither hold nor are overridden by `choices`. */
+export function keptFromFlags(config: ClusterConfig, given: KeyValues, choices: Choices): string[] {
+  const text = (value: unknown): string => String(value).replace(/^embedded$/, 'simulated');
+  return changedKeys(valuesOf(config, Object.keys(given)), given).flatMap((key) => {
+    const choice = choiceOf[key];
+    if (choice === undefined || choices[choice] !== undefined || key === 'network.nodeCidr') return [];
+    return [`${flagOf(choice)} ${text(valueAt(config, key))} (the file has ${text(given[key]) || 'none'})`];
+  });
+}

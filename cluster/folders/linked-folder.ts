@@ -1,0 +1,17 @@
+import { readlinkSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+
+/** Returns the folder that the link `cluster.json` points into. Undefined if there is no such link. */
+export function linkTarget(folder: string): string | undefined {
+  try {
+    return dirname(resolve(folder, readlinkSync(join(folder, 'cluster.json'))));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns where the data is: behind the links of a project's `.kuorum`, or else in the folder itself. */
+export function dataBehind(folder: string): string {
+  const target = linkTarget(folder);
+  return target !== undefined && statSync(target, { throwIfNoEntry: false }) !== undefined ? target : folder;
+}
