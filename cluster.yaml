@@ -1,5 +1,5 @@
 # Configuration of the cluster that `kuorum up` (or `npm start`) starts. All keys are optional; these are the defaults.
-# To apply a change, run `kuorum down` and `kuorum up`.
+# To apply a change, run `kuorum down` and `kuorum up`. Paths begin at this file's folder, or at your home with ~.
 
 # Name of the cluster and of its kubeconfig context. Members of clusters with different names refuse each other.
 name: kuorum
@@ -14,7 +14,8 @@ replicas: 3
 # Fixed once the cluster has data.
 port: 6443
 
-# Folder for all data of the cluster, relative to this file: databases, logs, certificates, kubeconfig.
+# Folder for all data of the cluster: databases, logs, certificates, kubeconfig. With this default, the data is in
+# ~/.local/state/kuorum, and .kuorum has links to it (docs/projects.md).
 dataDir: .kuorum
 
 # What gives Services of type LoadBalancer their addresses:
@@ -33,9 +34,19 @@ apiServer:
   # API versions to serve beside the stable ones, as with --runtime-config: [scheduling.k8s.io/v1beta1=true].
   runtimeConfig: []
 
+# Flags of the components, without `--`, such as {audit-log-path: audit.log} or {max-pods: 50}. `kuorum apiserver --help`
+# lists those of the API server. For the others, `kuorum up` answers an unknown flag with the known ones.
+flags:
+  kube-apiserver: {}
+  kube-controller-manager: {}
+  kube-scheduler: {}
+  kubelet: {}
+
 nodes:
   # Number of worker nodes, 0 to 5000. More than 50 are simulated, all in one process.
   count: 2
+  # Labels and taints for some of the nodes: [{nodes: 2-4, labels: {disk: ssd}, taints: [gpu=true:NoSchedule]}].
+  groups: []
   # What runs the pods:
   #   auto       oci where this machine can do that, else simulated; `kuorum up` says why
   #   oci        real containers on every node, by this machine's runc or crun

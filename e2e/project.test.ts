@@ -1,4 +1,13 @@
-import { cpSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+} from 'node:fs';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -59,14 +68,23 @@ void t.test('a refused start leaves nothing in the project', async (t) => {
 });
 
 void t.test('the project has only links, and its cluster follows cluster.yaml', async (t) => {
-  const flags = 'flags: {kubelet: {max-pods: 7}, kube-apiserver: {audit-log-path: audit.log, audit-policy-file: p.yaml}}';
+  const flags =
+    'flags: {kubelet: {max-pods: 7}, kube-apiserver: {audit-log-path: audit.log, audit-policy-file: p.yaml}}';
   writeFileSync(at('shop', 'p.yaml'), 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Metadata}]');
-  describe('shop', 'count: 2, groups: [{nodes: 1, labels: {disk: ssd}, taints: [gpu:NoSchedule]}]', `port: ${port}\n${flags}`);
+  describe(
+    'shop',
+    'count: 2, groups: [{nodes: 1, labels: {disk: ssd}, taints: [gpu:NoSchedule]}]',
+    `port: ${port}\n${flags}`,
+  );
   await runIn('shop', 'up --detach');
   const names = readdirSync(at('shop', '.kuorum'));
-  t.strictSame(names.filter((name) => !lstatSync(at('shop', '.kuorum', name)).isSymbolicLink()), ['.gitignore']);
+  t.strictSame(
+    names.filter((name) => !lstatSync(at('shop', '.kuorum', name)).isSymbolicLink()),
+    ['.gitignore'],
+  );
   t.match(readFileSync(at('shop', '.kuorum', '.gitignore'), 'utf8'), /^\*$/m);
-  for (const path of ['pki/ca.crt', 'logs/front.log', 'replica-1/raft']) t.ok(existsSync(at('shop', '.kuorum', path)), path);
+  for (const path of ['pki/ca.crt', 'logs/front.log', 'replica-1/raft'])
+    t.ok(existsSync(at('shop', '.kuorum', path)), path);
   t.strictSame(await nodesOf('shop'), [
     ['node-1', 'ssd', ['gpu'], '7'],
     ['node-2', undefined, [], '7'],
@@ -74,7 +92,10 @@ void t.test('the project has only links, and its cluster follows cluster.yaml', 
   t.match(readFileSync(at('shop', 'audit.log'), 'utf8'), /"kind":"Event"/);
 
   describe('shop', 'count: 1, groups: [{nodes: 1, labels: {disk: hdd}}]');
-  t.match(await runIn('shop/src/deep', 'up --detach'), /keep their old settings \(flags.kube-apiserver, flags.kubelet\)/);
+  t.match(
+    await runIn('shop/src/deep', 'up --detach'),
+    /keep their old settings \(flags.kube-apiserver, flags.kubelet\)/,
+  );
   t.strictSame(await nodesOf('shop'), [['node-1', 'hdd', [], '7']]);
   describe('shop', 'count: 1', `port: ${port}\nname: other`);
   t.match(await tryIn('shop', 'up --detach'), { code: 1, stderr: /with name kuorum, which cannot change to other/ });
@@ -104,13 +125,19 @@ void t.test('a deleted project stops its cluster, and prune spares a moved one t
   renameSync(at('shop'), at('moved'));
   await eventually('the copy has stopped', async () => (await listed()).every(({ state }) => state === 'stopped'));
   await runIn('moved', 'up --detach');
-  t.strictSame((await listed()).map(({ project, state, isProjectGone }) => [project, state, isProjectGone]), [
-    [at('copy'), 'stopped', true],
-    [at('moved'), 'running', false],
-  ]);
+  t.strictSame(
+    (await listed()).map(({ project, state, isProjectGone }) => [project, state, isProjectGone]),
+    [
+      [at('copy'), 'stopped', true],
+      [at('moved'), 'running', false],
+    ],
+  );
   t.match(await tryIn('.', 'prune'), { code: 1, stderr: /add --yes/ });
   await runIn('.', 'prune --yes');
-  t.strictSame((await listed()).map(({ project }) => project), [at('moved')]);
+  t.strictSame(
+    (await listed()).map(({ project }) => project),
+    [at('moved')],
+  );
   await runIn('moved/src', 'reset');
   t.notOk(existsSync(at('moved', '.kuorum')));
   t.strictSame(readdirSync(at('.local/state/kuorum/clusters')), []);

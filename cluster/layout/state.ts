@@ -7,7 +7,7 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { dataBehind } from '../folders/linked-folder.ts';
 import { betterPlace } from '../folders/refuse-folder.ts';
-import { layoutOf } from './layout.ts';
+import { layoutOf, podCidrOf } from './layout.ts';
 import type { Layout } from './layout.ts';
 
 /** The format of <data-dir>/cluster.json, in which `kuorum up` stores the configuration for all other commands. */
@@ -133,11 +133,16 @@ export function loadStateOrDefaults(dataDir: string): Layout {
 
 /** Refuses a configuration that does not fit the existing data. */
 export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void {
-  const fixed: readonly [string, unknown, unknown][] = [
+  const { podCidr } = existing.config.network;
+  const fixed: readonly (readonly [string, unknown, unknown])[] = [
     ['name', existing.config.name, wanted.name],
     ['replicas', existing.config.replicas, wanted.replicas],
     ['port', existing.config.port, wanted.port],
     ['network.serviceCidr', existing.config.network.serviceCidr, wanted.network.serviceCidr],
+    // the range of a Node cannot change, but the cluster's may grow around it
+    ...(podCidrOf(podCidr, 1) === podCidrOf(wanted.network.podCidr, 1)
+      ? []
+      : [['network.podCidr', podCidr, wanted.network.podCidr] as const]),
   ];
   for (const [key, is, wants] of fixed) {
     if (is === wants) continue;
