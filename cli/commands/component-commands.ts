@@ -91,6 +91,7 @@ const components: readonly Component[] = [
 ];
 
 interface OwnReader {
+  readonly hidden?: boolean;
   readonly name: string;
   readonly text: string;
   readonly help: () => string;
@@ -123,10 +124,23 @@ const ownReaders: readonly OwnReader[] = [
       return settings.asks;
     },
   },
+  {
+    name: 'envtest-apiserver',
+    hidden: true,
+    text: 'run the API server of `kuorum envtest --controllers`',
+    help: apiserverHelp,
+    version: `kuorum ${version}`,
+    run: async (args) => {
+      const settings = readApiserverFlags(args);
+      if (settings.asks === 'run')
+        await (await import('../components/envtest-apiserver.ts')).runEnvtestApiserver(settings);
+      return settings.asks;
+    },
+  },
 ];
 
-function registerOwnReader(program: Command, { name, text, help, version, run }: OwnReader): void {
-  const command = program.command(`${name} [flags...]`).description(text);
+function registerOwnReader(program: Command, { name, hidden, text, help, version, run }: OwnReader): void {
+  const command = program.command(`${name} [flags...]`, { hidden }).description(text);
   command.helpOption(false).allowUnknownOption().passThroughOptions();
   command.helpInformation = help;
   command.action(async (args: string[]) => {

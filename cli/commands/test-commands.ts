@@ -42,7 +42,11 @@ export function registerTestCommands(program: Command): void {
   const run = program
     .command('run <command...>')
     .description('start a temporary cluster, run a command with KUBECONFIG set, and delete the cluster; for tests')
-    .option('--apply <path>', 'first apply this manifest or folder of manifests; may be repeated', listed)
+    .option(
+      '--apply <path>',
+      'first apply this manifest, folder of manifests or kustomization; may be repeated',
+      listed,
+    )
     .option('--replicas <n>', 'number of control plane replicas: 1 (default), 3, 5 or 7', wholeNumber('--replicas'))
     .option('--nodes <n>', 'number of worker nodes (default: 1)', wholeNumber('--nodes'))
     .option('--runtime <runtime>', 'simulated (default), oci or the socket of a CRI runtime')
@@ -64,6 +68,12 @@ export function registerTestCommands(program: Command): void {
   const envtest = program
     .command('envtest')
     .description("print the folder to set as KUBEBUILDER_ASSETS, so that controller-runtime's envtest uses Kuorum")
-    .action(() => void process.stdout.write(`${assetsFolder()}\n`));
-  examples(envtest, 'KUBEBUILDER_ASSETS="$(kuorum envtest)" go test ./...');
+    .option('--controllers', 'also collect garbage and finish the deletion of namespaces')
+    .action(({ controllers }: { controllers?: boolean }) => {
+      process.stdout.write(`${resolve(assetsFolder(), controllers ? 'controllers' : '')}\n`);
+    });
+  examples(
+    envtest,
+    'KUBEBUILDER_ASSETS="$(kuorum envtest)" go test ./...\nKUBEBUILDER_ASSETS="$(kuorum envtest --controllers)" go test ./...',
+  );
 }

@@ -9,6 +9,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { logFormatOf } from '../log-format.ts';
 import { dieLoudly, liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
+import type { Part } from '../../cluster/lifecycle/process-life.ts';
 
 const debugVerbosity = 4;
 
@@ -19,17 +20,30 @@ function levelFrom(values: FlagValues): string {
 const logFrom = (values: FlagValues): Log =>
   createLog('apiserver', levelFrom(values), ['stderr'], logFormatOf(values.optional('logging-format')));
 
+/** A client that runs in the process of the API server. */
+interface OwnClient {
+  /** its identity, as a line of --token-auth-file */
+  readonly tokenLine: string;
+  start(bindAddress: string | undefined, port: number, log: Log): Part;
+}
+
 /** `kuorum apiserver`: the Kubernetes API in its own process, with our store or a real etcd. */
-export async function runApiserver(settings: ApiserverSettings): Promise<void> {
+export async function runApiserver(settings: ApiserverSettings, own?: OwnClient): Promise<void> {
   const log = logFrom(settings.values);
   dieLoudly(log);
   growHeapSlowly();
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const options = { ...serverSettings(settings, log), tls: await servingTlsFrom(settings.values), log };
+  if (own !== undefined) {
+    const { name = 'tokens', text = '' } = options.tokenFile ?? {};
+    options.tokenFile = { name, text: `${text}\n${own.tokenLine}\n` };
+  }
   const server = await startApiServer(options).catch((error: unknown) => {
     if (error instanceof UserError) throw error;
     throw new UserError(messageOf(error), 1, { cause: error });
   });
   log.info({ port: server.port }, 'serving');
-  await liveUntilSignal([{ name: 'API server', stop: () => server.stop() }], log, options.shutdownDelayMs);
+  const parts: Part[] = [{ name: 'API server', stop: () => server.stop() }];
+  if (own !== undefined) parts.push(own.start(options.bindAddress, server.port, log));
+  await liveUntilSignal(parts, log, options.shutdownDelayMs);
 }
