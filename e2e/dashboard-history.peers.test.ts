@@ -72,13 +72,16 @@ void t.test("the dashboard's history equals the store's while replicas die, free
   await writing;
   await cluster.apply(mapOf('last', -1));
 
+  // the store's history, without any watch: the difference between its lists at each two revisions
   const stored: string[] = [];
-  const types: Record<string, string> = { ADDED: 'created', MODIFIED: 'changed', DELETED: 'deleted' };
-  for await (const event of maps.watch({ namespace, resourceVersion })) {
-    if (event.type === 'ERROR') throw new Error(event.object.message);
-    const { metadata, data } = event.object;
-    stored.push(`${metadata?.name} ${types[event.type]} ${data?.['v']}`);
-    if (metadata?.name === 'last') break;
+  let before = new Map<string | undefined, string | undefined>();
+  for (let revision = Number(resourceVersion); !before.has('last'); revision++) {
+    const { items } = await maps.list({ namespace, resourceVersion: `${revision}`, resourceVersionMatch: 'Exact' });
+    const now = new Map(items.map(({ metadata, data }) => [metadata?.name, data?.['v']]));
+    for (const [name, v] of now)
+      if (before.get(name) !== v) stored.push(`${name} ${before.has(name) ? 'changed' : 'created'} ${v}`);
+    for (const [name, v] of before) if (!now.has(name)) stored.push(`${name} deleted ${v}`);
+    before = now;
   }
   const shown = (): string[] =>
     [...record.changes()]
