@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { parse } from 'yaml';
+import { parseYamlDocuments } from '../api/codec/yaml.ts';
 import { yamlText } from '../base/yaml-text.ts';
 import { execCredential } from './exec-credential.ts';
 import type { ExecSpec } from './exec-credential.ts';
@@ -88,7 +88,7 @@ const commandBeside = (command: string, path: string): string =>
 
 function parseYaml(text: string, path: string): Kubeconfig {
   try {
-    return (parse(text) ?? {}) as Kubeconfig;
+    return parseYamlDocuments(text)[0]?.value ?? {};
   } catch (error) {
     throw new KubeconfigError(`kubeconfig ${path}: not YAML: ${(error as Error).message}`, { cause: error });
   }

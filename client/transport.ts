@@ -64,6 +64,7 @@ export class Transport {
   readonly #identity: () => Record<string, string | string[]>;
   readonly #credentials: CredentialSource | undefined;
   readonly #metrics: ClientMetrics | undefined;
+  readonly #onWarning: ClientConfig['onWarning'];
   readonly #requestTimeoutMs: number;
   /** what the informers of this client have seen */
   readonly #seen = new Set<() => number>();
@@ -80,6 +81,7 @@ export class Transport {
     this.#identity = identityHeaders(config, clock);
     this.#credentials = config.credentials;
     this.#metrics = config.metrics;
+    this.#onWarning = config.onWarning;
   }
 
   /** Returns the parsed JSON body (or text) of a successful answer; otherwise throws ApiError. */
@@ -136,6 +138,8 @@ export class Transport {
       try {
         const sent = await this.#send(request, signal, false);
         finish = sent.finish;
+        if (this.#onWarning && request.method !== 'GET')
+          for (const text of warningsOf(sent.answer)) this.#onWarning(text);
         const body = parseBody(sent.answer, await readBody(sent));
         return { code: sent.answer.statusCode, body, retryAfterMs: retryAfterOf(sent.answer) };
       } catch (error) {
@@ -267,6 +271,12 @@ function parseBody(answer: HttpAnswer, body: Buffer): unknown {
   if (!type.includes('json')) return text;
   return text === '' ? undefined : (JSON.parse(text) as unknown);
 }
+
+/** Reads `Warning: 299 - "text"`. A header has a character for each byte. */
+const warningsOf = ({ headers }: HttpAnswer): string[] =>
+  [...String(headers['warning'] ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) =>
+    Buffer.from(text.replaceAll(/\\(.)/g, '$1'), 'latin1').toString(),
+  );
 
 function retryAfterOf(answer: HttpAnswer): number | undefined {
   if (answer.statusCode !== 429 && answer.statusCode !== 503) return undefined;

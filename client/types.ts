@@ -132,6 +132,8 @@ export interface ClientConfig extends ClientPem {
   /** the proxy for all connections: http, https or socks5 */
   readonly proxyUrl?: string;
   readonly userAgent?: string;
+  /** receives the server's warnings about changes, such as an unknown field */
+  readonly onWarning?: (text: string) => void;
   /** counts the requests */
   readonly metrics?: ClientMetrics;
   /** the name in the server's certificate, if it is not the URL's host */

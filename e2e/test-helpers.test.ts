@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
+import type { V1Deployment } from '@kubernetes/client-node';
 import type * as library from '../library/types.ts';
 import { kuorum } from './testing/local-cluster.ts';
 
@@ -68,4 +69,69 @@ void t.test('tests read, change and wait for objects', async (t) => {
     await t.rejects(cluster.record('/none/failed.tgz'), { message: /\/none/ });
     t.match(error, /\nevents:\n(.*\n)* {2}\d+ s ago {2}Warning {2}FailedScheduling {2}Pod stuck-\w+-\w+: /);
   });
+});
+
+void t.test('tests learn of their mistakes', async (t) => {
+  const warnings: string[] = [];
+  const listen = ({ message }: Error): void => void warnings.push(message);
+  process.on('warning', listen);
+  t.teardown(() => void process.off('warning', listen));
+  const warned = async (call: Promise<unknown>): Promise<string[]> => {
+    await call;
+    await new Promise(setImmediate);
+    return warnings.splice(0);
+  };
+  const starting = startCluster({ controllers: false, replica: 3, flags: { 'kube-apisever': {} } } as object);
+  const cluster = await starting;
+  t.teardown(() => cluster.stop());
+  t.strictSame(await warned(starting), [
+    'startCluster() has no option "replica" (did you mean replicas?)',
+    'startCluster() has no option "kube-apisever" (did you mean kube-apiserver?)',
+  ]);
+  const web = deploymentOf('web');
+  await t.rejects(cluster.apply(web), { code: 404, reason: 'NotFound', message: /^Deployment web: namespaces "shop"/ });
+  await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } }, web);
+  await t.rejects(cluster.apply(deploymentOf('web', { restartPolicy: 'Often' })), { code: 422, reason: 'Invalid' });
+  const unknownField = { code: 400, reason: 'BadRequest', message: /hostnam/ };
+  await t.rejects(cluster.apply(deploymentOf('web', { hostnam: 'a' })), unknownField);
+  await t.rejects(cluster.apply({ ...web, kind: 'Deploy' }), { code: 404, reason: 'NotFound' });
+
+  await t.test('misspelt options and fields, and an ignored status, cause warnings', async (t) => {
+    t.strictSame(await warned(cluster.waitFor(web, {}, { timeout: 1 } as object)), [
+      'waitFor() has no option "timeout" (did you mean timeoutMs?)',
+    ]);
+    t.strictSame(await warned(cluster.list('pods', { selector: 'a=b' } as object)), [
+      'list() has no option "selector", only namespace, labelSelector, fieldSelector',
+    ]);
+    t.strictSame(await warned(cluster.patch(web, { spec: { replica: 3 } })), ['unknown field "spec.replica"']);
+    t.strictSame(await warned(cluster.patch(web, { spec: { größe: 3 } })), ['unknown field "spec.größe"']);
+    const advice = 'the API ignores `status` in this request; use setStatus()';
+    t.strictSame(await warned(cluster.patch(web, { status: { replicas: 2 } })), [`Deployment shop/web: ${advice}`]);
+    t.strictSame(await warned(cluster.apply({ ...web, status: { replicas: 2 } })), [`Deployment web: ${advice}`]);
+  });
+
+  await t.test('an object from get can be applied after it has changed, and after its deletion', async (t) => {
+    const read = await cluster.get<V1Deployment>(web);
+    t.type(read.metadata?.creationTimestamp satisfies string | undefined, 'string');
+    const { status } = await cluster.setStatus(web, { replicas: 2, readyReplicas: 1 });
+    t.strictSame(status, { replicas: 2, readyReplicas: 1 });
+    await cluster.apply({ ...read, spec: { ...read.spec, replicas: 5 } });
+    const changed = await cluster.waitUntil(async () => (await cluster.list('deployments')).at(0));
+    t.strictSame([changed.spec.replicas, changed.status], [5, status]);
+    await cluster.delete(web);
+    t.strictSame(await warned(cluster.apply(read)), []);
+    t.equal((await cluster.get(web)).spec.replicas, 2);
+    await t.rejects(cluster.setStatus('deployment/none', {}), { code: 404, reason: 'NotFound' });
+  });
+});
+
+void t.test('the first snapshot has what pods need in each namespace', async (t) => {
+  const cluster = await startCluster({ nodes: 0 });
+  t.teardown(() => cluster.stop());
+  await cluster.snapshot();
+  const count = async (resource: string, name: string): Promise<number> =>
+    (await cluster.list(resource, { fieldSelector: `metadata.name=${name}` })).length;
+  const counts = await Promise.all([count('serviceaccounts', 'default'), count('configmaps', 'kube-root-ca.crt')]);
+  const { length } = await cluster.list('namespaces');
+  t.strictSame(counts, [length, length]);
 });

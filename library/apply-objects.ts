@@ -1,10 +1,13 @@
+import { isObject } from '../api/meta/clone.ts';
 import type { APIResourceList } from '../api/types/meta-v1.ts';
 import { sleep, systemClock } from '../base/clock.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
-import { ifFound } from '../client/api-errors.ts';
+import { ifFound, isNotFound } from '../client/api-errors.ts';
 import { groupPath } from '../client/resources.ts';
-import type { KubeClient, ResourceRef } from '../client/types.ts';
+import { ApiError } from '../client/types.ts';
+import type { KubeClient, KubeObject, ResourceRef } from '../client/types.ts';
 import type { FoundObject } from './read-manifests.ts';
+import { differences } from './testkit/differences.ts';
 
 /** A new definition is served a moment after its creation. */
 const servedWithinMs = 10_000;
@@ -13,6 +16,13 @@ const pollMs = 25;
 /** Objects of later ranks may need those of earlier ones. */
 const firstKinds = ['Namespace', 'CustomResourceDefinition'];
 const rankOf = ({ object }: FoundObject): number => (firstKinds.includes(object.kind) ? 0 : 1);
+
+export const statusAdvice = 'the API ignores `status` in this request; use setStatus()';
+/** True if the API has ignored a status that was written. */
+export const lacksStatus = (
+  stored: object,
+  { status }: { readonly kind?: string; readonly status?: unknown },
+): boolean => status !== undefined && status !== null && differences(stored, { status }).length > 0;
 
 /** Returns undefined if the API does not serve the kind. */
 export async function findResource(
@@ -32,32 +42,78 @@ async function resourceOf(client: KubeClient, { object }: FoundObject, mayCome: 
   for (;;) {
     const found = await findResource(client, apiVersion, kind);
     if (found !== undefined) return found;
-    if (systemClock.monotonicMs() >= deadline) throw new UserError(`the API has no ${kind} in ${apiVersion}`);
+    if (systemClock.monotonicMs() >= deadline)
+      throw new ApiError(404, 'NotFound', `the API has no ${kind} in ${apiVersion}`);
     await sleep(pollMs);
   }
 }
 
-async function applyOne(client: KubeClient, found: FoundObject, ref: ResourceRef): Promise<void> {
-  const { object } = found;
-  const name = object.metadata?.name;
-  if (name === undefined) throw new UserError('metadata.name is missing');
-  const namespace = ref.namespaced ? (object.metadata?.namespace ?? 'default') : '';
-  await client.resource(ref).patch(name, 'apply', object, namespace);
+/** Removes what the API has added to an object, so that it can be applied whatever has happened to the original. */
+const withoutIdentity = (object: KubeObject): KubeObject => ({
+  ...object,
+  metadata: { ...object.metadata, uid: undefined, resourceVersion: undefined, managedFields: undefined },
+});
+
+/** As in kubectl, a field without a value is left out. The API would store `label:` as an empty text. */
+function withoutNulls<T>(value: T): T {
+  if (Array.isArray(value)) return value.map(withoutNulls) as T;
+  if (!isObject(value)) return value;
+  const fields = Object.entries(value).filter(([, field]) => field !== null);
+  return Object.fromEntries(fields.map(([name, field]) => [name, withoutNulls(field)])) as T;
 }
 
-/** Applies the objects in their order, after namespaces and definitions. An error names the object and its file. */
-export async function applyObjects(client: KubeClient, objects: readonly FoundObject[]): Promise<void> {
+async function applyOne(client: KubeClient, { object: given }: FoundObject, ref: ResourceRef): Promise<KubeObject> {
+  const resource = client.resource(ref);
+  const { name, uid, resourceVersion, managedFields } = given.metadata;
+  const namespace = ref.namespaced ? given.metadata.namespace || 'default' : '';
+  // as in kubectl, a uid or version in a manifest is a condition only for an object that exists
+  const isCopy =
+    managedFields !== undefined ||
+    ((uid ?? resourceVersion) !== undefined && !(await ifFound(resource.get(name, namespace))));
+  const object = isCopy ? withoutIdentity(given) : withoutNulls(given);
+  try {
+    return await resource.patch(name, 'apply', object, namespace);
+  } catch (error) {
+    if (!(error instanceof ApiError) || !error.message.includes('failed to create typed patch object')) throw error;
+    // server-side apply answers 500 to an unknown field or a wrong type; kubectl's users get 400
+    if (/not declared|expected/.test(error.message) || !error.message.includes('duplicate entries for key'))
+      throw new ApiError(400, 'BadRequest', error.message);
+  }
+  // it also refuses a list with a key twice, such as a name in `env`, which `kubectl apply` stores
+  return resource.patch(name, 'merge', object, namespace).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+    return resource.create(object, namespace);
+  });
+}
+
+/**
+ * Applies the objects in their order, after namespaces and definitions. Errors and warnings name the object and its file. `connect`
+ * returns a client that passes on the API's warnings.
+ */
+export async function applyObjects(
+  connect: (onWarning: (text: string) => void) => KubeClient,
+  objects: readonly FoundObject[],
+  warn: (text: string) => void,
+): Promise<void> {
   const hasDefinitions = objects.some(({ object }) => object.kind === 'CustomResourceDefinition');
   const known = new Map<string, ResourceRef>();
-  for (const found of [...objects].sort((a, b) => rankOf(a) - rankOf(b))) {
-    const { apiVersion, kind, metadata } = found.object;
-    const id = `${apiVersion} ${kind}`;
-    try {
+  let title = '';
+  const client = connect((text) => warn(`${title}: ${text}`));
+  try {
+    for (const found of [...objects].sort((a, b) => rankOf(a) - rankOf(b))) {
+      const { apiVersion, kind, metadata } = found.object;
+      title = `${found.source}${kind} ${metadata.name}`;
+      const id = `${apiVersion} ${kind}`;
       const ref = known.get(id) ?? (await resourceOf(client, found, hasDefinitions));
       known.set(id, ref);
-      await applyOne(client, found, ref);
-    } catch (error) {
-      throw new UserError(`${found.source}${kind} ${metadata?.name ?? ''}: ${messageOf(error)}`, 1, { cause: error });
+      const stored = await applyOne(client, found, ref);
+      // generated files and copies have a status that nobody means to set
+      if (found.source === '' && metadata.uid === undefined && lacksStatus(stored, found.object))
+        warn(`${title}: ${statusAdvice}`);
     }
+  } catch (error) {
+    throw new UserError(`${title}: ${messageOf(error)}`, 1, { cause: error });
+  } finally {
+    await client.close();
   }
 }

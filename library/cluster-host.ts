@@ -4,7 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { componentEnvironment } from '../cluster/processes/component-environment.ts';
 import { lastWords } from '../cluster/processes/last-words.ts';
 import { ownProgram } from '../cluster/layout/own-program.ts';
-import type { Answer, HostCalls, Request } from './messages.ts';
+import type { Answer, HostCalls, Request, Warning } from './messages.ts';
+import { warn } from './testkit/check-options.ts';
 
 interface Waiting {
   readonly resolve: (value: unknown) => void;
@@ -35,7 +36,9 @@ export class ClusterHost {
       stdio: ['ignore', log, log, 'ipc'],
       env: { ...process.env, ...componentEnvironment, ...notInherited },
     });
-    this.#process.on('message', (answer: Answer) => this.#settle(answer));
+    this.#process.on('message', (message: Answer | Warning) =>
+      'warning' in message ? warn(message.warning) : this.#settle(message),
+    );
     this.#ended = new Promise((resolve) => {
       const end = (why: () => string): void => {
         for (const { reject } of this.#waiting.values()) reject(new Error(`the cluster has ended: ${why()}`));
@@ -68,7 +71,7 @@ export class ClusterHost {
     await this.#ended;
   }
 
-  #settle({ id, value, error }: Answer): void {
+  #settle({ id, value, error, refusal }: Answer): void {
     const waiting = this.#waiting.get(id);
     this.#waiting.delete(id);
     if (this.#waiting.size === 0) {
@@ -76,6 +79,6 @@ export class ClusterHost {
       this.#process.channel?.unref();
     }
     if (error === undefined) waiting?.resolve(value);
-    else waiting?.reject(new Error(error));
+    else waiting?.reject(Object.assign(new Error(error), refusal));
   }
 }

@@ -3,6 +3,8 @@ import { advanceWallClock, sleep, systemClock } from '../base/clock.ts';
 import { goDurationMs, wholeOrDecimal } from '../base/go-duration.ts';
 import { createLog } from '../base/log.ts';
 import { UserError } from '../base/user-error.ts';
+import { ApiError } from '../client/types.ts';
+import type { KubeClient } from '../client/types.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { ClusterConfig, Layout } from '../cluster/cluster.ts';
 import { dieLoudly } from '../cluster/lifecycle/process-life.ts';
@@ -25,14 +27,16 @@ import { beginWithSnapshotFile, saveSnapshotFile } from '../cluster/snapshots/sn
 import { Snapshots } from '../cluster/snapshots/snapshots.ts';
 import type { StoredState } from '../cluster/snapshots/stored-state.ts';
 import { applyObjects } from './apply-objects.ts';
-import type { Answer, HostCalls, HostOptions, Place, Request } from './messages.ts';
+import type { Answer, HostCalls, HostOptions, Place, Request, Warning } from './messages.ts';
 import { readManifests } from './read-manifests.ts';
-import type { ObjectAnswer, ObjectRequest } from './testkit/messages.ts';
+import type { ObjectRequest } from './testkit/messages.ts';
 import { ObjectServer } from './testkit/object-server.ts';
 import type { Manifest } from './types.ts';
 
 const leaderWithinMs = 30_000;
 const pollMs = 20;
+
+const warn = (warning: string): void => void (process.connected && process.send?.({ warning } satisfies Warning));
 
 async function configOf(options: HostOptions): Promise<ClusterConfig> {
   const { replicas, controllers, nodes = controllers === false ? 0 : undefined, runtime, dataDir } = options;
@@ -80,6 +84,8 @@ class HostedCluster implements HostCalls {
   #opened: Snapshots | undefined;
   readonly #taken = new Map<number, StoredState>();
   #lastSnapshot = 0;
+  /** as in `--controllers` */
+  #controllers: readonly string[] = [];
 
   readonly #readFlags: FlagReader;
 
@@ -94,6 +100,8 @@ class HostedCluster implements HostCalls {
     const config = await configOf(options);
     this.#isTemporary = options.isTemporary;
     this.#layout = layoutOf(config);
+    const chosen = options.flags?.['kube-controller-manager']?.['controllers'] ?? '*';
+    this.#controllers = options.controllers === false ? [] : (String(chosen).match(/[^,\s]+/g) ?? []);
     const components: ComponentOptions = { controllers: options.controllers, flags: options.flags };
     if (options.isTemporary && options.separateProcesses !== true && fitsOneProcess(this.#layout)) {
       const layout = await withSnapshot(saveState(config), options);
@@ -113,18 +121,11 @@ class HostedCluster implements HostCalls {
   }
 
   async apply(manifests: readonly Manifest[]): Promise<void> {
-    const objects = readManifests(manifests);
-    const client = adminClient(this.#known, [this.#known.frontUrl], 'kuorum-library');
-    try {
-      await applyObjects(client, objects);
-    } finally {
-      await client.close();
-    }
+    await applyObjects((onWarning) => this.#connect(onWarning), await readManifests(manifests, warn), warn);
   }
 
-  objects(request: ObjectRequest): Promise<ObjectAnswer> {
-    const { dataDir, frontUrl } = this.#known;
-    this.#objects ??= new ObjectServer(adminClient(this.#known, [frontUrl], 'kuorum-library'), dataDir);
+  objects(request: ObjectRequest): Promise<unknown> {
+    this.#objects ??= new ObjectServer(this.#connect(warn), this.#known.dataDir, warn);
     return this.#objects.answer(request);
   }
 
@@ -138,7 +139,7 @@ class HostedCluster implements HostCalls {
 
   async takeSnapshot(): Promise<number> {
     const id = ++this.#lastSnapshot;
-    this.#taken.set(id, await this.#snapshots.take());
+    this.#taken.set(id, await this.#snapshots.take(this.#controllers));
     return id;
   }
 
@@ -207,6 +208,10 @@ class HostedCluster implements HostCalls {
     rmSync(this.#layout.dataDir, { recursive: true, force: true, maxRetries: 3 });
   }
 
+  #connect(onWarning: (text: string) => void): KubeClient {
+    return adminClient(this.#known, [this.#known.frontUrl], 'kuorum-library', onWarning);
+  }
+
   get #known(): Layout {
     if (this.#layout === undefined) throw new Error('the cluster has not been created');
     return this.#layout;
@@ -250,7 +255,8 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
     const perform = cluster[call] as (...args: unknown[]) => Promise<unknown>;
     return { id, value: await perform.apply(cluster, [...args]) };
   } catch (error) {
-    return { id, error: errorForPeople(error) };
+    const api = [error, (error as Error | undefined)?.cause].find((each) => each instanceof ApiError);
+    return { id, error: errorForPeople(error), refusal: api && { code: api.code, reason: api.reason } };
   }
 }
 

@@ -1,4 +1,4 @@
-import type { ObjectAnswer, ObjectRequest } from './testkit/messages.ts';
+import type { ObjectRequest } from './testkit/messages.ts';
 import type { ClusterOptions, Manifest, ReplicatedCluster } from './types.ts';
 
 /** The library and the process of its cluster talk by these messages. */
@@ -17,7 +17,7 @@ export interface HostCalls {
   create(options: HostOptions): Promise<Place>;
   apply(manifests: readonly Manifest[]): Promise<void>;
   /** get, list, patch, delete and observe: see testkit/messages.ts */
-  objects(request: ObjectRequest): Promise<ObjectAnswer>;
+  objects(request: ObjectRequest): Promise<unknown>;
   /** Returns the snapshot's number. */
   takeSnapshot(): Promise<number>;
   restoreSnapshot(id: number): Promise<void>;
@@ -45,4 +45,11 @@ export interface Answer {
   readonly value?: unknown;
   /** why it failed */
   readonly error?: string;
+  /** the fields of an error of the API, which an Error would lose between processes */
+  readonly refusal?: { readonly code: number; readonly reason: string };
+}
+
+/** The cluster sends it before the answer to the request that has caused it. */
+export interface Warning {
+  readonly warning: string;
 }

@@ -1,34 +1,86 @@
-import { readFileSync, readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { isManifestName, objectsIn, objectsOf, type ManifestObject } from '../base/manifest-objects.ts';
-import { UserError } from '../base/user-error.ts';
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { isManifestName, objectsIn, objectsOf, type ManifestObject } from '../api/codec/manifest-objects.ts';
+import { UserError, messageOf } from '../base/user-error.ts';
 import { yamlText } from '../base/yaml-text.ts';
 import type { KubeObject } from '../client/types.ts';
 import type { Manifest } from './types.ts';
 
 export interface FoundObject {
-  readonly object: KubeObject & { readonly apiVersion: string; readonly kind: string };
+  readonly object: KubeObject & ManifestObject & { readonly metadata: { readonly name: string } };
   /** `deploy/web.yaml: `, for errors; '' where it came as an object */
   readonly source: string;
 }
 
-/** The files that `kubectl apply -f` reads: of a folder all with these endings, but not those in folders below it. */
-function filesOf(path: string): string[] {
-  const stat = statSync(path, { throwIfNoEntry: false });
-  if (stat === undefined) throw new UserError(`${path}: no such file or folder`);
-  if (!stat.isDirectory()) return [path];
-  const files = readdirSync(path).filter(isManifestName);
-  if (files.length === 0) throw new UserError(`${path} has no .yaml, .yml or .json files`);
-  return files.sort().map((name) => join(path, name));
+const kustomizationNames = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
+const builders = [
+  ['kustomize', 'build'],
+  ['kubectl', 'kustomize'],
+] as const;
+const builtBytesMax = 256 * 1024 * 1024;
+
+/** Returns the manifests that the user's kustomize or kubectl makes of the folder. */
+async function buildKustomization(folder: string): Promise<string> {
+  for (const [program, verb] of builders) {
+    try {
+      return (await promisify(execFile)(program, [verb, folder], { maxBuffer: builtBytesMax })).stdout;
+    } catch (error) {
+      const { code, stderr = '' } = error as { code?: unknown; stderr?: string };
+      if (code !== 'ENOENT') throw new UserError(`${program} ${verb} ${folder}: ${stderr.trim() || messageOf(error)}`);
+    }
+  }
+  throw new UserError(`${folder} is a kustomization. Install kustomize or kubectl to build it, or name its files`);
 }
 
-/** Reads manifests: paths of files and folders, and objects. */
-export const readManifests = (manifests: readonly Manifest[]): FoundObject[] => {
-  const found = (objects: readonly ManifestObject[], source: string): FoundObject[] =>
-    objects.map((object) => ({ object: object as FoundObject['object'], source }));
-  return manifests.flatMap((manifest) =>
-    typeof manifest === 'string'
-      ? filesOf(manifest).flatMap((file) => found(objectsIn(yamlText(readFileSync(file)), file), `${file}: `))
-      : found(objectsOf(manifest, ''), ''),
-  );
-};
+/** Returns texts with their names. Of a folder, these are the files that `kubectl apply -f` reads, or else its kustomization. */
+async function textsAt(path: string): Promise<{ readonly name: string; readonly text: string }[]> {
+  const stat = statSync(path, { throwIfNoEntry: false });
+  if (stat === undefined) throw new UserError(`${path}: no such file or folder`);
+  const read = (name: string) => ({ name, text: yamlText(readFileSync(name)) });
+  if (!stat.isDirectory()) return kustomizationNames.includes(basename(path)) ? textsAt(dirname(path)) : [read(path)];
+  if (kustomizationNames.some((name) => existsSync(join(path, name)))) {
+    return [{ name: path, text: await buildKustomization(path) }];
+  }
+  const paths = readdirSync(path)
+    .filter(isManifestName)
+    .sort()
+    .map((name) => join(path, name));
+  const files = paths.filter((file) => !statSync(file).isDirectory());
+  if (files.length === 0) throw new UserError(`${path} has no .yaml, .yml or .json files`);
+  return files.map(read);
+}
+
+function checked(object: ManifestObject, source: string): FoundObject {
+  if (object.apiVersion.startsWith('kustomize.config.k8s.io/')) {
+    throw new UserError(`${source}a ${object.kind} is built only from a file named kustomization.yaml`);
+  }
+  const name: unknown = object.metadata?.name ?? '';
+  if (name === '') throw new UserError(`${source}${object.kind}: metadata.name is missing`);
+  if (typeof name !== 'string') {
+    throw new UserError(`${source}${object.kind}: metadata.name means ${JSON.stringify(name)}; put it in quotes`);
+  }
+  return { object: object as FoundObject['object'], source };
+}
+
+/** Reads manifests: paths of files and folders, and objects. It throws before the caller has applied any of them. */
+export async function readManifests(
+  manifests: readonly Manifest[],
+  warn: (text: string) => void,
+): Promise<FoundObject[]> {
+  const found: FoundObject[][] = [];
+  for (const manifest of manifests) {
+    if (typeof manifest !== 'string') {
+      found.push(objectsOf(manifest, '').map((object) => checked(object, '')));
+      continue;
+    }
+    for (const { name, text } of await textsAt(manifest)) {
+      found.push(objectsIn(text, name, warn).map((object) => checked(object, `${name}: `)));
+    }
+  }
+  const objects = found.flat();
+  const paths = manifests.filter((manifest) => typeof manifest === 'string');
+  if (objects.length === 0 && paths.length > 0) throw new UserError(`${paths.join(', ')}: no objects to apply`);
+  return objects;
+}

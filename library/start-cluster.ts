@@ -3,8 +3,20 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ClusterHost } from './cluster-host.ts';
 import type { Place } from './messages.ts';
+import { checkOptions } from './testkit/check-options.ts';
 import { TestKit } from './testkit/test-kit.ts';
 import type { ClusterClock, ClusterOptions, Manifest, ReplicatedCluster, Snapshot } from './types.ts';
+
+const optionNames = Object.keys({
+  replicas: true,
+  nodes: true,
+  controllers: true,
+  separateProcesses: true,
+  runtime: true,
+  snapshot: true,
+  flags: true,
+  dataDir: true,
+} satisfies Record<keyof ClusterOptions, true>);
 
 /** Paths are the caller's: its process may have changed its folder. */
 const absolute = (manifest: Manifest): Manifest => (typeof manifest === 'string' ? resolve(manifest) : manifest);
@@ -93,8 +105,9 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
     return this.#host.call('start', component);
   }
 
-  stop({ keep = false }: { readonly keep?: boolean } = {}): Promise<void> {
-    this.#ended ??= this.#end(keep);
+  stop(options: { readonly keep?: boolean } = {}): Promise<void> {
+    checkOptions('stop', options, ['keep']);
+    this.#ended ??= this.#end(options.keep ?? false);
     return this.#ended;
   }
 
@@ -105,6 +118,8 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
 
 /** See types.ts. The cluster's code runs in another process, so that a test loads little and keeps its event loop. */
 export async function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {
+  checkOptions('startCluster', options, optionNames);
+  checkOptions('startCluster', options.flags ?? {}, ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
   const isTemporary = options.dataDir === undefined;
   const dataDir = isTemporary ? mkdtempSync(join(tmpdir(), 'kuorum-')) : resolve(options.dataDir);
   const logDir = join(dataDir, 'logs');

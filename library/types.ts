@@ -72,21 +72,23 @@ export interface RunningCluster extends ObjectHelpers {
   /** The cluster's folder. Its `logs` has a file for each process. */
   readonly dataDir: string;
   /**
-   * Applies manifests: files, folders with `.yaml`, `.yml` and `.json` files, and objects. Namespaces and
-   * CustomResourceDefinitions come first. Resolves when the API has accepted all of them.
+   * Applies manifests: files, folders with `.yaml`, `.yml` and `.json` files, kustomization folders, and objects, also those that `get`
+   * has returned. Namespaces and CustomResourceDefinitions come first. Resolves when the API has accepted all of them, and rejects with
+   * an `ApiFailure` at the first one that it refuses.
    */
   apply(...manifests: readonly Manifest[]): Promise<void>;
   /** The cluster's clock. Only clusters in a single process have their own. */
   readonly clock: ClusterClock;
   /**
-   * Remembers all objects of the cluster, so that `restore()` returns to them. Waits until the nodes are ready and nothing has changed
-   * for 0.2 s, at most 5 s. A cluster can have several snapshots; each takes as much memory as its objects.
+   * Remembers all objects of the cluster, so that `restore()` returns to them. Waits until the nodes are ready, each namespace has its
+   * ServiceAccount `default` and `kube-root-ca.crt`, and nothing has changed for 0.2 s. A cluster can have several snapshots; each takes
+   * as much memory as its objects.
    */
   snapshot(): Promise<Snapshot>;
   /**
    * Brings back the objects of a snapshot. Programs that watch see ordinary events: objects are deleted, changed, or created again with
    * their old `uid`. Resolves when the API shows the old state. What a program has decided before, it cannot write any more: the
-   * API refuses it with 409 (Conflict).
+   * API refuses it with 409 (Conflict). The clock and the files in volumes do not go back.
    */
   restore(snapshot: Snapshot): Promise<void>;
   /** Ends all processes of the cluster, and deletes its temporary folder. `keep` leaves the folder there, for example after a failed test. */

@@ -1,5 +1,9 @@
-import { parseAllDocuments } from 'yaml';
-import { UserError } from './user-error.ts';
+/** Reads files of objects as `kubectl apply -f` does: YAML documents, JSON objects one after the other, and lists in both. */
+import { UserError } from '../../base/user-error.ts';
+import { isObject } from '../meta/clone.ts';
+import { JsonSyntaxError } from './json-scanner.ts';
+import { parseYamlDocuments } from './yaml.ts';
+import type { ParsedYaml } from './yaml.ts';
 
 export interface ManifestObject {
   readonly apiVersion: string;
@@ -7,24 +11,61 @@ export interface ManifestObject {
   readonly metadata?: { readonly name?: string; readonly namespace?: string };
 }
 
-/** Takes a List apart, and refuses what is no object of the API. */
+/** Takes a `List` or a list such as `PodList` apart, and refuses what is no object of the API. */
 export function objectsOf(value: unknown, source: string): ManifestObject[] {
-  if (value === null || value === undefined) return []; // nothing between two `---`
-  const object = value as Partial<ManifestObject> & { items?: readonly unknown[] };
-  if (typeof object.apiVersion !== 'string' || typeof object.kind !== 'string') {
+  if (value === null || value === undefined) return [];
+  const { apiVersion, kind, items } = value as Partial<ManifestObject> & { items?: unknown };
+  if (typeof apiVersion !== 'string' || typeof kind !== 'string') {
     throw new UserError(`${source}apiVersion or kind is missing`);
   }
-  if (object.kind === 'List' && object.items) return object.items.flatMap((item) => objectsOf(item, source));
-  return [object as ManifestObject];
+  if (!kind.endsWith('List') || (items !== null && !Array.isArray(items))) return [value as ManifestObject];
+  // the API leaves the type out of the items
+  const type = kind === 'List' ? {} : { apiVersion, kind: kind.slice(0, -'List'.length) };
+  return (items ?? []).flatMap((item: unknown) => objectsOf(isObject(item) ? { ...type, ...item } : item, source));
 }
 
-/** Returns all objects of a manifest's text. `file` is for errors. */
-export const objectsIn = (text: string, file: string): ManifestObject[] =>
-  parseAllDocuments(text).flatMap((document) => {
-    const [error] = document.errors;
-    if (error !== undefined) throw new UserError(`${file}: ${error.message}`);
-    return objectsOf(document.toJS(), `${file}: `);
+/** Returns the offsets at which the JSON objects at the start of the text end. */
+function jsonEnds(text: string): number[] {
+  const ends: number[] = [];
+  let [depth, isInString] = [0, false];
+  for (let at = 0; at < text.length; at++) {
+    const sign = text.charAt(at);
+    if (isInString && sign === '\\') at++;
+    else if (depth > 0 && sign === '"') isInString = !isInString;
+    else if (isInString) continue;
+    else if (sign === '{') depth++;
+    else if (depth === 0 && sign.trim() !== '') break;
+    else if (sign === '}' && --depth === 0) ends.push(at + 1);
+  }
+  return ends;
+}
+
+function documentsIn(text: string): ParsedYaml[] {
+  const ends = jsonEnds(text);
+  const starts = ends.length > 1 ? [0, ...ends] : [0];
+  let line = 1;
+  return starts.flatMap((start, i) => {
+    const part = text.slice(start, starts[i + 1]);
+    const documents = parseYamlDocuments(part, line);
+    line += part.split('\n').length - 1;
+    return documents;
   });
+}
+
+/** Returns all objects of a file's text. `onDuplicate` hears of each key that a map has twice; without it, they are errors. */
+export function objectsIn(text: string, file: string, onDuplicate?: (text: string) => void): ManifestObject[] {
+  try {
+    return documentsIn(text).flatMap(({ value, duplicates }) => {
+      for (const duplicate of duplicates) {
+        if (onDuplicate === undefined) throw new UserError(`${file}: ${duplicate}`);
+        onDuplicate(`${file}: ${duplicate}`);
+      }
+      return objectsOf(value, `${file}: `);
+    });
+  } catch (error) {
+    throw error instanceof JsonSyntaxError ? new UserError(`${file}: ${error.message}`, 1, { cause: error }) : error;
+  }
+}
 
 /** The files of a folder that `kubectl apply -f` reads: all with these endings, but not those in folders below it. */
 export const isManifestName = (name: string): boolean => /\.(ya?ml|json)$/i.test(name);

@@ -1,36 +1,147 @@
 /**
- * Reads YAML like sigs.k8s.io/yaml: only the first document, as JSON values. YAML 1.1's words (yes, on, y) are booleans, 0644 is
- * octal, and times stay text.
+ * The reader of all YAML that Kubernetes defines: requests, manifests, kubeconfigs and configuration files. It gives the JSON values
+ * that sigs.k8s.io/yaml gives. The package `yaml` reads the syntax, and yaml-scalar.ts says what unquoted values mean.
  */
-import { isMap, isScalar, LineCounter, parseAllDocuments, visit } from 'yaml';
-import type { CollectionTag, Document, ScalarTag, Tags } from 'yaml';
+import { Composer, Lexer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, stringify } from 'yaml';
+import type { CST, Document, Pair, ParsedNode, Scalar, ScalarTag, ToStringOptions } from 'yaml';
 import { withLineFeeds } from '../../base/yaml-text.ts';
 import { setOwn } from '../meta/clone.ts';
 import { JsonSyntaxError, nestingMax, plain, scanJson } from './json-scanner.ts';
+import { plainScalar } from './yaml-scalar.ts';
 
-/** the limit of nodes from aliases, relative to the written ones */
-const aliasesMax = 100;
-/** reading 1 MB of YAML takes about 5 s of processor time, during which the server is blocked */
-const lengthMax = 512 * 1024;
-/** more than any body can contain without aliases */
-const valuesMax = 2_000_000;
-
-/** True for YAML 1.1 tags that go-yaml ignores: times and sexagesimal numbers stay text. */
-const keepsText = (tag: CollectionTag | ScalarTag): boolean =>
-  tag.tag === 'tag:yaml.org,2002:timestamp' || ('format' in tag && tag.format === 'TIME');
-
-/** YAML 1.2's octal numbers, which go-yaml also reads */
-const newOctal: ScalarTag = {
-  tag: 'tag:yaml.org,2002:int',
-  default: true,
-  test: /^[-+]?0o[0-7_]+$/,
-  resolve: (text) => parseInt(text.replaceAll('_', '').replace('0o', ''), 8),
-};
+/** reading 1 MB of YAML takes about 5 s of processor time, during which a server is blocked */
+const bodyLengthMax = 512 * 1024;
+/** far more than an object of the API can have */
+const fileLengthMax = 16 * 1024 * 1024;
 
 export interface ParsedYaml {
   value: unknown;
   /** `line 3: key "a" already set in map`; the last one was kept */
   duplicates: string[];
+}
+
+const refusal = (text: string, cause?: unknown): JsonSyntaxError => new JsonSyntaxError(`yaml: ${text}`, { cause });
+
+/** go-yaml accepts any indentation inside quotes and brackets, and manifests rely on it. The package has no option for that. */
+function lenientLexer(): Lexer {
+  const lexer = new Lexer();
+  type Step = () => Generator<string, unknown>;
+  const inner = lexer as unknown as { indentNext: number; parseQuotedScalar: Step; parseFlowCollection: Step };
+  for (const name of ['parseQuotedScalar', 'parseFlowCollection'] as const) {
+    const step = inner[name];
+    inner[name] = function* () {
+      const { indentNext } = inner;
+      inner.indentNext = 0;
+      const next = yield* step.call(inner);
+      inner.indentNext = indentNext;
+      return next;
+    };
+  }
+  return lexer;
+}
+
+function* tokensOf(text: string, lines: LineCounter): Generator<CST.Token, void> {
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  for (const lexeme of lenientLexer().lex(text)) yield* parser.next(lexeme);
+  yield* parser.end();
+}
+
+/** go-yaml's limit for the share of values that come from aliases: 99 % of a small document, 10 % of a huge one. */
+const aliasShareMax = (values: number): number => Math.max(0.1, 0.99 - 0.89 * Math.max(0, (values - 4e5) / 36e5));
+
+const tagTypes: Readonly<Record<string, string>> = { int: 'number', float: 'number', bool: 'boolean', null: 'object' };
+
+function scalarValue({ source, type, tag }: Scalar.Parsed): unknown {
+  if (tag === undefined) return type === 'PLAIN' ? plainScalar(source) : source;
+  const name = tag.replace('tag:yaml.org,2002:', '');
+  if (name === 'binary') return Buffer.from(source, 'base64').toString();
+  if (!Object.hasOwn(tagTypes, name)) return source;
+  const value = plainScalar(source);
+  if (typeof value !== tagTypes[name]) throw refusal(`cannot decode \`${source}\` as a !!${name}`);
+  return value;
+}
+
+/** Converts the nodes of one document to JSON values. Each alias becomes a copy. */
+class Converter {
+  readonly duplicates: string[] = [];
+  readonly #lineOf: (offset: number) => number;
+  readonly #anchors = new Map<string, ParsedNode>();
+  /** an anchor may be defined again, so an alias keeps the node that it named at its own place */
+  readonly #targets = new Map<ParsedNode, ParsedNode>();
+  #values = 0;
+  #copies = 0;
+  #aliasDepth = 0;
+
+  constructor(lineOf: (offset: number) => number) {
+    this.#lineOf = lineOf;
+  }
+
+  value(node: ParsedNode | null, depth: number): unknown {
+    if (node === null) return null;
+    if (depth > nestingMax) throw refusal('exceeded max depth');
+    this.#values++;
+    if (this.#aliasDepth === 0 && node.anchor !== undefined) this.#anchors.set(node.anchor, node);
+    if (this.#aliasDepth > 0 && ++this.#copies > 1000 && this.#copies / this.#values > aliasShareMax(this.#values)) {
+      throw refusal('document contains excessive aliasing');
+    }
+    if (isAlias(node)) return this.#copy(node, node.source, depth);
+    if (isSeq(node)) return node.items.map((item) => this.value(item, depth + 1));
+    if (isMap(node)) return this.#object(node.items, depth);
+    const value = scalarValue(node);
+    if (typeof value !== 'number' || Number.isFinite(value)) return value;
+    throw new JsonSyntaxError(`json: unsupported value: ${value > 0 ? '+Inf' : value < 0 ? '-Inf' : 'NaN'}`);
+  }
+
+  #copy(alias: ParsedNode, name: string, depth: number): unknown {
+    const target = this.#targets.get(alias) ?? this.#anchors.get(name);
+    if (target === undefined) throw refusal(`unknown anchor '${name}' referenced`);
+    if (target.range[1] > alias.range[0]) throw refusal(`anchor '${name}' value contains itself`);
+    this.#targets.set(alias, target);
+    this.#aliasDepth++;
+    const value = this.value(target, depth);
+    this.#aliasDepth--;
+    return value;
+  }
+
+  #object(pairs: readonly Pair<ParsedNode, ParsedNode | null>[], depth: number): Record<string, unknown> {
+    const object: Record<string, unknown> = {};
+    const written = new Set<string>();
+    for (const { key, value } of pairs) {
+      if (isScalar(key) && key.type === 'PLAIN' && key.source === '<<') {
+        merge(object, this.value(value, depth + 1));
+        continue;
+      }
+      const name = this.value(key, depth + 1) as string | number | boolean | object | null;
+      const line = (): string => `line ${this.#lineOf(key.range[0])}`;
+      if (typeof name === 'object') throw refusal(`${line()}: invalid map key: ${JSON.stringify(name)}`);
+      if (written.has(String(name)) && this.#aliasDepth === 0) {
+        this.duplicates.push(`${line()}: key ${JSON.stringify(String(name))} already set in map`);
+      }
+      written.add(String(name));
+      setOwn(object, String(name), this.value(value, depth + 1));
+    }
+    return object;
+  }
+}
+
+/** As in go-yaml, `<<` replaces the keys above it, and the first map of a list wins. */
+function merge(object: Record<string, unknown>, merged: unknown): void {
+  for (const map of Array.isArray(merged) ? (merged as unknown[]).reverse() : [merged]) {
+    if (typeof map !== 'object' || map === null || Array.isArray(map)) {
+      throw refusal('map merge requires map or sequence of maps as the value');
+    }
+    for (const [key, value] of Object.entries(map)) setOwn(object, key, value);
+  }
+}
+
+function converted({ errors: [error], contents }: Document.Parsed, lineOf: (offset: number) => number): ParsedYaml {
+  if (error !== undefined) {
+    const words = error.message.includes('call stack') ? 'exceeded max depth' : error.message;
+    throw refusal(`line ${lineOf(error.pos[0])}: ${words}`);
+  }
+  const converter = new Converter(lineOf);
+  return { value: converter.value(contents, 0), duplicates: converter.duplicates };
 }
 
 /** Tries the faster JSON reader, because most clients send JSON as YAML. Returns undefined if the text is not JSON, or needs YAML's error texts. */
@@ -45,89 +156,52 @@ function asJson(text: string): ParsedYaml | undefined {
   }
 }
 
-/** Throws JsonSyntaxError with a `yaml: …` message. */
-export function parseYaml(source: string): ParsedYaml {
+/** Yields at least one document. `firstLine` is the place of the text in its file. */
+function* documentsOf(source: string, lengthMax: number, firstLine: number): Generator<ParsedYaml, void> {
   const text = withLineFeeds(source);
   const json = asJson(text);
-  if (json !== undefined) return json;
-  if (text.length > lengthMax) throw new JsonSyntaxError(`yaml: document is too long: limit is ${lengthMax}`);
+  if (json !== undefined) {
+    yield json;
+    return;
+  }
+  if (text.length > lengthMax) throw refusal(`document is too long: limit is ${lengthMax}`);
   const lines = new LineCounter();
+  const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false, strict: false });
   try {
-    const documents = parseAllDocuments(text, {
-      version: '1.1',
-      merge: true,
-      uniqueKeys: false,
-      lineCounter: lines,
-      logLevel: 'silent',
-      customTags: (tags): Tags => [newOctal, ...tags.filter((tag) => typeof tag === 'string' || !keepsText(tag))],
-    });
-    const document = Array.isArray(documents) ? documents[0] : undefined;
-    if (document === undefined) return { value: null, duplicates: [] };
-    const error = document.errors[0];
-    if (error !== undefined) {
-      const line = error.linePos?.[0].line;
-      const where = line === undefined ? '' : `line ${line}: `;
-      throw new JsonSyntaxError(`yaml: ${where}${parserWords(error.message)}`);
+    for (const document of composer.compose(tokensOf(text, lines), true, text.length)) {
+      yield converted(document, (offset) => lines.linePos(offset).line + firstLine - 1);
     }
-    const value = jsonValue(document.toJS({ maxAliasCount: aliasesMax }), 0, { left: valuesMax });
-    return { value, duplicates: duplicateKeys(document, lines) };
   } catch (error) {
-    if (error instanceof JsonSyntaxError) throw error;
-    if (error instanceof RangeError) throw new JsonSyntaxError('yaml: exceeded max depth', { cause: error });
-    if (error instanceof Error && error.message.startsWith('Merge sources')) {
-      throw new JsonSyntaxError('yaml: map merge requires map or sequence of maps as the value', { cause: error });
-    }
-    if (error instanceof ReferenceError) throw new JsonSyntaxError(`yaml: ${aliasWords(error)}`, { cause: error });
-    throw error;
+    throw error instanceof RangeError ? refusal('exceeded max depth', error) : error;
   }
 }
 
-const aliasWords = (error: Error): string =>
-  error.message.startsWith('Excessive alias') ? 'document contains excessive aliasing' : error.message;
-
-function parserWords(message: string): string {
-  if (message.includes('call stack')) return 'exceeded max depth';
-  return (message.split('\n')[0] as string).replace(/ at line \d+.*$/, '');
+/** Reads the body of a request: only its first document. Throws JsonSyntaxError with a `yaml: …` message. */
+export function parseYaml(text: string): ParsedYaml {
+  const [first] = documentsOf(text, bodyLengthMax, 1);
+  return first as ParsedYaml;
 }
 
-const utf8 = new TextDecoder('utf-8');
+/** Reads the documents of a file, except for empty ones. Throws like `parseYaml`. */
+export const parseYamlDocuments = (text: string, firstLine = 1): ParsedYaml[] =>
+  [...documentsOf(text, fileLengthMax, firstLine)].filter(({ value }) => value !== null);
 
-/** Converts a YAML value to JSON: `!!binary` becomes its text, and each alias a copy of its value. */
-function jsonValue(value: unknown, depth: number, budget: { left: number }): unknown {
-  if (budget.left-- <= 0) throw new JsonSyntaxError('yaml: document contains excessive aliasing');
-  if (typeof value === 'number' && !Number.isFinite(value)) {
-    throw new JsonSyntaxError(
-      `json: unsupported value: ${value === Infinity ? '+Inf' : value === -Infinity ? '-Inf' : 'NaN'}`,
-    );
-  }
-  if (typeof value === 'bigint') return Number(value);
-  if (value === null || typeof value !== 'object') return value ?? null;
-  if (value instanceof Uint8Array) return utf8.decode(value);
-  if (depth >= nestingMax) throw new JsonSyntaxError('yaml: exceeded max depth');
-  if (Array.isArray(value)) return value.map((item) => jsonValue(item, depth + 1, budget));
-  const object: Record<string, unknown> = {};
-  for (const key of Object.keys(value)) {
-    setOwn(object, key, jsonValue((value as Record<string, unknown>)[key], depth + 1, budget));
-  }
-  return object;
+/** Reads a configuration file; null if it is empty. Also refuses what would be ignored: a second document, and duplicate keys. */
+export function readYamlFile(text: string): unknown {
+  const [first, ...others] = parseYamlDocuments(text);
+  if (others.length > 0) throw refusal(`the file has ${others.length + 1} documents, and only one is allowed`);
+  if (first?.duplicates[0] !== undefined) throw refusal(first.duplicates[0]);
+  return first?.value ?? null;
 }
 
-function duplicateKeys(document: Document, lines: LineCounter): string[] {
-  const found: string[] = [];
-  visit(document, {
-    Map(_, map) {
-      if (!isMap(map)) return;
-      const seen = new Set<string>();
-      for (const { key } of map.items) {
-        if (!isScalar(key)) continue;
-        const name = String(key.value);
-        if (name !== '<<' && seen.has(name)) {
-          const line = lines.linePos(key.range?.[0] ?? 0).line;
-          found.push(`line ${line}: key ${JSON.stringify(name)} already set in map`);
-        }
-        seen.add(name);
-      }
-    },
-  });
-  return found;
-}
+/** Texts that only go-yaml reads as numbers. */
+const goNumber: ScalarTag = {
+  tag: '!go',
+  default: true,
+  test: /^[-+]?(0[box][\da-f]+|(?=.*_)[-+._\da-fox]+)$/i,
+  resolve: plainScalar,
+};
+
+/** Writes YAML that means the same to every reader: it quotes texts such as `no` and `1_000`. */
+export const writeYaml = (value: unknown, options: ToStringOptions = {}): string =>
+  stringify(value, { compat: 'yaml-1.1', customTags: [goNumber], aliasDuplicateObjects: false, ...options });

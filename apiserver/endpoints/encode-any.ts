@@ -1,4 +1,4 @@
-import { stringify } from 'yaml';
+import { writeYaml } from '../../api/codec/yaml.ts';
 import { encodeObject } from '../../api/codec/protobuf.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -12,7 +12,7 @@ function yamlOf(object: KubeObject): string {
   const json = JSON.stringify(object);
   if (json.length > yamlCharactersMax) return `${json}\n`;
   try {
-    return stringify(object, { aliasDuplicateObjects: false });
+    return writeYaml(object);
   } catch (error) {
     if (error instanceof RangeError) return `${json}\n`;
     throw error;

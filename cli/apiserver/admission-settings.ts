@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import {
   manifestPlugins,
   readAdmissionManifests,
@@ -11,7 +11,7 @@ import { readPodSecurityConfiguration } from '../../apiserver/admission/pod-secu
 import { chosenPlugins, pluginEntries, type PluginChoice } from '../../apiserver/admission/plugins.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
-import { isManifestName } from '../../base/manifest-objects.ts';
+import { isManifestName } from '../../api/codec/manifest-objects.ts';
 import { yamlText } from '../../base/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
@@ -29,7 +29,7 @@ interface PluginConfiguration {
 function parsed(path: string): unknown {
   const text = readPem(fileFlag, path);
   try {
-    return parse(text, { maxAliasCount: 100 });
+    return readYamlFile(text);
   } catch (error) {
     throw new UserError(`--${fileFlag}: ${path}: ${messageOf(error)}`);
   }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { readAuditPolicy } from '../../apiserver/audit/audit-policy.ts';
 import { eventHead, type AuditSink } from '../../apiserver/audit/audit-record.ts';
 import { BatchingSink, type BatchSettings } from '../../apiserver/audit/batching-sink.ts';
@@ -114,7 +114,7 @@ export function auditFrom(values: FlagValues, egress: Egress, log: Log): ApiServ
   }
   let policy;
   try {
-    policy = readAuditPolicy(parse(yamlText(readFileSync(policyFile))));
+    policy = readAuditPolicy(readYamlFile(yamlText(readFileSync(policyFile))));
   } catch (error) {
     throw new UserError(`--audit-policy-file ${policyFile}: ${messageOf(error)}`);
   }

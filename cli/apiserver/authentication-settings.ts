@@ -1,4 +1,4 @@
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import {
   readAuthenticationConfiguration,
   signingAlgorithms,
@@ -111,7 +111,7 @@ function issuersFrom(
     return { anonymous, ...(jwt.length > 0 && { jwt: () => jwt }) };
   }
   const read = (text: string): ReturnType<typeof readAuthenticationConfiguration> => {
-    const settings = readAuthenticationConfiguration(parse(text));
+    const settings = readAuthenticationConfiguration(readYamlFile(text));
     for (const { destination } of settings.jwt) {
       if (destination === undefined || egress.knows(destination)) continue;
       throw new Error(`oidc: egress lookup for "${destination}" is not configured`);

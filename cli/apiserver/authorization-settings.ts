@@ -1,4 +1,4 @@
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { readAuthorizationConfiguration } from '../../apiserver/auth/authorization-configuration.ts';
 import {
   authorizationModes,
@@ -73,7 +73,7 @@ export function authorizationFrom(
     );
   }
   const targetIn = (kubeconfig: string): ReturnType<typeof targetOfKubeconfig> => targetOfKubeconfig(flag, kubeconfig);
-  const read = (text: string): AuthorizerSetting[] => readAuthorizationConfiguration(parse(text), targetIn);
+  const read = (text: string): AuthorizerSetting[] => readAuthorizationConfiguration(readYamlFile(text), targetIn);
   const file = new ReloadedFile({ flag, path, parse: read, log });
   return { authorizers: () => file.value };
 }

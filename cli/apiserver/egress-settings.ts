@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { readEgressConfiguration } from '../../apiserver/egress/egress-configuration.ts';
 import { Egress } from '../../apiserver/egress/egress.ts';
 import { yamlText } from '../../base/yaml-text.ts';
@@ -26,7 +26,7 @@ export function egressFrom(values: FlagValues): Egress {
   const path = values.optional(flag);
   if (path === undefined) return new Egress();
   try {
-    return new Egress(readEgressConfiguration(parse(textAt(path))));
+    return new Egress(readEgressConfiguration(readYamlFile(textAt(path))));
   } catch (error) {
     throw new UserError(`--${flag}: ${messageOf(error)}`);
   }

@@ -1,4 +1,4 @@
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { readEncryptionConfiguration } from '../../apiserver/storage/encryption/encryption-configuration.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
@@ -13,7 +13,7 @@ export function encryptionFrom(values: FlagValues, log: Log): ApiServerOptions['
   const file = new ReloadedFile({
     flag,
     path,
-    parse: (text) => readEncryptionConfiguration(parse(text)),
+    parse: (text) => readEncryptionConfiguration(readYamlFile(text)),
     log,
     reloads: values.boolean(`${flag}-automatic-reload`),
   });

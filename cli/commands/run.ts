@@ -49,6 +49,8 @@ async function keepFailure(
 export async function run(command: readonly string[], options: RunOptions): Promise<number> {
   const { apply = [], record, ...choices } = options;
   const [name = '', ...args] = command;
+  // as kubectl prints them, without the process id and the advice of Node.js
+  process.removeAllListeners('warning').on('warning', ({ message }) => process.stderr.write(`Warning: ${message}\n`));
   const cluster = await startCluster(choices);
   try {
     await cluster.apply(...apply);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { parseCidr } from '../../api/meta/ip.ts';
 import { isObject } from '../../api/meta/clone.ts';
 import { yamlText } from '../../base/yaml-text.ts';
@@ -65,7 +65,7 @@ function modeOf(name: string, mode: string): ProxyMode | undefined {
 function fromFile(path: string, nodeName: string): ProxySettings {
   let config: unknown;
   try {
-    config = parse(yamlText(readFileSync(path)));
+    config = readYamlFile(yamlText(readFileSync(path)));
   } catch (error) {
     throw new UserError(`--config ${path}: ${messageOf(error)}`);
   }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { yamlText } from '../../base/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { GivenFlag } from './go-flags.ts';
@@ -60,7 +60,7 @@ function textOf(key: string, value: unknown, type: string | undefined): string |
 export function readConfigFile(path: string, typeOf: (name: string) => string | undefined): GivenFlag[] {
   let content: unknown;
   try {
-    content = parse(yamlText(readFileSync(path)));
+    content = readYamlFile(yamlText(readFileSync(path)));
   } catch (error) {
     throw new UserError(`--config-file ${path}: ${messageOf(error)}`);
   }

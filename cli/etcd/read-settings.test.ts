@@ -185,7 +185,10 @@ void t.test('an unknown key in a configuration file is refused by file and key',
   t.throws(() => readSettings(['--config-file', fileWith(t, 'nmae: x')], {}), /etcd\.yaml: unknown key nmae/);
   const deep = fileWith(t, 'peer-transport-security:\n  cert: x\n');
   t.throws(() => readSettings(['--config-file', deep], {}), /unknown key peer-transport-security\.cert/);
-  t.throws(() => readSettings(['--config-file', fileWith(t, 'name: [x')], {}), /etcd\.yaml: Flow sequence/);
+  t.throws(
+    () => readSettings(['--config-file', fileWith(t, 'name: [x')], {}),
+    /etcd\.yaml: yaml: line 1: Flow sequence/,
+  );
   t.throws(() => readSettings(['--config-file', fileWith(t, '- a')], {}), /keys with values are expected/);
   t.end();
 });

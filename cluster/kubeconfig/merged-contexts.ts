@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { isSameFile } from '../../base/same-file.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -41,7 +41,7 @@ interface OwnKubeconfig {
 }
 
 function entryOf(layout: Layout, name: string): KubeconfigEntry {
-  const own = parse(kubeconfigFor(layout, 'admin')) as OwnKubeconfig;
+  const own = readYamlFile(kubeconfigFor(layout, 'admin')) as OwnKubeconfig;
   const { cluster } = own.clusters[0];
   const { user } = own.users[0];
   return {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { readAuditPolicy } from '../../apiserver/audit/audit-policy.ts';
 import { BatchingSink } from '../../apiserver/audit/batching-sink.ts';
 import { FileSink } from '../../apiserver/audit/file-sink.ts';
@@ -67,7 +67,7 @@ export function auditToFile(layout: Layout, replica: string, log: Log): NonNulla
 function policyFrom(path: string): ReturnType<typeof readAuditPolicy> {
   if (path === '') return readAuditPolicy(defaultPolicy);
   try {
-    return readAuditPolicy(parse(yamlText(readFileSync(path))));
+    return readAuditPolicy(readYamlFile(yamlText(readFileSync(path))));
   } catch (error) {
     throw new UserError(`otlp.auditPolicy ${path}: ${messageOf(error)}`);
   }

@@ -10,10 +10,12 @@ export const adminClient = (
   { pkiDir }: Pick<Layout, 'pkiDir'>,
   servers: readonly string[],
   userAgent: string,
+  onWarning?: (text: string) => void,
 ): KubeClient =>
   createKubeClient({
     servers,
     ca: readFileSync(join(pkiDir, 'ca.crt'), 'utf8'),
     ...readPair(pkiDir, 'admin'),
     userAgent,
+    onWarning,
   });

@@ -1,8 +1,8 @@
 import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeYaml } from '../../api/codec/yaml.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
-import { stringify } from 'yaml';
 import type { Layout } from '../layout/layout.ts';
 import { readPair } from './cluster-pki.ts';
 
@@ -19,7 +19,7 @@ export function kubeconfigFor(layout: Layout, name: string): string {
   const { cert, key } = readPair(layout.pkiDir, name);
   const cluster = layout.config.name;
   const user = `${cluster}-${name}`;
-  return stringify(
+  return writeYaml(
     {
       apiVersion: 'v1',
       kind: 'Config',

@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { changeGatePath } from '../../apiserver/change-gate.ts';
 import { GrpcEtcdClient } from '../../apiserver/storage/grpc-etcd-client.ts';
 import type { EtcdClient, Operation } from '../../apiserver/storage/etcd-client.ts';
-import type { Node } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { nodes } from '../../client/resources.ts';
-import type { KubeClient } from '../../client/types.ts';
+import { configMaps, namespaces, nodes, serviceAccounts } from '../../client/resources.ts';
+import type { KubeClient, KubeObject } from '../../client/types.ts';
+import { controllerNames } from '../../controllers/manager/controller-manager.ts';
+import { chosenControllers } from '../../controllers/manager/controller-names.ts';
 import type { Layout } from '../layout/layout.ts';
 import { adminClient } from '../pki/admin-client.ts';
 import { readPair } from '../pki/cluster-pki.ts';
@@ -22,8 +23,14 @@ const batchBytesMax = 1024 * 1024;
 /** A cluster without changes for this time has done what it was told. */
 const quietMs = 200;
 const quietWithinMs = 5_000;
-const nodesWithinMs = 30_000;
+const startedWithinMs = 30_000;
 const pollMs = 20;
+
+/** The objects that controllers put into each namespace. Pods cannot start without them. */
+const namespaceDefaults = [
+  { controller: 'serviceaccount-controller', ref: serviceAccounts, name: 'default' },
+  { controller: 'root-ca-certificate-publisher-controller', ref: configMaps, name: 'kube-root-ca.crt' },
+] as const;
 
 /** Splits operations into transactions, in order. */
 export function batchesOf(operations: readonly Operation[]): Operation[][] {
@@ -62,9 +69,11 @@ export class Snapshots {
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
   }
 
-  /** Waits until the cluster has started and its controllers rest, and returns its objects. */
-  async take(): Promise<StoredState> {
-    await this.#untilNodesReady();
+  /** Waits until the cluster has started and its controllers rest, and returns its objects. `controllers` is as in `--controllers`. */
+  async take(controllers: readonly string[]): Promise<StoredState> {
+    const running = chosenControllers(controllers, controllerNames);
+    const untilMs = systemClock.monotonicMs() + startedWithinMs;
+    while (!(await this.#hasStarted(running)) && systemClock.monotonicMs() < untilMs) await sleep(pollMs);
     await this.#untilQuiet();
     return readState(this.#store);
   }
@@ -102,16 +111,20 @@ export class Snapshots {
     return known;
   }
 
-  async #untilNodesReady(): Promise<void> {
-    const wanted = this.#layout.nodes.length;
+  async #hasStarted(controllers: readonly string[]): Promise<boolean> {
     const [url] = this.#apiUrls();
-    if (url === undefined || wanted === 0) return;
-    const untilMs = systemClock.monotonicMs() + nodesWithinMs;
-    while (systemClock.monotonicMs() < untilMs) {
-      const { items } = await this.#clientOf(url).resource<Node>(nodes).list();
-      if (items.filter(isReady).length >= wanted) return;
-      await sleep(pollMs);
+    if (url === undefined) return true;
+    const client = this.#clientOf(url);
+    if ((await client.resource(nodes).list()).items.filter(isReady).length < this.#layout.nodes.length) return false;
+    const active = (await client.resource(namespaces).list()).items.filter(
+      ({ metadata }) => !metadata?.deletionTimestamp,
+    );
+    for (const { ref, name } of namespaceDefaults.filter(({ controller }) => controllers.includes(controller))) {
+      const { items } = await client.resource<KubeObject>(ref).list({ fieldSelector: `metadata.name=${name}` });
+      const filled = new Set(items.map(({ metadata }) => metadata?.namespace));
+      if (!active.every(({ metadata }) => filled.has(metadata?.name))) return false;
     }
+    return true;
   }
 
   async #untilQuiet(): Promise<void> {

@@ -1,4 +1,4 @@
-import { parse } from 'yaml';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -55,7 +55,7 @@ function restarted(object: AnyObject): AnyObject {
 function edited(live: AnyObject, yaml: string): AnyObject {
   let object: AnyObject | null;
   try {
-    object = parse(yaml) as AnyObject | null;
+    object = readYamlFile(yaml) as AnyObject | null;
   } catch (error) {
     throw new UserError(`this is no YAML: ${(error as Error).message}`);
   }

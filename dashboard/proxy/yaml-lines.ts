@@ -1,4 +1,5 @@
-import { isCollection, parseDocument, stringify } from 'yaml';
+import { isCollection, parseDocument } from 'yaml';
+import { writeYaml } from '../../api/codec/yaml.ts';
 import type { YamlLine } from '../model/evidence.ts';
 import type { AnyObject } from '../model/object.ts';
 
@@ -8,7 +9,7 @@ const linesMax = 14;
 /** Leaves out what is only for programs. A change without these fields leaves them as they are. */
 export function yamlOf({ apiVersion, kind, metadata = {}, ...rest }: AnyObject): string {
   const { managedFields: _, ...shown } = metadata;
-  return stringify({ apiVersion, kind, metadata: shown, ...rest }, { lineWidth: 0, aliasDuplicateObjects: false });
+  return writeYaml({ apiVersion, kind, metadata: shown, ...rest }, { lineWidth: 0 });
 }
 
 /** Returns the lines of a field, the first one counted from 1. A field that is not there leads to the part that lacks it. */

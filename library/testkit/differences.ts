@@ -25,6 +25,7 @@ export function differences(actual: unknown, expected: unknown, path = ''): stri
   if (expected === undefined || expected === null) {
     return actual === undefined || actual === null ? [] : [`${path} is ${textOf(actual)}, expected none`];
   }
+  if (expected instanceof Date && typeof actual === 'string' && Date.parse(actual) === expected.getTime()) return [];
   if (isMap(expected) && isMap(actual)) {
     return Object.entries(expected).flatMap(([field, value]) => differences(actual[field], value, nameOf(path, field)));
   }

@@ -16,6 +16,7 @@ export interface ObjectCalls {
   get(target: Target, namespace?: string): Promise<KubeObject>;
   list(resource: string, options: ListOptions): Promise<KubeObject[]>;
   patch(target: Target, change: object, namespace?: string): Promise<KubeObject>;
+  setStatus(target: Target, status: object, namespace?: string): Promise<KubeObject>;
   delete(target: Target, namespace?: string): Promise<void>;
   /** Resolves when the object's version is another one than `known`, or after `withinMs`. */
   observe(target: Target, namespace: string | undefined, known: string, withinMs: number): Promise<Sighting>;
@@ -31,8 +32,3 @@ export interface ObjectRequest {
   readonly call: keyof ObjectCalls;
   readonly args: readonly unknown[];
 }
-
-/** Errors lose their fields between processes, so those of the API are a part of the answer. */
-export type ObjectAnswer =
-  | { readonly value?: unknown }
-  | { readonly failure: { readonly message: string; readonly code: number; readonly reason: string } };

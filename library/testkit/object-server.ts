@@ -1,13 +1,14 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { isNotFound, isPathNotFound } from '../../client/api-errors.ts';
+import { ifFound, isNotFound, isPathNotFound } from '../../client/api-errors.ts';
 import { apiVersionOf } from '../../client/resources.ts';
 import { ApiError } from '../../client/types.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
+import { lacksStatus, statusAdvice } from '../apply-objects.ts';
 import { explainObject, explainWarnings } from './explain.ts';
 import { ResourceNames, UnknownResourceError } from './find-target.ts';
 import type { FoundTarget } from './find-target.ts';
-import type { ObjectAnswer, ObjectCalls, ObjectRequest, Sighting } from './messages.ts';
+import type { ObjectCalls, ObjectRequest, Sighting } from './messages.ts';
 import { saveRecording } from './save-recording.ts';
 import type { ListOptions, Target } from './types.ts';
 
@@ -34,21 +35,18 @@ export class ObjectServer implements ObjectCalls {
   readonly #client: KubeClient;
   readonly #names: ResourceNames;
   readonly #dataDir: string;
+  readonly #warn: (text: string) => void;
 
-  constructor(client: KubeClient, dataDir: string) {
+  constructor(client: KubeClient, dataDir: string, warn: (text: string) => void) {
+    this.#warn = warn;
     this.#client = client;
     this.#dataDir = dataDir;
     this.#names = new ResourceNames(client);
   }
 
-  async answer({ call, args }: ObjectRequest): Promise<ObjectAnswer> {
-    try {
-      const perform = this[call] as (...args: unknown[]) => Promise<unknown>;
-      return { value: await perform.apply(this, [...args]) };
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      return { failure: { message: error.message, code: error.code, reason: error.reason } };
-    }
+  answer({ call, args }: ObjectRequest): Promise<unknown> {
+    const perform = this[call] as (...args: unknown[]) => Promise<unknown>;
+    return perform.apply(this, [...args]);
   }
 
   async get(target: Target, namespace?: string): Promise<KubeObject> {
@@ -69,9 +67,20 @@ export class ObjectServer implements ObjectCalls {
   }
 
   async patch(target: Target, change: object, namespace?: string): Promise<KubeObject> {
-    const { ref, name, namespace: place } = await this.#names.target(target, namespace);
+    const found = await this.#names.target(target, namespace);
+    const { ref, name, namespace: place } = found;
     const type = Array.isArray(change) ? 'json' : 'merge';
-    return typed(await this.#client.resource(ref).patch(name, type, change, place), ref);
+    const stored = await this.#client.resource(ref).patch(name, type, change, place);
+    if (lacksStatus(stored, change)) this.#warn(`${describe(found)}: ${statusAdvice}`);
+    return typed(stored, ref);
+  }
+
+  async setStatus(target: Target, status: object, namespace?: string): Promise<KubeObject> {
+    const { ref, name, namespace: place } = await this.#names.target(target, namespace);
+    const write = (subresource: string): Promise<KubeObject> =>
+      this.#client.resource(ref).patch(name, 'merge', { status }, place, subresource);
+    // a custom resource without the subresource has its status in the object
+    return typed((await ifFound(write('status'))) ?? (await write('')), ref);
   }
 
   async delete(target: Target, namespace?: string): Promise<void> {

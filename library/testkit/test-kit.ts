@@ -1,16 +1,18 @@
 import { resolve } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { checkOptions } from './check-options.ts';
 import { missing } from './condition.ts';
-import type { ObjectAnswer, ObjectCalls, ObjectRequest, Sighting } from './messages.ts';
+import type { ObjectCalls, ObjectRequest, Sighting } from './messages.ts';
 import type {
-  ApiFailure,
   Condition,
   KubernetesObject,
   ListOptions,
   ObjectHelpers,
+  Stored,
   Target,
   TargetOptions,
+  Truthy,
   WaitOptions,
 } from './types.ts';
 
@@ -32,6 +34,13 @@ const titleOf = (target: Target): string => {
   return `${kind} ${metadata?.name}`;
 };
 
+const waitOptions = ['timeoutMs', 'namespace'];
+
+function namespaceIn(call: string, options: TargetOptions): string | undefined {
+  checkOptions(call, options, ['namespace']);
+  return options.namespace;
+}
+
 const nothing = (): string => '';
 
 /** Why an object that should be gone is still there. */
@@ -48,37 +57,48 @@ const withDetails = (text: string, details: string): Error =>
 
 /** The helpers of a running cluster. `ask` reaches the process of the cluster, and `missing` runs the test's functions here. */
 export class TestKit implements ObjectHelpers {
-  readonly #ask: (request: ObjectRequest) => Promise<ObjectAnswer>;
+  readonly #ask: (request: ObjectRequest) => Promise<unknown>;
 
-  constructor(ask: (request: ObjectRequest) => Promise<ObjectAnswer>) {
+  constructor(ask: (request: ObjectRequest) => Promise<unknown>) {
     this.#ask = ask;
   }
 
-  get<T = KubernetesObject>(target: Target, { namespace }: TargetOptions = {}): Promise<T> {
-    return this.#call('get', named(target), namespace) as Promise<T>;
+  get<T = KubernetesObject>(target: Target, options: TargetOptions = {}): Promise<Stored<T>> {
+    return this.#call('get', named(target), namespaceIn('get', options)) as Promise<Stored<T>>;
   }
 
-  list<T = KubernetesObject>(resource: string, options: ListOptions = {}): Promise<T[]> {
-    return this.#call('list', resource, options) as Promise<T[]>;
+  list<T = KubernetesObject>(resource: string, options: ListOptions = {}): Promise<Stored<T>[]> {
+    checkOptions('list', options, ['namespace', 'labelSelector', 'fieldSelector']);
+    return this.#call('list', resource, options) as Promise<Stored<T>[]>;
   }
 
-  patch<T = KubernetesObject>(target: Target, change: object, { namespace }: TargetOptions = {}): Promise<T> {
-    return this.#call('patch', named(target), change, namespace) as Promise<T>;
+  patch<T = KubernetesObject>(target: Target, change: object, options: TargetOptions = {}): Promise<Stored<T>> {
+    return this.#call('patch', named(target), change, namespaceIn('patch', options)) as Promise<Stored<T>>;
   }
 
-  async delete(target: Target, { namespace }: TargetOptions = {}): Promise<void> {
-    await this.#call('delete', named(target), namespace);
+  setStatus<T = KubernetesObject>(target: Target, status: object, options: TargetOptions = {}): Promise<Stored<T>> {
+    return this.#call('setStatus', named(target), status, namespaceIn('setStatus', options)) as Promise<Stored<T>>;
   }
 
-  async waitFor<T = KubernetesObject>(target: Target, condition: Condition<T>, options: WaitOptions = {}): Promise<T> {
+  async delete(target: Target, options: TargetOptions = {}): Promise<void> {
+    await this.#call('delete', named(target), namespaceIn('delete', options));
+  }
+
+  async waitFor<T = KubernetesObject>(
+    target: Target,
+    condition: Condition<Stored<T>>,
+    options: WaitOptions = {},
+  ): Promise<Stored<T>> {
+    checkOptions('waitFor', options, waitOptions);
     const judge = async ({ object, absence }: Sighting): Promise<string | undefined> =>
       object === undefined ? absence : missing(object, condition);
     const { seen, why } = await this.#follow(target, options, judge);
-    if (why === undefined) return seen.object as T;
+    if (why === undefined) return seen.object as Stored<T>;
     throw await this.#lateError(target, options, why);
   }
 
   async waitUntilGone(target: Target, options: WaitOptions = {}): Promise<void> {
+    checkOptions('waitUntilGone', options, waitOptions);
     const judge = (sighting: Sighting): Promise<string | undefined> => Promise.resolve(presence(sighting));
     const { why } = await this.#follow(target, options, judge);
     if (why !== undefined) throw await this.#lateError(target, options, why);
@@ -88,16 +108,15 @@ export class TestKit implements ObjectHelpers {
     await this.#call('record', resolve(file));
   }
 
-  async waitUntil<T>(
-    check: () => T | Promise<T>,
-    { timeoutMs = timeoutMsDefault }: Pick<WaitOptions, 'timeoutMs'> = {},
-  ): Promise<T> {
+  async waitUntil<T>(check: () => T | Promise<T>, options: Pick<WaitOptions, 'timeoutMs'> = {}): Promise<Truthy<T>> {
+    checkOptions('waitUntil', options, ['timeoutMs']);
+    const { timeoutMs = timeoutMsDefault } = options;
     const deadline = systemClock.monotonicMs() + timeoutMs;
     for (;;) {
       let why = `this is not true: ${check.toString()}`;
       try {
         const value = await check();
-        if (value) return value;
+        if (value) return value as Truthy<T>;
       } catch (error) {
         why = messageOf(error);
       }
@@ -136,9 +155,6 @@ export class TestKit implements ObjectHelpers {
     call: K,
     ...args: Parameters<ObjectCalls[K]>
   ): Promise<Awaited<ReturnType<ObjectCalls[K]>>> {
-    const answer = await this.#ask({ call, args });
-    if (!('failure' in answer)) return answer.value as Awaited<ReturnType<ObjectCalls[K]>>;
-    const { message, code, reason } = answer.failure;
-    throw Object.assign(new Error(message), { code, reason }) satisfies ApiFailure;
+    return (await this.#ask({ call, args })) as Awaited<ReturnType<ObjectCalls[K]>>;
   }
 }

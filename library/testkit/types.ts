@@ -22,6 +22,11 @@ export interface KubernetesObject {
   readonly [field: string]: any;
 }
 
+/** `T` as the API sends it: times are texts, also where the types of a client library say `Date`. */
+export type Stored<T> = T extends Date ? string : T extends object ? { [Field in keyof T]: Stored<T[Field]> } : T;
+
+export type Truthy<T> = Exclude<T, undefined | null | false | 0 | ''>;
+
 /**
  * Names an object: `deployment/web`, `books.example.com/one`, or an object with `apiVersion`, `kind` and `metadata.name`, such as one
  * that you have applied.
@@ -62,18 +67,27 @@ export interface ApiFailure extends Error {
 
 /** Reads and changes objects, and waits for them. Errors of the API are of the type `ApiFailure`. */
 export interface ObjectHelpers {
-  get<T = KubernetesObject>(target: Target, options?: TargetOptions): Promise<T>;
+  get<T = KubernetesObject>(target: Target, options?: TargetOptions): Promise<Stored<T>>;
   /** `list('pods')`, `list('books.example.com', { namespace: 'shop' })` */
-  list<T = KubernetesObject>(resource: string, options?: ListOptions): Promise<T[]>;
+  list<T = KubernetesObject>(resource: string, options?: ListOptions): Promise<Stored<T>[]>;
   /** Changes the fields in `change`, and removes those that are `null` (a merge patch). `change` can also be a JSON patch, which is a list. */
-  patch<T = KubernetesObject>(target: Target, change: object, options?: TargetOptions): Promise<T>;
+  patch<T = KubernetesObject>(target: Target, change: object, options?: TargetOptions): Promise<Stored<T>>;
+  /**
+   * Changes the given fields of the object's status, as its controller or a kubelet would. `apply` and `patch` cannot do that.
+   * @example await cluster.setStatus('deployment/web', { replicas: 2, readyReplicas: 2 })
+   */
+  setStatus<T = KubernetesObject>(target: Target, status: object, options?: TargetOptions): Promise<Stored<T>>;
   /** Resolves when the API has accepted the deletion. `waitUntilGone` waits for its end. An object that does not exist is no error. */
   delete(target: Target, options?: TargetOptions): Promise<void>;
   /**
    * Waits until the object exists and fulfills the condition, and resolves with it. After the time limit, the error shows what differs,
    * the object, its events, and the logs of its pods.
    */
-  waitFor<T = KubernetesObject>(target: Target, condition: Condition<T>, options?: WaitOptions): Promise<T>;
+  waitFor<T = KubernetesObject>(
+    target: Target,
+    condition: Condition<Stored<T>>,
+    options?: WaitOptions,
+  ): Promise<Stored<T>>;
   /** Waits until the object does not exist. */
   waitUntilGone(target: Target, options?: WaitOptions): Promise<void>;
   /**
@@ -82,5 +96,5 @@ export interface ObjectHelpers {
    */
   record(file: string): Promise<void>;
   /** Calls the function until it returns a truthy value without an error, and resolves with that value. */
-  waitUntil<T>(check: () => T | Promise<T>, options?: Pick<WaitOptions, 'timeoutMs'>): Promise<T>;
+  waitUntil<T>(check: () => T | Promise<T>, options?: Pick<WaitOptions, 'timeoutMs'>): Promise<Truthy<T>>;
 }

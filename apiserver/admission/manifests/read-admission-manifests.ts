@@ -9,7 +9,7 @@ import type {
   ValidatingAdmissionPolicyBinding,
   ValidatingWebhookConfiguration,
 } from '../../../api/types/admissionregistration-v1.ts';
-import { objectsIn, type ManifestObject } from '../../../base/manifest-objects.ts';
+import { objectsIn, type ManifestObject } from '../../../api/codec/manifest-objects.ts';
 
 /** The policies and webhooks of one plugin that come from files, by resource. */
 export type AdmissionManifests = ReadonlyMap<string, readonly KubeObject[]>;

@@ -1,5 +1,5 @@
 /** Reads a KubeSchedulerConfiguration: https://kubernetes.io/docs/reference/scheduling/config/ */
-import { parseYaml } from '../../../api/codec/yaml.ts';
+import { readYamlFile } from '../../../api/codec/yaml.ts';
 import { defaultSchedulerName } from '../profile.ts';
 import type { SchedulingOptions } from '../scheduler.ts';
 import { readExtenders } from './extender-settings.ts';
@@ -53,8 +53,7 @@ function readConnection(section: Section): string | undefined {
 
 /** Relative paths in the file begin in `folder`, by default that of the process, as in Kubernetes. Throws an error that names the first wrong, unknown or unsupported field. */
 export function readSchedulerConfiguration(source: string, folder = ''): SchedulerConfiguration {
-  const { value, duplicates } = parseYaml(source);
-  if (duplicates[0] !== undefined) throw new ConfigurationError(duplicates[0]);
+  const value = readYamlFile(source);
   const root = new Section(value ?? {}, '');
   const [apiVersion, kind] = [root.text('apiVersion', ''), root.text('kind', '')];
   if (apiVersion !== groupVersion || kind !== 'KubeSchedulerConfiguration')

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { JsonSyntaxError } from '../../../api/codec/json-scanner.ts';
-import { parseYaml } from '../../../api/codec/yaml.ts';
+import { readYamlFile } from '../../../api/codec/yaml.ts';
 import { checkSettings } from './check-settings.ts';
 import { ConfigurationError } from './field-kinds.ts';
 import type { Field } from './field-kinds.ts';
@@ -47,8 +47,7 @@ function* fieldsIn(values: Values, prefix = ''): Generator<[name: string, value:
 
 function documentIn(source: string): Values {
   try {
-    const { value, duplicates } = parseYaml(source);
-    if (duplicates[0] !== undefined) throw new ConfigurationError(duplicates[0]);
+    const value = readYamlFile(source);
     if (!isObject(value)) throw new ConfigurationError('the file holds no KubeletConfiguration');
     return value;
   } catch (error) {

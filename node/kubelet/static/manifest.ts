@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
-import { parseAllDocuments } from 'yaml';
 import { JsonSyntaxError } from '../../../api/codec/json-scanner.ts';
 import { DecodeError, decodeStruct } from '../../../api/codec/strict.ts';
-import { parseYaml } from '../../../api/codec/yaml.ts';
+import { parseYamlDocuments } from '../../../api/codec/yaml.ts';
 import { Defaults } from '../../../api/kinds/defaults.ts';
 import { pod as podKind } from '../../../api/kinds/core/pod.ts';
 import { aggregateText } from '../../../api/meta/field-error.ts';
@@ -23,19 +22,12 @@ const gvk = { group: '', version: 'v1', kind: 'Pod' };
 const defaults = new Defaults([podKind]);
 const uidLength = 32;
 
-/** Returns the text of the only document. Comments and empty documents do not count. */
-function onlyDocument(text: string): string {
-  const documents = parseAllDocuments(text);
-  const filled = Array.isArray(documents) ? documents.filter((each) => each.toJS() !== null) : [];
-  if (filled.length > 1) {
-    throw new ManifestError(`the file has ${filled.length} documents; save each pod in a file of its own`);
-  }
-  const [start, , end] = filled[0]?.range ?? [0, 0, text.length];
-  return text.slice(start, end);
-}
-
 function podIn(text: string): Pod {
-  const { value, duplicates } = parseYaml(onlyDocument(text));
+  const documents = parseYamlDocuments(text);
+  if (documents.length > 1) {
+    throw new ManifestError(`the file has ${documents.length} documents; save each pod in a file of its own`);
+  }
+  const { value, duplicates = [] } = documents[0] ?? {};
   const { apiVersion, kind } = (value ?? {}) as Pod;
   if (apiVersion !== 'v1' || kind !== 'Pod') {
     const found = `${apiVersion ?? 'no apiVersion'}, ${kind ?? 'no kind'}`;

@@ -1,0 +1,31 @@
+/** The meaning of YAML's unquoted values in Kubernetes, whose go-yaml follows neither YAML 1.1 nor 1.2 exactly. */
+
+type Scalar = string | number | boolean | null;
+
+const words = new Map<string, Scalar>(
+  (
+    [
+      [true, 'y Y yes Yes YES true True TRUE on On ON'],
+      [false, 'n N no No NO false False FALSE off Off OFF'],
+      [null, ' ~ null Null NULL'],
+      [NaN, '.nan .NaN .NAN'],
+      [Infinity, '.inf .Inf .INF +.inf +.Inf +.INF'],
+      [-Infinity, '-.inf -.Inf -.INF'],
+    ] as const
+  ).flatMap(([value, texts]) => texts.split(' ').map((text) => [text, value] as const)),
+);
+
+const integer = /^([-+]?)(0x[\da-f]+|0b[01]+|0o?[0-7]+)$/i;
+const decimal = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i;
+
+/** `no` is false, `0644` is octal, `1_000` and `08` are numbers. Times, `1:30` and numbers that are too large for Go stay text. */
+export function plainScalar(text: string): Scalar {
+  const word = words.get(text);
+  if (word !== undefined) return word;
+  if (!/^([-+\d]|\.\d)/.test(text)) return text;
+  const digits = text.replaceAll('_', '');
+  const [, sign, unsigned] = integer.exec(digits) ?? [];
+  const size = Number(unsigned?.replace(/^0(?=\d)/, '0o'));
+  if (size <= 2 ** 64) return sign === '-' ? 0 - size : size;
+  return decimal.test(digits) && Number.isFinite(Number(digits)) ? Number(digits) + 0 : text;
+}

@@ -1,0 +1,85 @@
+import t from 'tap';
+import { parseYaml, readYamlFile, writeYaml } from './yaml.ts';
+
+/** The values are those of sigs.k8s.io/yaml 1.6. */
+const scalars: Readonly<Record<string, unknown>> = {
+  '0400': 256,
+  '0644': 420,
+  '0o17': 15,
+  '-017': -15,
+  '0X1F': 31,
+  '0b11': 3,
+  '08': 8,
+  '1_000': 1000,
+  '+1': 1,
+  '1e3': 1000,
+  '.5': 0.5,
+  '1.': 1,
+  no: false,
+  Off: false,
+  y: true,
+  NO: false,
+  nO: 'nO',
+  '~': null,
+  e3: 'e3',
+  '.': '.',
+  '1.2.3': '1.2.3',
+  '1:30': '1:30',
+  '2026-01-02': '2026-01-02',
+  '1e999': '1e999',
+  '0x': '0x',
+  '100m': '100m',
+  '=': '=',
+  '"0644"': '0644',
+  '!!str no': 'no',
+  '!!int "7"': 7,
+  '!!binary aGk=': 'hi',
+  '!own 1': '1',
+};
+
+void t.test('parseYaml gives values the meaning that they have to kubectl', (t) => {
+  for (const [text, value] of Object.entries(scalars)) t.strictSame(parseYaml(`a: ${text}`).value, { a: value }, text);
+  t.end();
+});
+
+void t.test('parseYaml reads merges, aliases and loose indentation as kubectl does', (t) => {
+  const cases: readonly (readonly [string, string, unknown])[] = [
+    ['keys after a merge win', 'a: &l {x: 1, z: 1}\nb: {<<: *l, x: 2}', { x: 2, z: 1 }],
+    ['a merge replaces keys above it', 'a: &l {x: 1}\nb: {x: 2, <<: *l}', { x: 1 }],
+    ['the first map of a merge wins', 'b: {<<: [{x: 1}, {x: 2, z: 2}]}', { x: 1, z: 2 }],
+    ['keys are values too', 'b: {on: 1, 010: 2, "<<": 3}', { true: 1, 8: 2, '<<': 3 }],
+    ['an anchor defined again', 'a: [&x 1, &l [*x], &x 2]\nb: [*l, *x]', [[1], 2]],
+    ['an anchor used often', `a: &x 1\nb: [${'*x, '.repeat(300)}]`, Array.from({ length: 300 }, () => 1)],
+    ['brackets', 'b:\n  c: [\n  1,\n2\n]\n  d: 3', { c: [1, 2], d: 3 }],
+    ['quotes', 'b:\n  c: "one\ntwo"\n  d: 3', { c: 'one two', d: 3 }],
+  ];
+  for (const [name, text, b] of cases) t.strictSame((parseYaml(text).value as { b: unknown }).b, b, name);
+  t.end();
+});
+
+void t.test('readYamlFile refuses what has no JSON value, or would be ignored', (t) => {
+  const levels = Array.from({ length: 9 }, (_, i) => `l${i + 1}: &l${i + 1} [${`*l${i},`.repeat(9)}]`);
+  const cases: readonly (readonly [string, RegExp])[] = [
+    ['a: *x', /unknown anchor 'x'/],
+    ['a: &x [*x]', /anchor 'x' value contains itself/],
+    [`l0: &l0 1\n${levels.join('\n')}`, /excessive aliasing/],
+    ['a: {<<: 1}', /map merge requires map/],
+    ['a: .inf', /unsupported value: \+Inf/],
+    ['a: 1\nb: {{ name }}', /line 2: invalid map key/],
+    ['a: !!int x', /cannot decode `x` as a !!int/],
+    [`a: ${'['.repeat(20_000)}`, /^yaml: /],
+    ['a: 1\na: 2', /line 2: key "a" already set/],
+    ['a: 1\n---\nb: 2', /2 documents/],
+  ];
+  for (const [text, message] of cases) t.throws(() => readYamlFile(text), { message }, message.source);
+  t.strictSame([readYamlFile('# none\n'), readYamlFile('---\n---\na: 1\n---\n')], [null, { a: 1 }]);
+  t.end();
+});
+
+void t.test('writeYaml writes texts so that they stay texts', (t) => {
+  const texts = Object.fromEntries(
+    [...Object.keys(scalars), '<<', '1_0.5', '+_1', '1e1_0', '.5_0'].map((text) => [text, text]),
+  );
+  t.strictSame(readYamlFile(writeYaml(texts)), texts);
+  t.end();
+});
