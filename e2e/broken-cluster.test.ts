@@ -77,12 +77,27 @@ void t.test('`up` with fewer nodes stops the surplus nodes and starts stopped co
   if (existsSync('/proc/self/fd')) t.equal(processes().length, 5, 'the other node has ended');
 });
 
-void t.test('a replica that cannot start does not stop the others', async (t) => {
-  await cluster.kubectl(['create', 'configmap', 'kept']);
+async function damageLog(): Promise<void> {
   await cluster.run('down');
   const folder = join(cluster.dataDir, 'replica-2', 'raft', 'wal');
   for (const name of readdirSync(folder)) writeFileSync(join(folder, name), 'not a log');
-  const outcome = await cluster.tryRun('up', '--detach');
+}
+
+void t.test('`up` heals a damaged replica, and the status and an event tell of it', async (t) => {
+  await cluster.kubectl(['create', 'configmap', 'kept']);
+  await damageLog();
+  t.match(await cluster.run('up', '--detach'), /replica-2 +healed/);
+  const told = /replica-2 joined as a new member, because .* is corrupt at byte 0\. Its old data is in .*\.damaged-/;
+  t.match(await cluster.run('status'), told);
+  t.match(await cluster.kubectl(['get', 'events', '--field-selector', 'reason=ReplicaHealed']), told);
+  await cluster.until('all is well', converged);
+});
+
+void t.test('without healing, a replica that cannot start does not stop the others', async (t) => {
+  await damageLog();
+  const file = join(t.testdir(), 'cluster.yaml');
+  writeFileSync(file, `healReplicas: false\nport: ${cluster.port}\nnodes: { count: 1, runtime: simulated }\n`);
+  const outcome = await cluster.tryRun('up', '--detach', '--file', file);
   t.equal(outcome.code, 1);
   t.comment(outcome.stderr);
   t.match(outcome.stderr, /^kuorum: the cluster works, but some components failed:\n {2}replica-2 could not start: /);
@@ -93,7 +108,7 @@ void t.test('a replica that cannot start does not stop the others', async (t) =>
   t.ok(await exists('kept'));
 });
 
-void t.test('`up` does not start a replica that lost its data', async (t) => {
+void t.test('without healing, `up` does not start a replica that lost its data', async (t) => {
   await cluster.run('down');
   rmSync(join(cluster.dataDir, 'replica-2'), { recursive: true });
   const lost = /replica-2 was not started, because it has lost its data .*`kuorum replace replica-2`/;

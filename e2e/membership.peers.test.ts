@@ -7,7 +7,7 @@ import { countingWriter } from './testing/writers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
-const cluster = await startCluster({ replicas: 3, nodes: 0 });
+const cluster = await startCluster({ replicas: 3, nodes: 0, settings: { healReplicas: false } });
 t.teardown(() => cluster.destroy());
 
 const replicaDir = (name: string): string => join(cluster.dataDir, name);

@@ -1,15 +1,17 @@
 import { readFileSync } from 'node:fs';
-import { UserError } from '../../base/user-error.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { kubeconfigPaths } from '../../cluster/kubeconfig/kubeconfig-place.ts';
 import { mergeKubeconfig } from '../../cluster/kubeconfig/merged-contexts.ts';
 import { loadState } from '../../cluster/layout/state.ts';
+import { healingText, healingsOf, isRejoining } from '../../cluster/membership/damage.ts';
 import { noteStarted } from '../../cluster/membership/lost-replicas.ts';
 import { missingMajority } from '../../cluster/membership/majority.ts';
 import { isInFleet } from '../../cluster/processes/fleet.ts';
 import { ownComponents } from '../../cluster/processes/own-components.ts';
 import { renewLinks } from '../../cluster/project/links.ts';
+import { healReplicas, replicasToHeal } from '../../cluster/start/heal-replicas.ts';
 import { beginStart, endStart } from '../../cluster/start/start-one.ts';
 import { statusText } from '../status/status-text.ts';
 
@@ -64,11 +66,33 @@ export async function stop(dataDir: string, target: string): Promise<void> {
   print(`${component} stopped`);
 }
 
+/** Starts a component. A replica whose data is damaged or lost heals. */
 export async function start(dataDir: string, target: string): Promise<void> {
+  const cluster = Cluster.open(dataDir);
+  const component = await componentNamed(cluster, target);
+  const before = healingsOf(cluster.layout)[component]?.at;
+  try {
+    if (!isRejoining(cluster.layout, component)) return await startAsItIs(dataDir, component);
+  } catch (error) {
+    const isHealed = healingsOf(cluster.layout)[component]?.at !== before; // the front may be quicker
+    if (!isHealed && !replicasToHeal(cluster.layout).includes(component)) throw error;
+    print(`${component} needs a new member, because its data is damaged or lost`);
+  }
+  await healReplicas(
+    cluster.layout,
+    () => {},
+    (step) => changeCluster(dataDir, step),
+  ).catch((error: unknown) => {
+    throw new UserError(`${component} cannot heal yet: ${messageOf(error)}`, 1, { cause: error });
+  });
+  const healing = healingsOf(cluster.layout)[component];
+  if (healing !== undefined) print(healingText(component, healing));
+}
+
+async function startAsItIs(dataDir: string, component: string): Promise<void> {
   // the component may need others to become ready, so other commands may start them now
   const { layout, begun } = await changeCluster(dataDir, async (layout) => {
     const cluster = new Cluster(layout);
-    const component = await componentNamed(cluster, target);
     if (!isInFleet(layout, component)) return { layout, begun: await beginStart(layout, component) };
     await cluster.startComponent(component);
     print(`${component} works again`);

@@ -1,4 +1,5 @@
 import { grouped } from '../../base/grouped.ts';
+import { healingText } from '../../cluster/membership/damage.ts';
 import { colors as pc } from '../colors.ts';
 import { pullLine } from './image-text.ts';
 import { nodeNotes } from '../../cluster/runtime/node-notes.ts';
@@ -51,6 +52,12 @@ function changeText({ at, leader, term, reason, withoutLeaderMs }: LeaderChange)
   if (leader === '') return `${at}, no leader since term ${term}: ${reason}`;
   const gap = withoutLeaderMs > 0 ? ` after ${withoutLeaderMs} ms without a leader` : '';
   return `${at}, ${leader} leads term ${term}${gap}: ${reason}`;
+}
+
+function healingLines({ name, healing }: ReplicaStatus): string[] {
+  if (healing === null) return [];
+  if (healing.state !== 'waiting') return [pc.yellow(`  ${healing.at}: ${healingText(name, healing)}`)];
+  return [pc.yellow(`  ${name} will join as a new member when the other replicas are healthy: ${healing.cause}`)];
 }
 
 /** Returns why components do not run, and how to start them. */
@@ -121,6 +128,7 @@ export function statusText(status: ClusterStatus): string {
     '',
     ...replicaLines,
     ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problem}`))),
+    ...status.replicas.flatMap(healingLines),
     '',
     ...nodeLines,
     ...nodeNotes(status.nodes.map(({ name, runtimeNote }) => ({ name, note: runtimeNote }))).map((line) =>

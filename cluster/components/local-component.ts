@@ -9,7 +9,8 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { fleetName } from '../layout/layout.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
-import { stateOf } from '../processes/processes.ts';
+import { damageIn } from '../membership/damage.ts';
+import { noteEnd, stateOf } from '../processes/processes.ts';
 import { hasProc } from '../../base/process-table.ts';
 import { loadState } from '../layout/state.ts';
 import { machineErrorText } from '../lifecycle/machine-error.ts';
@@ -20,6 +21,7 @@ import { auditLogOf } from '../log-export/log-names.ts';
 import { certificateRenewal } from './certificate-renewal.ts';
 import { componentOptionsOf } from './component-options.ts';
 import type { FlagReader } from './component-options.ts';
+import { replicaHealer } from './replica-healer.ts';
 import { logBound } from './log-bound.ts';
 import { projectGuard } from './project-guard.ts';
 import { dieLoudly, liveUntilSignal } from '../lifecycle/process-life.ts';
@@ -119,6 +121,7 @@ async function runFront(layout: Layout): Promise<void> {
     logBound(layout, 'front', log),
     ...startLogExport(layout, log),
     certificateRenewal(layout, log),
+    ...(process.env['KUORUM_FRONT_HEALS'] === undefined ? [] : [replicaHealer(layout, log)]),
     { name: 'front', stop: () => front.stop() },
     ...names,
     ...(await boundarySockets(layout, log)),
@@ -144,11 +147,19 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   const settings = options.flags && (await readFlags(layout, options, log));
   const exportsAudit = exportedKinds(layout.config.otlp, process.env).includes('audit');
   const audit = exportsAudit ? (await import('../log-export/audit-log.ts')).auditToFile(layout, name, log) : undefined;
+  const noteDamage = (error: unknown): void => {
+    const damage = damageIn(error);
+    if (damage !== undefined) noteEnd(layout, name, { damage });
+  };
   const parts = await startReplica(layout, replica, log, {
     controllers: options.controllers,
     ...settings,
     apiServer: { ...(audit && { audit }), ...settings?.apiServer },
+  }).catch((error: unknown) => {
+    noteDamage(error);
+    throw error;
   });
+  for (const { failed } of parts) void failed?.then(noteDamage);
   const bounds = [name, ...(audit ? [auditLogOf(name)] : [])].map((each) => logBound(layout, each, log));
   await liveUntilSignal([folderGuard(layout), ...bounds, ...parts], log);
 }

@@ -61,6 +61,19 @@ export function word(fallback: string, allowed: readonly string[]): Rule<string>
   };
 }
 
+/** A rule for `true` and `false`, which also takes YAML's older words for them. */
+export function yesOrNo(fallback: boolean): Rule<boolean> {
+  return {
+    fallback,
+    read(value) {
+      const found = typeof value === 'string' ? /^(?:(true|yes|on)|false|no|off)$/i.exec(value) : null;
+      return found === null
+        ? { problem: `must be true or false, not ${show(value)}` }
+        : { value: found[1] !== undefined };
+    },
+  };
+}
+
 /** A rule for durations such as `100ms`, `5s` or `1m30s`, which become milliseconds. */
 export function duration(fallbackMs: number, minMs: number, maxMs: number): Rule<number> {
   return {
@@ -182,6 +195,7 @@ const exportedLogs = ['containers', 'components', 'events', 'audit'];
 export const configSchema = {
   name: text('kuorum', dnsLabel, 'a DNS label (lower-case letters, digits and -)'),
   replicas: oneOf(3, [1, 3, 5, 7], 'an even number survives no more failures than the next lower odd one'),
+  healReplicas: yesOrNo(true),
   port: integer(6443, 1024, 65_000),
   dataDir: text('.kuorum', /^[^\0]+$/, 'a folder'),
   cloud,

@@ -139,7 +139,9 @@ export const componentsOf = (layout: Layout): string[] => [
  * replicas' old data that was moved aside. All other files belong to the user.
  */
 export const isOfCluster = (name: string): boolean =>
-  /^(cluster\.json|membership\.json|unfinished\.json|merged\.json|origin\.json|kubeconfig|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(
+  /^((cluster|membership|healed|unfinished|merged|origin)\.json|kubeconfig|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(
     name,
   ) ||
-  /^(pki|logs|run|node-volumes|(replica|node)-\d+(\.restored|\.(removed|before-\w+)-\d{8}T\d{6}Z(-\d+)?)?)$/.test(name);
+  /^(pki|logs|run|node-volumes|(replica|node)-\d+(\.restored|\.(removed|damaged|before-\w+)-\d{8}T\d{6}Z(-\d+)?)?)$/.test(
+    name,
+  );

@@ -3,7 +3,7 @@ import { GrpcError, grpcCode } from '../../grpc/server.ts';
 import type { Member } from '../../proto/etcd-types.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError } from '../../base/user-error.ts';
-import { callMember } from '../status/call-member.ts';
+import { callMember } from './call-member.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { stateOf } from '../processes/processes.ts';
 import { missingMajority } from './majority.ts';
@@ -57,7 +57,11 @@ export class StoreAdmin {
 
   /** Promotes a learner when it has caught up. */
   async promote(ID: bigint): Promise<void> {
-    await this.#call('MemberPromote', { ID });
+    try {
+      await this.#call('MemberPromote', { ID });
+    } catch (error) {
+      if (!(await this.list()).some((member) => member.ID === ID && !member.isLearner)) throw error;
+    }
   }
 
   async #call<Res>(method: string, request: object, last?: ReplicaPlace): Promise<Res> {

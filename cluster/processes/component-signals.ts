@@ -1,6 +1,6 @@
 import { UserError } from '../../base/user-error.ts';
 import type { Layout } from '../layout/layout.ts';
-import { noteKill, signalComponent, stateOf, untilGone } from './processes.ts';
+import { noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
 import { groundOf } from './real-nodes.ts';
 
 /** Sends signals to components. For a node with real containers, they go to all its processes. */
@@ -17,7 +17,7 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
     return pid;
   }
   const pid = stateOf(layout, component).pid ?? node.pid;
-  noteKill(layout, component);
+  noteEnd(layout, component, { killed: true });
   await node.kill();
   return pid;
 }

@@ -21,6 +21,8 @@ interface RunFile {
   readonly logBytes?: number;
   /** true after `kuorum kill` */
   readonly killed?: boolean;
+  /** the damage of its data that has ended a replica */
+  readonly damage?: string;
   /** true if the process is a shell that restarts the component, which is its only child */
   readonly restarts?: boolean;
 }
@@ -117,6 +119,8 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
       ...componentEnvironment,
       ...process.env,
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
+      // the front cannot start replicas whose environment it does not know
+      KUORUM_FRONT_HEALS: component === 'front' && layout.environment === undefined ? '1' : undefined,
       ...layout.environment?.[component],
     },
   };
@@ -160,14 +164,21 @@ export function noteStart(
   }
 }
 
-export function noteKill(layout: Layout, component: string): void {
+/** Records why a component's process ends. */
+export function noteEnd(layout: Layout, component: string, why: Pick<RunFile, 'killed' | 'damage'>): void {
   try {
-    writeWholeSync(runFileOf(layout, component), JSON.stringify({ ...readRun(layout, component), killed: true }), {
+    writeWholeSync(runFileOf(layout, component), JSON.stringify({ ...readRun(layout, component), ...why }), {
       isDurable: false,
     });
   } catch {
-    // on a full disk, the kill still works, but `status` shows less
+    // on a full disk, the process still ends, but `status` shows less
   }
+}
+
+/** Returns the damage that has ended a replica's last run. */
+export function notedDamageOf(layout: Layout, replica: string): string | undefined {
+  const damage = readRun(layout, replica)?.damage;
+  return damage !== undefined && stateOf(layout, replica).state === 'stopped' ? damage : undefined;
 }
 
 export function signalComponent(layout: Layout, component: string, signal: NodeJS.Signals): number {
@@ -175,7 +186,7 @@ export function signalComponent(layout: Layout, component: string, signal: NodeJ
   const { pid } = stateOf(layout, component);
   if (pid === undefined)
     throw new UserError(`${component} is not running; start it with \`kuorum start ${component}\``);
-  if (signal === 'SIGKILL') noteKill(layout, component);
+  if (signal === 'SIGKILL') noteEnd(layout, component, { killed: true });
   process.kill(pid, signal);
   return pid;
 }

@@ -5,6 +5,7 @@ import { nodes } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { checkMajorityLeft, hasLog, lossText, lostReplicas, noteStarted } from '../membership/lost-replicas.ts';
+import { isRejoining } from '../membership/damage.ts';
 import { replicaRoles } from '../membership/replica-roles.ts';
 import { adminClient } from '../pki/admin-client.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
@@ -18,6 +19,8 @@ import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { isRestored } from '../layout/state.ts';
 import { ownComponents } from '../processes/own-components.ts';
 import { logBytesOf, stateOf } from '../processes/processes.ts';
+import { healReplicas, replicasToHeal } from './heal-replicas.ts';
+import { joinReplica } from './join-replica.ts';
 import { nodeReadiness } from './node-readiness.ts';
 import { copyRestoredVolumes } from './restored-volumes.ts';
 import { startNow, untilReady } from './start-one.ts';
@@ -51,7 +54,7 @@ function startMissing(layout: Layout, isOut: (component: string) => boolean): Ma
 /**
  * Starts the stopped components, and waits until all are ready: API servers answer /readyz, and nodes
  * are Ready. All start at the same time. Replicas without data join the others
- * when those are ready. Removed ones stay down.
+ * when those are ready. Damaged ones heal. Removed ones stay down.
  *
  * Rejects if the cluster does not work. Otherwise resolves with a text for each faulty component, which names the next step.
  */
@@ -74,10 +77,9 @@ export async function bringUp(layout: Layout, progress: Progress): Promise<reado
   const client = adminClient(layout, servers, 'kuorum-up');
   try {
     await untilAllReady(layout, { startedNow, outcome, client, replicas: members.filter(({ name }) => !isOut(name)) });
+    await healDamaged(layout, outcome, progress);
     for (const replica of layout.replicas) {
-      if (roles[replica.name] !== 'joins') continue;
-      // load this module only when needed, because it loads the whole store
-      const { joinReplica } = await import('./join-replica.ts');
+      if (replicaRoles(layout)[replica.name] !== 'joins' || isRejoining(layout, replica.name)) continue;
       const joined = joinReplica(layout, replica, () => {});
       await outcome.add(replica.name, 'joined', joined);
     }
@@ -91,6 +93,21 @@ export async function bringUp(layout: Layout, progress: Progress): Promise<reado
     await client.close();
   }
   return [...outcome.faults.values()];
+}
+
+/** Heals damaged replicas. If that fails, adds the reason to their faults. */
+async function healDamaged(layout: Layout, { faults }: StartOutcome, progress: Progress): Promise<void> {
+  const began = systemClock.monotonicMs();
+  const damaged = replicasToHeal(layout);
+  const obstacle = await healReplicas(layout, () => {}).catch(messageOf);
+  for (const name of damaged) {
+    if (replicasToHeal(layout).includes(name)) {
+      faults.set(name, `${faults.get(name) ?? `${name} is damaged`}\n    it cannot heal yet: ${obstacle ?? ''}`);
+    } else {
+      faults.delete(name);
+      progress(name, 'healed', systemClock.monotonicMs() - began);
+    }
+  }
 }
 
 interface Wait {

@@ -4,7 +4,8 @@ import { startOne } from './start-one.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { stateOf } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
-import { holdsMember } from '../../store/etcd/member/member.ts';
+import { hasLog } from '../membership/lost-replicas.ts';
+import { noteHealing } from '../membership/damage.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import { setAside } from '../membership/set-aside.ts';
 import type { Say } from '../membership/set-aside.ts';
@@ -18,7 +19,7 @@ export async function ensureMember(layout: Layout, replica: ReplicaPlace): Promi
   const admin = new StoreAdmin(layout);
   const known = memberOf(await admin.list(), replica);
   if (known === undefined) return admin.addLearner(replica.peerUrl);
-  if (known.name === '' || holdsMember(replica.dir)) return known;
+  if (known.name === '' || hasLog(replica)) return known;
   throw new UserError(
     `${replica.name} is a member, but its data is gone. Replace it with \`kuorum replace ${replica.name}\``,
   );
@@ -53,6 +54,7 @@ export async function removeReplica(layout: Layout, replica: ReplicaPlace, say: 
     say(`member ${hexId(member.ID)} removed`);
   }
   setReplicaRole(layout, replica.name, 'removed');
+  noteHealing(layout, replica.name, undefined);
   await stopComponents(layout, [replica.name]);
   return setAside(replica.dir, 'removed');
 }

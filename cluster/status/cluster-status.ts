@@ -21,6 +21,9 @@ import { pullsUnderWay } from '../../node/images/pull-progress.ts';
 import type { PullProgress } from '../../node/images/pull-progress.ts';
 import { nodeNoteOf } from '../../node/kubelet/node-notes.ts';
 import { runtimeNoteOf } from '../runtime/choose-runtime.ts';
+import { systemClock } from '../../base/clock.ts';
+import { damageToHeal, healingsOf, isRejoining } from '../membership/damage.ts';
+import type { Healing } from '../membership/damage.ts';
 import { hasBoundary } from '../processes/own-components.ts';
 import { stateOf, stopReasonOf } from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
@@ -71,6 +74,8 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly health: 'healthy' | 'degraded' | 'unreachable' | 'stopped' | 'paused';
   readonly problems: readonly string[];
   readonly apiReady: boolean;
+  /** the replacement of its member because of damage; null if there was none in the last day, and no old data is left */
+  readonly healing: HealingStatus | null;
   /** this and the following fields are null if the member does not answer */
   readonly role: string | null;
   readonly term: number | null;
@@ -82,6 +87,9 @@ export interface ReplicaStatus extends ProcessStatus {
   /** the last few changes that it has seen, the oldest first; null if the member does not answer */
   readonly recentLeaderChanges: readonly LeaderChange[] | null;
 }
+
+/** `waiting`: the replica is damaged, and the others are not healthy enough to replace its member. */
+export type HealingStatus = Healing | { readonly state: 'waiting'; readonly cause: string };
 
 export interface NodeStatus extends ProcessStatus {
   /** the Ready condition: True, False or Unknown; null if the API does not answer or has no such node */
@@ -141,6 +149,18 @@ function healthOf(state: RunState, member: MemberDescription | undefined, proble
   return problems.length === 0 ? 'healthy' : 'degraded';
 }
 
+const healedShownMs = 86_400_000;
+
+function healingOf(layout: Layout, replica: string): HealingStatus | null {
+  const cause = damageToHeal(layout, replica);
+  if (cause !== undefined) return { state: 'waiting', cause };
+  const healing = healingsOf(layout)[replica];
+  if (healing === undefined) return null;
+  if (healing.state === 'joining') return isRejoining(layout, replica) ? healing : null;
+  if (healing.oldData !== null && existsSync(healing.oldData)) return healing;
+  return systemClock.nowMs() - Date.parse(healing.at) < healedShownMs ? { ...healing, oldData: null } : null;
+}
+
 async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
   const process = processStatus(layout, replica.name);
   const problems: string[] = [];
@@ -165,6 +185,7 @@ async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<Rep
     health: healthOf(process.state, member, problems),
     problems,
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
+    healing: healingOf(layout, replica.name),
     role: member?.role ?? null,
     term: member?.term ?? null,
     revision: member?.revision ?? null,

@@ -1,4 +1,4 @@
-import { callMember } from './call-member.ts';
+import { callMember } from '../membership/call-member.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import type { MemberDescription } from '../../store/etcd/services/describe.ts';
 

@@ -170,6 +170,10 @@ function ownPlace(info: ClusterInfo, options: EtcdMemberOptions): string {
   return place.id;
 }
 
+class DataLostError extends Error {
+  override name = 'DataLostError';
+}
+
 /** Refuses to start a former member without its data, because it could vote twice in a term and break its promises. */
 function checkNeverRan(infos: readonly ClusterInfo[], memberId: string, { name, dataDir }: EtcdMemberOptions): void {
   const ran = infos.some(({ members, removed }) => {
@@ -177,7 +181,7 @@ function checkNeverRan(infos: readonly ClusterInfo[], memberId: string, { name, 
     return removed.includes(memberId) || (known !== undefined && known.clientUrls.length > 0);
   });
   if (!ran) return;
-  throw new Error(
+  throw new DataLostError(
     `member ${memberId} has already been bootstrapped: ${name} was part of this cluster, and its data is not in ${dataDir}. ` +
       'Bring the data back, or remove the member and add a new one in its place',
   );

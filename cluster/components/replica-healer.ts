@@ -1,0 +1,44 @@
+import { existsSync } from 'node:fs';
+import { sleep, systemClock } from '../../base/clock.ts';
+import type { Log } from '../../base/log.ts';
+import { messageOf } from '../../base/user-error.ts';
+import { changeCluster } from '../changes/cluster-lock.ts';
+import type { Layout } from '../layout/layout.ts';
+import { loadState } from '../layout/state.ts';
+import type { Part } from '../lifecycle/process-life.ts';
+import { damageToHeal, isRejoining } from '../membership/damage.ts';
+import { notedDamageOf, stateOf } from '../processes/processes.ts';
+
+const periodMs = 3000;
+
+/** True if a replica has ended because of damage, or if a healing is unfinished. A new member that a user has stopped stays down. */
+const hasWork = (layout: Layout): boolean =>
+  layout.replicas.some(({ name, dir }) =>
+    isRejoining(layout, name)
+      ? !existsSync(dir) || stateOf(layout, name).state === 'running'
+      : notedDamageOf(layout, name) !== undefined && damageToHeal(loadState(layout.dataDir), name) !== undefined,
+  );
+
+/** Heals replicas that find damage while they run, or that had no healthy majority at their start. Only the front does this. */
+export function replicaHealer(layout: Layout, log: Log): Part {
+  const { dataDir } = layout;
+  const ending = new AbortController();
+  const say = (line: string): void => log.warn({}, line);
+  let lastObstacle = '';
+  const heal = async (): Promise<void> => {
+    try {
+      if (!hasWork(layout)) return;
+      const { healReplicas } = await import('../start/heal-replicas.ts');
+      await healReplicas(loadState(dataDir), say, (step) => changeCluster(dataDir, step, say));
+      lastObstacle = '';
+    } catch (error) {
+      if (messageOf(error) !== lastObstacle) say(`a damaged replica cannot heal yet: ${messageOf(error)}`);
+      lastObstacle = messageOf(error);
+    }
+  };
+  const run = async (): Promise<void> => {
+    for (;;) await sleep(periodMs, systemClock, ending.signal).then(heal);
+  };
+  run().catch(() => {}); // the stop aborts the sleep
+  return { name: 'healing of replicas', stop: () => Promise.resolve(ending.abort()) };
+}

@@ -1,0 +1,45 @@
+import t from 'tap';
+import { healingObstacle } from './healing-obstacle.ts';
+import type { MemberView } from './healing-obstacle.ts';
+
+/** A letter for each member: leader, follower, old term, no leader, damaged, stopped, and a learner that joins. */
+function obstacleOf(letters: string, alarms: string[] = []): string | undefined {
+  const all = letters.split('').map((letter, i) => ({ letter, name: `r${i + 1}` }));
+  const members = all.map(({ letter, name }) => ({
+    id: name,
+    name,
+    peerUrls: [],
+    clientUrls: [],
+    learner: letter === 'j',
+  }));
+  const views = all
+    .filter(({ letter }) => !'ds'.includes(letter))
+    .map(({ letter, name }): MemberView => ({
+      name,
+      role: letter === 'L' ? 'leader' : 'follower',
+      term: letter === 'o' ? 1 : 2,
+      errors: letter === 'n' ? ['etcdserver: no leader'] : alarms,
+      members,
+    }));
+  const damaged = all.filter(({ letter }) => letter === 'd').map(({ name }) => name);
+  return healingObstacle(views, damaged);
+}
+
+const cases: Record<string, string | undefined> = {
+  Lfd: undefined,
+  Lffdd: undefined,
+  Lfffddd: undefined,
+  fsd: 'the other replicas have no leader',
+  Ldd: 'only 1 of 3 members are healthy',
+  Lnd: 'only 1 of 3 members are healthy',
+  Lod: 'only 1 of 3 members are healthy',
+  Ldj: 'only 1 of 2 members are healthy',
+  Lfddd: 'only 2 of 5 members are healthy',
+  Lffsd: 'the store accepts no new member without r4',
+};
+
+void t.test('healingObstacle demands a healthy majority of all voters, and no alarm', (t) => {
+  for (const [letters, obstacle] of Object.entries(cases)) t.equal(obstacleOf(letters), obstacle, letters);
+  t.equal(obstacleOf('Lfd', ['memberID:1 alarm:CORRUPT']), 'the store reports memberID:1 alarm:CORRUPT');
+  t.end();
+});

@@ -1,0 +1,21 @@
+import type { MemberDescription } from '../../store/etcd/services/describe.ts';
+
+/** A running replica's answer. */
+export type MemberView = Pick<MemberDescription, 'name' | 'role' | 'term' | 'errors' | 'members'>;
+
+/**
+ * Tells why the members of `damaged` replicas must not be replaced now; undefined if they may. The healthy voters must be a majority of
+ * all voters, the damaged ones included: then they hold every acknowledged write, and stay a majority after each removal.
+ */
+export function healingObstacle(views: readonly MemberView[], damaged: readonly string[]): string | undefined {
+  const leader = views.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];
+  if (leader === undefined) return 'the other replicas have no leader';
+  if (leader.errors.length > 0) return `the store reports ${leader.errors.join(', ')}`;
+  const voters = leader.members.filter(({ learner }) => !learner).map(({ name }) => name);
+  const isHealthy = (voter: string): boolean =>
+    views.some(({ name, term, errors }) => name === voter && term === leader.term && errors.length === 0);
+  const healthy = voters.filter(isHealthy);
+  if (healthy.length <= voters.length / 2) return `only ${healthy.length} of ${voters.length} members are healthy`;
+  const absent = voters.filter((name) => !isHealthy(name) && !damaged.includes(name));
+  return absent.length === 0 ? undefined : `the store accepts no new member without ${absent.join(' and ')}`;
+}
