@@ -7,8 +7,13 @@ import { raftFaultPoints } from '../../raft/runtime/fault-point.ts';
 import { parseFaultTerms } from './fault-terms.ts';
 import type { FaultTerm } from './fault-terms.ts';
 
-/** The fault points around a batch of the store's database, in addition to Raft's. */
-export const storeFaultPoints = ['beforeCommit', 'afterCommit'] as const;
+/** The fault points of the store's database, in addition to Raft's. */
+export const storeFaultPoints = [
+  'beforeCommit',
+  'afterCommit',
+  'compactBeforeSetFinishedCompact',
+  'defragBeforeCopy',
+] as const;
 export const faultPointNames = [...raftFaultPoints, ...storeFaultPoints];
 export type FaultPoint = (typeof faultPointNames)[number];
 
