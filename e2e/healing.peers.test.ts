@@ -27,7 +27,7 @@ const setAside = (): string[] =>
 void t.test('`up` heals two of five replicas', async (t) => {
   await cluster.run('down');
   flipBit('replica-1');
-  rmSync(join(cluster.dataDir, 'replica-4', 'store'), { recursive: true });
+  rmSync(join(cluster.dataDir, 'replica-4', 'raft'), { recursive: true });
   await cluster.run('up', '--detach');
   t.equal(healings(await cluster.until('all replicas hold the same', converged)), 'healed - - healed -');
   t.equal((await cluster.run('member', 'list')).match(/voter/g)?.length, 5);
