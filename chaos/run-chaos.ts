@@ -17,8 +17,8 @@ import { Load } from './load/load.ts';
 import { WebLoad } from './load/web-load.ts';
 import { availabilityOf, outagesByFault, throughputOf, tooLong } from './report/availability.ts';
 import type { RunResult } from './report/run-result.ts';
-import { planFaults } from './scenario/fault-plan.ts';
-import { hitsNodes, scenarioOf } from './scenario/scenarios.ts';
+import { planFaults, possibleFaults } from './scenario/fault-plan.ts';
+import { cutsPower, hitsNodes, scenarioOf, withVersionChanges } from './scenario/scenarios.ts';
 import type { ScenarioName } from './scenario/scenarios.ts';
 
 export interface ChaosOptions {
@@ -30,6 +30,10 @@ export interface ChaosOptions {
   readonly clients: number;
   /** the mean pause between two calls of one client */
   readonly periodMs: number;
+  /** true if the store demands authentication */
+  readonly auth: boolean;
+  /** the folder or commit of another version, which some replicas run */
+  readonly mixWith: string | undefined;
   readonly dataDir: string;
   readonly command: string;
   readonly progress: (line: string) => void;
@@ -59,11 +63,24 @@ const plain =
 
 /** Runs a test from an empty folder to the checked history. At the end its processes are gone, but its data remains. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosOutcome> {
-  const { seed, replicas, dataDir, progress } = options;
+  const { seed, replicas, mixWith, dataDir, progress } = options;
+  const scenario = scenarioOf(options.scenario);
+  if (Object.keys(scenario.weights).length > 0 && possibleFaults(scenario, replicas).length === 0) {
+    throw new UserError(`the scenario ${options.scenario} needs at least 3 replicas`, 2);
+  }
   const startedAt = rfc3339(systemClock.nowMs());
   const portRandom = seededRandom(seed ^ process.pid);
-  const nodes = hitsNodes(scenarioOf(options.scenario)) ? nodesOfScenario : 0;
-  const cluster = await ChaosCluster.start({ replicas, nodes, dataDir, random: portRandom, progress });
+  const nodes = hitsNodes(scenario) ? nodesOfScenario : 0;
+  const hasLoopDisks = cutsPower(scenario);
+  const cluster = await ChaosCluster.start({
+    replicas,
+    nodes,
+    hasLoopDisks,
+    mixWith,
+    dataDir,
+    random: portRandom,
+    progress,
+  });
   let outcome: ChaosOutcome;
   try {
     outcome = await torment(options, cluster, startedAt);
@@ -76,9 +93,11 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosOutcome> {
 }
 
 async function torment(options: ChaosOptions, cluster: ChaosCluster, startedAt: string): Promise<ChaosOutcome> {
-  const { scenario, seed, durationMs, clients, periodMs, progress, signal } = options;
+  const { seed, durationMs, clients, periodMs, auth, progress, signal } = options;
+  const named = scenarioOf(options.scenario);
+  const scenario = options.mixWith === undefined ? named : withVersionChanges(named);
   const web = cluster.nodeNames.length > 0 ? await WebLoad.start(cluster.layout.kubeconfig) : undefined;
-  const load = await Load.start({ cluster, random: seededRandom(seed + 1), clients, periodMs });
+  const load = await Load.start({ cluster, random: seededRandom(seed + 1), clients, periodMs, auth });
   const nowMs = (): number => load.activity.nowMs();
   const found: Violation[] = [];
   const sampler = new Sampler(cluster, nowMs, (name) => {
@@ -91,13 +110,12 @@ async function torment(options: ChaosOptions, cluster: ChaosCluster, startedAt: 
   sampler.start();
   const onSkipped: FaultRunnerOptions['onSkipped'] = ({ number, fault }, reason) =>
     progress(`${' '.repeat(9)}  ${String(number).padStart(4)}  ${fault} left out: ${reason}`);
-  const runner = new FaultRunner({ cluster, sampler, web, nowMs, onFault: options.onFault, onSkipped });
+  const runner = new FaultRunner({ cluster, sampler, load, web, nowMs, onFault: options.onFault, onSkipped });
   try {
     await sleep(warmUpMs, systemClock, signal);
-    const plan = planFaults(scenarioOf(scenario), cluster.names.length, seededRandom(seed));
+    const plan = planFaults(scenario, cluster.names.length, seededRandom(seed));
     await Promise.race([runner.run(plan, durationMs - coolDownMs), aborted(signal)]);
-    if (runner.records.length === 0 && Object.keys(scenarioOf(scenario).weights).length > 0)
-      throw nothingTested(durationMs);
+    if (runner.records.length === 0 && Object.keys(scenario.weights).length > 0) throw nothingTested(durationMs);
     await sleep(Math.max(coolDownMs, durationMs - nowMs()), systemClock, signal);
     if (web !== undefined) found.push(...(await checkNodeRules(cluster, web)).map(plain('Rules')));
   } catch (error) {
@@ -107,10 +125,11 @@ async function torment(options: ChaosOptions, cluster: ChaosCluster, startedAt: 
     await web?.stop();
   }
   const endMs = nowMs();
-  progress('faults are over; waiting until all replicas are of one mind');
+  progress('faults are over; waiting until all replicas agree');
   found.push(...(await load.finish()).map(plain('Live')));
   const { states, problems } = await memberStates(cluster);
   found.push(...problems.map(plain('Converged')));
+  if (load.auth) found.push(...[...load.auth.problems, ...(await load.auth.compareMembers())].map(plain('Auth')));
   const compacted = Math.max(0, ...states.map((state) => state.compactRevision));
   found.push(...(await checkMemberHistories(cluster, load.truth.records, compacted)));
   await sampler.stop();

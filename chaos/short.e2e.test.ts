@@ -58,7 +58,8 @@ void t.test('kuorum chaos: kills, pauses and partitions violate no guarantee, an
 
 const refused: Readonly<Record<string, [args: string[], told: RegExp]>> = {
   'an unknown scenario': [['--scenario', 'flood'], /unknown scenario "flood"\. Choose one of mixed, kill-leader/],
-  'an even number of replicas': [['--replicas', '4'], /--replicas must be 3 or 5/],
+  'an even number of replicas': [['--replicas', '4'], /--replicas must be 1, 3 or 5/],
+  'network faults with one replica': [['--scenario', 'partition', '--replicas', '1'], /needs at least 3 replicas/],
   'a time without unit': [['--duration', '30'], /--duration must be a duration .*, not "30"/],
   'a seed that is no number': [['--seed', 'x'], /--seed must be a whole number/],
 };

@@ -43,6 +43,7 @@ export function checkRun(load: Load, members: readonly MemberState[]): CheckedRu
     watches: recorder.watches,
     revisions: withTimes(truth.records, recorder.watches),
     members,
+    compactedByOthers: true,
     endedAt: recorder.now(),
   });
   const { violations, stats } = checkHistory(history, { searchOperationsMax });
@@ -62,6 +63,7 @@ export function checkRun(load: Load, members: readonly MemberState[]): CheckedRu
       kubeIncrements: kube.increments.length,
       kubeEvents: kube.watches.reduce((sum, { events }) => sum + events.length, 0),
       kubeGaps: kube.watches.reduce((sum, { gaps }) => sum + gaps.length, 0),
+      authAnswers: load.auth?.checked,
       checkMs: Math.round(performance.now() - startMs),
     },
   };

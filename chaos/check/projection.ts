@@ -131,6 +131,8 @@ export class Projection {
       responses: watch.responses.map((response): WatchResponse => ({
         ...response,
         revision: this.revision(response.revision),
+        // a watch may have needed a compacted revision that touched no key, which counts as the next one that did
+        ...(response.compactRevision && { compactRevision: this.revision(response.compactRevision) + 1 }),
         ...(response.events && { events: response.events.map((event) => this.#event(event)) }),
       })),
     };

@@ -10,12 +10,20 @@ import { addressFile } from '../../cluster/faults/fault-server.ts';
 import { PeerNetwork } from '../../cluster/faults/peer-network.ts';
 import { componentsOf } from '../../cluster/layout/layout.ts';
 import { onFreePorts } from '../../cluster/processes/free-port.ts';
+import { changeCluster } from '../../cluster/changes/cluster-lock.ts';
+import { healReplicas } from '../../cluster/start/heal-replicas.ts';
+import { LoopDisk } from './loop-disk.ts';
 import { NodeNetwork } from './node-network.ts';
+import { otherVersion } from './other-version.ts';
 
 export interface ChaosClusterOptions {
   readonly replicas: number;
   /** the number of nodes, which run real containers */
   readonly nodes: number;
+  /** true if each replica gets a disk whose power can be cut */
+  readonly hasLoopDisks: boolean;
+  /** another version of Kuorum, see `otherVersion`. Every second replica begins with it */
+  readonly mixWith?: string | undefined;
   readonly dataDir: string;
   readonly random: Random;
   readonly progress: (line: string) => void;
@@ -54,10 +62,14 @@ export class ChaosCluster {
   /** the components that a fault has ended, or is about to end */
   readonly #downByFault = new Set<string>();
   readonly #starts = new Map<string, number>();
+  readonly #disks = new Map<string, LoopDisk>();
+  /** the layout's programs */
+  readonly #programs: Record<string, string | undefined> = {};
+  #otherProgram: string | undefined;
   #closed = false;
 
-  private constructor(cluster: Cluster, network: PeerNetwork, progress: ChaosClusterOptions['progress']) {
-    this.#cluster = cluster;
+  private constructor(layout: Layout, network: PeerNetwork, progress: ChaosClusterOptions['progress']) {
+    this.#cluster = new Cluster({ ...layout, programs: this.#programs });
     this.network = network;
     this.#progress = progress;
   }
@@ -75,15 +87,25 @@ export class ChaosCluster {
         },
       ]),
     );
-    const started = new Cluster({ ...plain, environment });
-    const cluster = new ChaosCluster(started, network, options.progress);
+    const cluster = new ChaosCluster({ ...plain, environment }, network, options.progress);
     try {
-      await started.start((component, what, ms) => options.progress(`${component} ${what} in ${ms | 0} ms`));
+      await cluster.#start(options);
     } catch (error) {
       await cluster.close();
       throw error;
     }
     return cluster;
+  }
+
+  async #start({ hasLoopDisks, mixWith, progress }: ChaosClusterOptions): Promise<void> {
+    if (mixWith !== undefined) {
+      progress(`preparing ${mixWith}`);
+      this.#otherProgram = await otherVersion(mixWith, join(this.layout.dataDir, 'other-version'));
+      for (const name of this.names.filter((_, i) => i % 2 === 0)) this.switchVersion(name);
+    }
+    if (hasLoopDisks)
+      for (const { name, dir } of this.layout.replicas) this.#disks.set(name, await LoopDisk.create(dir));
+    await this.#cluster.start((component, what, ms) => progress(`${component} ${what} in ${ms | 0} ms`));
   }
 
   get layout(): Layout {
@@ -179,6 +201,30 @@ export class ChaosCluster {
     this.#downByFault.delete(name);
   }
 
+  /** Heals a replica that has found damage, as `kuorum start` does. Throws the command's errors. */
+  async heal(name: string): Promise<void> {
+    this.#starts.set(name, this.runOf(name) + 1);
+    const quiet = (): void => {};
+    await healReplicas(this.layout, quiet, (step) => changeCluster(this.layout.dataDir, step, quiet));
+    this.#downByFault.delete(name);
+  }
+
+  /** Kills a replica, and drops all that it has not synced. */
+  async cutPower(name: string): Promise<void> {
+    // kill it first, because a sync that overlaps the cut can succeed and still be lost
+    await this.kill(name);
+    await this.#disks.get(name)?.cutPower();
+  }
+
+  runsOtherVersion(name: string): boolean {
+    return this.#programs[name] !== undefined;
+  }
+
+  /** Changes between this version and the other one, from the replica's next start on. */
+  switchVersion(name: string): void {
+    this.#programs[name] = this.runsOtherVersion(name) ? undefined : this.#otherProgram;
+  }
+
   /** Resolves with true if the process ends within `timeoutMs`. */
   async ended(name: string, timeoutMs: number): Promise<boolean> {
     const deadline = systemClock.monotonicMs() + timeoutMs;
@@ -231,6 +277,7 @@ export class ChaosCluster {
     for (const name of componentsOf(this.layout)) this.expectEnd(name);
     await this.#cluster.stop(undefined, 5000);
     await this.network.close();
+    await Promise.all([...this.#disks.values()].map((disk) => disk.close()));
   }
 
   /** Deletes the data. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout, ReplicaPlace } from '../../cluster/layout/layout.ts';
 import { readPair } from '../../cluster/pki/cluster-pki.ts';
-import { EtcdCalls } from '../../store/etcd/testing/etcd-calls.ts';
+import { EtcdCalls, type Fields } from '../../store/etcd/testing/etcd-calls.ts';
 
 export interface StoreStream<Req extends object, Res> {
   send(request: Req): void;
@@ -32,8 +32,8 @@ export class StoreClient {
   }
 
   /** Calls a method, as in `call('KV/Put', {...})`. Rejects with grpc's ServiceError. */
-  call<Res extends object>(method: string, request: object, timeoutMs: number): Promise<Res> {
-    return this.#calls.start<Res>(method, request, timeoutMs).answer;
+  call<Res extends object>(method: string, request: object, timeoutMs: number, metadata?: Fields): Promise<Res> {
+    return this.#calls.start<Res>(method, request, timeoutMs, metadata).answer;
   }
 
   stream<Req extends object, Res>(method: string): StoreStream<Req, Res> {

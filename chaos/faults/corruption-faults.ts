@@ -12,12 +12,18 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { recordHeaderBytes, segmentHeaderBytes } from '../../raft/runtime/wal/record.ts';
 import { NotNowError, victimOf } from './injector.ts';
 import type { Inject, Injected, Strike } from './injector.ts';
 
 /** The most time until a damaged member refuses to start. */
-const refusalMs = 8000;
+const refusalMs = 30_000;
+/** After this time, a member has shown that it does not need a damaged file. */
+const acceptanceMs = 2000;
+/** The others may be electing a leader when a healing begins. */
+const healingMs = 60_000;
 
 function newest(dir: string, suffix: string): string {
   const names = existsSync(dir) ? readdirSync(dir).filter((name) => name.endsWith(suffix)) : [];
@@ -72,7 +78,7 @@ interface Damage {
 async function healDamaged({ cluster }: Strike, victim: string, file: string, { what, undo, isNeeded }: Damage) {
   cluster.start(victim);
   cluster.expectEnd(victim);
-  const refused = await cluster.ended(victim, isNeeded ? refusalMs : refusalMs / 4);
+  const refused = await cluster.ended(victim, isNeeded ? refusalMs : acceptanceMs);
   const words = cluster.lastWords(victim, 20);
   if (existsSync(file)) undo();
   if (!refused) {
@@ -88,19 +94,41 @@ async function healDamaged({ cluster }: Strike, victim: string, file: string, { 
 const flipped = 'a bit of it is flipped';
 
 /** Flips a bit in acknowledged data before intact records, which no crash can explain. */
+function flipInLog({ planned }: Strike, file: string): { detail: string; undo: () => void } {
+  const lastSound = Math.floor(statSync(file).size / 2);
+  if (lastSound < segmentHeaderBytes + 2 * recordHeaderBytes) throw new NotNowError(`${file} is too short`);
+  const at = segmentHeaderBytes + Math.floor(planned.strength * (lastSound - segmentHeaderBytes));
+  const bit = planned.number % 8;
+  flip(file, at, bit);
+  return { detail: `bit ${bit} of byte ${at} of ${basename(file)}`, undo: () => flip(file, at, bit) };
+}
+
 export const flippedLog: Inject = (strike) =>
   damageStopped(strike, 'wal', (victim, file) => {
-    const size = statSync(file).size;
-    const lastSound = Math.floor(size / 2);
-    if (lastSound < segmentHeaderBytes + 2 * recordHeaderBytes) throw new NotNowError(`${file} is too short`);
-    const at = segmentHeaderBytes + Math.floor(strike.planned.strength * (lastSound - segmentHeaderBytes));
-    const bit = strike.planned.number % 8;
-    flip(file, at, bit);
-    return {
-      detail: `bit ${bit} of byte ${at} of ${basename(file)}`,
-      heal: () => healDamaged(strike, victim, file, { what: flipped, undo: () => flip(file, at, bit), isNeeded: true }),
-    };
+    const { detail, undo } = flipInLog(strike, file);
+    return { detail, heal: () => healDamaged(strike, victim, file, { what: flipped, undo, isNeeded: true }) };
   });
+
+/** Nobody restores the log, so the replica must join as a new member. */
+export const lastingDamage: Inject = async (strike) => {
+  const { cluster } = strike;
+  if (cluster.runsOtherVersion(victimOf(strike))) throw new NotNowError('the other version may not heal');
+  return damageStopped(strike, 'wal', (victim, file) => ({
+    detail: flipInLog(strike, file).detail,
+    heal: async () => {
+      cluster.start(victim);
+      cluster.expectEnd(victim);
+      if (!(await cluster.ended(victim, refusalMs))) return `${victim} started from ${file} though ${flipped}`;
+      const deadline = systemClock.monotonicMs() + healingMs;
+      for (;;) {
+        const obstacle = await cluster.heal(victim).catch(messageOf);
+        if (obstacle === undefined) return cluster.isRunning(victim) ? undefined : `${victim} noted no damage`;
+        if (systemClock.monotonicMs() > deadline) return `${victim} did not heal: ${obstacle}`;
+        await sleep(500);
+      }
+    },
+  }));
+};
 
 /** Flips a bit in a snapshot. If the member's database is newer, it does not need the file and may start. */
 export const flippedSnapshot: Inject = (strike) =>

@@ -14,7 +14,7 @@ async function orNotNow<T>(asked: Promise<T>): Promise<T> {
   }
 }
 
-const arm = ({ cluster }: Strike, victim: string, point: string, terms: string | undefined): Promise<void> =>
+export const arm = ({ cluster }: Strike, victim: string, point: string, terms: string | undefined): Promise<void> =>
   orNotNow(cluster.faultPoint(victim, point, terms));
 
 /** Delays every sync of the log. A restart of the process ends the fault. */

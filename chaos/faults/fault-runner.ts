@@ -2,6 +2,7 @@ import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { Sampler } from '../cluster/sampler.ts';
+import type { Load } from '../load/load.ts';
 import type { WebLoad } from '../load/web-load.ts';
 import { faultKindOf } from '../scenario/fault-kinds.ts';
 import type { FaultName } from '../scenario/fault-kinds.ts';
@@ -24,6 +25,7 @@ export interface FaultRecord {
 export interface FaultRunnerOptions {
   readonly cluster: ChaosCluster;
   readonly sampler: Sampler;
+  readonly load: Load;
   /** absent if the cluster has no nodes */
   readonly web?: WebLoad;
   readonly nowMs: () => number;
@@ -51,13 +53,14 @@ export class FaultRunner {
   async run(plan: Iterable<PlannedFault>, untilMs: number): Promise<void> {
     const { nowMs } = this.#options;
     for (const planned of plan) {
-      const alone = !planned.overlaps || faultKindOf(planned.fault).hits === 'all';
-      if (alone || this.#inFlight.length > 1) await this.#quiet();
+      const { hits, alone = hits === 'all' } = faultKindOf(planned.fault);
+      if (alone || !planned.overlaps || this.#inFlight.length > 1) await this.#quiet();
       await sleep(planned.gapMs);
       if (nowMs() + planned.durationMs > untilMs) break;
       const strike = this.#strike(planned);
       this.#inFlight.push(strike);
       void strike.then(() => (this.#inFlight = this.#inFlight.filter((one) => one !== strike)));
+      if (alone) await strike;
     }
     await this.#quiet();
   }
@@ -66,19 +69,19 @@ export class FaultRunner {
     await Promise.all(this.#inFlight);
   }
 
-  /** Chooses the targets. It skips replicas with a fault, and always leaves a majority intact. */
+  /** Chooses the targets. It skips replicas with a fault, and leaves a majority intact unless there is only one replica. */
   #victims({ fault, target, pick }: PlannedFault): readonly string[] {
     const { cluster, sampler } = this.#options;
     const { hits, soft } = faultKindOf(fault);
     if (hits === 'node') return this.#nodeAt(pick);
-    const minority = Math.floor((cluster.names.length - 1) / 2);
+    const minority = Math.max(1, Math.floor((cluster.names.length - 1) / 2));
     if (hits === 'all') return this.#struck.size === 0 ? cluster.names : [];
     const room = soft === true ? 1 : minority - this.#out.size;
     const wanted = hits === 'minority' ? minority : 1;
     if (room < wanted) return [];
     const free = cluster.names.filter((name) => !this.#struck.has(name) && cluster.isRunning(name));
     const leader = sampler.leader;
-    const others = free.filter((name) => name !== leader);
+    const others = cluster.names.length === 1 ? free : free.filter((name) => name !== leader);
     const first = target === 'leader' && leader !== undefined && free.includes(leader) ? [leader] : [];
     const at = Math.floor(pick * others.length);
     return [...first, ...others.slice(at), ...others.slice(0, at)].slice(0, wanted);
@@ -92,7 +95,7 @@ export class FaultRunner {
   }
 
   async #strike(planned: PlannedFault): Promise<void> {
-    const { cluster, sampler, web, nowMs, onFault, onSkipped } = this.#options;
+    const { cluster, sampler, load, web, nowMs, onFault, onSkipped } = this.#options;
     await this.#untilAllServe();
     const victims = this.#victims(planned);
     if (victims.length === 0) {
@@ -104,7 +107,7 @@ export class FaultRunner {
     const leaderHit = victims.includes(sampler.leader ?? '');
     const fromMs = nowMs();
     try {
-      const injected = await injectors[planned.fault]({ cluster, web, victims, planned });
+      const injected = await injectors[planned.fault]({ cluster, load, web, victims, planned });
       await sleep(Math.max(0, planned.durationMs - (nowMs() - fromMs)));
       const problem = await injected.heal();
       const { number, fault } = planned;

@@ -1,4 +1,5 @@
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
+import type { Load } from '../load/load.ts';
 import type { WebLoad } from '../load/web-load.ts';
 import type { PlannedFault } from '../scenario/fault-plan.ts';
 
@@ -11,6 +12,7 @@ export interface Injected {
 
 export interface Strike {
   readonly cluster: ChaosCluster;
+  readonly load: Load;
   /** absent if the cluster has no nodes */
   readonly web?: WebLoad;
   /** the targets, at least one */

@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { NotNowError, victimOf } from './injector.ts';
 import type { Inject } from './injector.ts';
@@ -49,6 +50,39 @@ export const restartAll: Inject = async ({ cluster }) => {
     detail: 'SIGKILL to all',
     heal: async () => {
       for (const name of cluster.names) cluster.start(name);
+      return undefined;
+    },
+  };
+};
+
+export const changeVersion: Inject = async (strike) => {
+  const { cluster, planned } = strike;
+  const victim = victimOf(strike);
+  const injected = await (planned.strength < 0.5 ? stop : kill)(strike);
+  cluster.switchVersion(victim);
+  return {
+    ...injected,
+    detail: `${injected.detail}, then ${cluster.runsOtherVersion(victim) ? 'the other' : 'this'} version`,
+  };
+};
+
+const startMsMax = 3000;
+
+/** Cuts the power of all victims at once, and in every third case once more while they start. */
+export const cutReplicaPower: Inject = async ({ cluster, victims, planned }) => {
+  const cut = (): Promise<unknown> => Promise.all(victims.map((name) => cluster.cutPower(name)));
+  const start = (): void => victims.forEach((name) => cluster.start(name));
+  const againMs = planned.strength < 1 / 3 ? Math.round(3 * planned.strength * startMsMax) : undefined;
+  await cut();
+  if (againMs !== undefined) {
+    start();
+    await sleep(againMs);
+    await cut();
+  }
+  return {
+    detail: `unsynced data lost${againMs === undefined ? '' : `, and again ${againMs} ms into the start`}`,
+    heal: async () => {
+      start();
       return undefined;
     },
   };

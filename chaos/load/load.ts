@@ -3,6 +3,7 @@ import type { Random } from '../../base/random.ts';
 import type { StatusResponse } from '../../proto/etcd-types.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { Activity } from './activity.ts';
+import { AuthLoadClient, enableAuth } from './auth-load.ts';
 import { prefix } from './draw-request.ts';
 import { EtcdLoadClient } from './etcd-load.ts';
 import { collection, configMap, KubeRecorder, namespace, viewOf } from './kube-recorder.ts';
@@ -22,6 +23,8 @@ export interface LoadOptions {
   readonly clients: number;
   /** the mean pause between two calls of one client */
   readonly periodMs: number;
+  /** turns the store's authentication on, and adds a client that changes rights */
+  readonly auth: boolean;
 }
 
 const etcdWatchers = 3;
@@ -47,6 +50,7 @@ export class Load {
   readonly recorder = new Recorder();
   readonly kube = new KubeRecorder(this.activity);
   readonly truth: TruthWatch;
+  readonly auth: AuthLoadClient | undefined;
   readonly #options: LoadOptions;
   readonly #names = new Set<string>();
   readonly #running: Running[] = [];
@@ -59,10 +63,12 @@ export class Load {
     this.#options = options;
     this.truth = new TruthWatch(options.cluster, fromRevision, () => this.recorder.now());
     this.#watching.push(begin(this.truth));
+    this.auth = options.auth ? new AuthLoadClient(options.cluster, options.random) : undefined;
   }
 
   static async start(options: LoadOptions): Promise<Load> {
     const { cluster } = options;
+    if (options.auth) await enableAuth(cluster);
     const store = new StoreClient(cluster.layout, cluster.layout.replicas[0]!);
     const status = await store.call<StatusResponse>('Maintenance/Status', {}, 5000);
     store.close();
@@ -78,6 +84,7 @@ export class Load {
     const { cluster, random, clients, periodMs } = this.#options;
     const context = { cluster, recorder: this.recorder, activity: this.activity, random };
     for (let n = 1; n <= clients; n++) this.#running.push(begin(new EtcdLoadClient(context, n, periodMs)));
+    if (this.auth !== undefined) this.#running.push(begin(this.auth));
     this.#etcdWatchers = Array.from({ length: etcdWatchers }, (_, i) => new WatchLoadClient(context, clients + i + 1));
     this.#watching.push(...this.#etcdWatchers.map(begin));
   }

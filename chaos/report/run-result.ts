@@ -30,6 +30,8 @@ export interface RunResult {
     readonly kubeIncrements: number;
     readonly kubeEvents: number;
     readonly kubeGaps: number;
+    /** answers that were compared with a user's rights; absent without authentication */
+    readonly authAnswers?: number;
     readonly checkMs: number;
   };
   /** the errors of failed calls, the most frequent first */

@@ -1,4 +1,5 @@
 import type { RunResult } from './run-result.ts';
+import { counted } from '../../base/counted.ts';
 
 const seconds = (ms: number): string => (ms < 10_000 ? `${(ms / 1000).toFixed(2)} s` : `${(ms / 1000).toFixed(0)} s`);
 const percent = (share: number): string => `${(share * 100).toFixed(share > 0.995 ? 2 : 1)} %`;
@@ -19,7 +20,7 @@ export function textReport(result: RunResult): string {
   const { checked, violations, faultSummary } = result;
   const lines = [
     '',
-    `${result.scenario}, seed ${result.seed}: ${result.replicas} replicas, ${seconds(result.durationMs)}, ` +
+    `${result.scenario}, seed ${result.seed}: ${counted(result.replicas, 'replica')}, ${seconds(result.durationMs)}, ` +
       `${result.faults.length} faults, ${result.leaderChanges} leader changes`,
     '',
     apiLine(result, 'etcd'),
@@ -36,6 +37,7 @@ export function textReport(result: RunResult): string {
       `${checked.revisions} revisions, ${checked.watches} watches with ${checked.watchEvents} events;`,
     `  ${checked.kubeWrites} writes, ${checked.kubeReads} reads, ${checked.kubeIncrements} increments and ` +
       `${checked.kubeEvents} watch events of the Kubernetes API (${checked.kubeGaps} watches had to list again)`,
+    ...(checked.authAnswers === undefined ? [] : [`  ${checked.authAnswers} answers to a user whose rights change`]),
     '',
     violations.length === 0 ? '  No violations.' : `  ${violations.length} VIOLATIONS:`,
     ...violations.map(({ checker, text }) => `  - ${checker}: ${text.replaceAll('\n', '\n    ')}`),

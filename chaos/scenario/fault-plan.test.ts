@@ -34,6 +34,8 @@ for (const name of scenarioNames) {
 void t.test('planFaults draws only faults that are possible with the number of replicas', (t) => {
   const faults = first(200, scenarioOf('partition'), 3, seededRandom(3)).map((step) => step.fault);
   t.notOk(faults.includes('split'));
+  const alone = first(200, scenarioOf('replace'), 1, seededRandom(3)).map((step) => step.fault);
+  t.strictSame([...new Set(alone)], ['kill']);
   t.end();
 });
 

@@ -30,14 +30,18 @@ function weighted(random: Random, weights: readonly [FaultName, number][]): Faul
   return weights.at(-1)?.[0];
 }
 
+/** Returns the scenario's faults that fit the number of replicas, with their weights. */
+export const possibleFaults = ({ weights }: Scenario, replicas: number): [FaultName, number][] =>
+  (Object.entries(weights) as [FaultName, number][]).filter(
+    ([name]) => replicas >= (faultKindOf(name).replicasMin ?? 1),
+  );
+
 /**
  * Yields the faults of a scenario without an end. Equal seeds give equal plans. Each kind comes once before any comes
  * again, so that a short run covers as many as possible. Then the weights decide.
  */
 export function* planFaults(scenario: Scenario, replicas: number, random: Random): Generator<PlannedFault, void> {
-  const all = (Object.entries(scenario.weights) as [FaultName, number][]).filter(
-    ([name]) => replicas >= (faultKindOf(name).replicasMin ?? 3),
-  );
+  const all = possibleFaults(scenario, replicas);
   if (all.length === 0) return;
   let unseen = [...all];
   for (let number = 1; ; number++) {
@@ -52,7 +56,7 @@ export function* planFaults(scenario: Scenario, replicas: number, random: Random
       strength: random.next(),
       gapMs: between(random, scenario.gapMs),
       durationMs: between(random, faultKindOf(fault).durationMs),
-      overlaps: random.next() < scenario.overlapChance,
+      overlaps: random.next() < scenario.overlapChance && replicas > 1,
     };
   }
 }

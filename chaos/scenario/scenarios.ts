@@ -25,15 +25,19 @@ const networkFaults = {
 } as const;
 const diskFaults = { 'slow-disk': 4, 'failing-disk': 3, 'full-disk': 3 } as const;
 const corruptionFaults = { 'torn-log': 2, 'flipped-log': 2, 'flipped-snapshot': 2, 'torn-snapshot': 2 } as const;
+const maintenanceFaults = { compact: 2, defrag: 1, 'crash-in-compact': 3, 'crash-in-defrag': 3 } as const;
 
 export const scenarios = {
   mixed: {
-    text: 'all kinds of faults, sometimes two at a time',
+    text: 'all faults of replicas that need no root, sometimes two at a time',
     weights: {
       ...processFaults,
       ...networkFaults,
       ...diskFaults,
       ...corruptionFaults,
+      ...maintenanceFaults,
+      damage: 2,
+      overload: 2,
       'clock-jump': 4,
       'restart-all': 2,
       replace: 2,
@@ -72,10 +76,31 @@ export const scenarios = {
   },
   corruption: {
     text: 'corrupt the log and the snapshots of a stopped replica',
-    weights: corruptionFaults,
+    weights: { ...corruptionFaults, damage: 2 },
     leaderChance: 0.3,
     overlapChance: 0,
     gapMs: [1500, 3000],
+  },
+  maintenance: {
+    text: 'compact and defragment, and crash in the middle of both',
+    weights: maintenanceFaults,
+    leaderChance: 0.5,
+    overlapChance: 0.2,
+    gapMs: [1000, 3000],
+  },
+  power: {
+    text: 'cut the power of one replica or all, which then lose what they have not synced (Linux, as root)',
+    weights: { 'power-cut': 3, 'power-cut-all': 3, compact: 1, defrag: 1, partition: 1 },
+    leaderChance: 0.5,
+    overlapChance: 0.3,
+    gapMs: [1000, 3000],
+  },
+  overload: {
+    text: 'send far more calls than the cluster can answer, and check that it recovers',
+    weights: { overload: 3, compact: 1, kill: 1 },
+    leaderChance: 0.5,
+    overlapChance: 0,
+    gapMs: [2000, 4000],
   },
   clock: {
     text: 'move the wall clock of a replica forward and back, by seconds or hours',
@@ -126,4 +151,13 @@ export const scenarioOf = (name: ScenarioName): Scenario => scenarios[name];
 /** True if the cluster needs nodes with real containers. */
 export const hitsNodes = ({ weights }: Scenario): boolean =>
   (Object.keys(weights) as FaultName[]).some((name) => faultKindOf(name).hits === 'node');
+export const cutsPower = ({ weights }: Scenario): boolean =>
+  (Object.keys(weights) as FaultName[]).some((name) => faultKindOf(name).cutsPower === true);
+
+/** Returns the scenario for mixed versions, in which every fifth fault changes the version of a replica. */
+export function withVersionChanges(scenario: Scenario): Scenario {
+  const sum = Object.values(scenario.weights).reduce((all, weight) => all + weight, 0);
+  return { ...scenario, weights: { ...scenario.weights, 'change-version': sum / 4 || 1 } };
+}
+
 export const scenarioNames = Object.keys(scenarios) as ScenarioName[];

@@ -12,9 +12,14 @@ export function registerChaosCommand(program: Command): void {
     .option('--scenario <name>', 'which faults to inject (see below)', 'mixed')
     .option('--duration <time>', 'length of the run, such as 30s, 5m or 1h', '60s')
     .option('--seed <number>', 'the same seed repeats the same sequence of faults (default: random)')
-    .option('--replicas <n>', 'number of control plane replicas: 3 or 5', '3')
+    .option('--replicas <n>', 'number of control plane replicas: 1, 3 or 5', '3')
     .option('--clients <n>', 'number of etcd API clients; five more use the Kubernetes API', '5')
     .option('--period <time>', 'average pause between two calls of a client', '25ms')
+    .option('--auth', "turn the store's authentication on, and change a user's rights all the time")
+    .option(
+      '--mix-with <version>',
+      'let replicas change between this version and another: the folder of its package, or a commit of this checkout',
+    )
     .option('--report <dir>', 'write report.html, report.json and timeline.svg to this directory')
     .option(
       '--data-dir <dir>',

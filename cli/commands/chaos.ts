@@ -11,6 +11,7 @@ import type { ChaosOptions, ChaosOutcome } from '../../chaos/run-chaos.ts';
 import { scenarioNames } from '../../chaos/scenario/scenarios.ts';
 import type { ScenarioName } from '../../chaos/scenario/scenarios.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { colors as pc } from '../colors.ts';
 
 /** The exit code if the test could not run. 1 means violations. */
@@ -23,6 +24,8 @@ export interface ChaosFlags {
   readonly replicas: string;
   readonly clients: string;
   readonly period: string;
+  readonly auth?: boolean;
+  readonly mixWith?: string;
   readonly report?: string;
   readonly dataDir?: string;
 }
@@ -83,9 +86,11 @@ function optionsOf(flags: ChaosFlags, signal: AbortSignal): ChaosOptions {
   const durationMs = timeOf('--duration', flags.duration, 5000, 86_400_000);
   const seed =
     flags.seed === undefined ? 1 + systemRandom.below(999_999) : wholeNumber('--seed', flags.seed, 0, 2 ** 31);
-  const replicas = wholeNumber('--replicas', flags.replicas, 3, 5);
-  if (replicas === 4) refuse('--replicas must be 3 or 5: four replicas survive no more failures than three');
-  const load = `--clients ${flags.clients} --period ${flags.period}`;
+  const replicas = wholeNumber('--replicas', flags.replicas, 1, 5);
+  if (replicas % 2 === 0) refuse('--replicas must be 1, 3 or 5: one more replica survives no more failures');
+  const { auth = false, mixWith } = flags;
+  const more = `${auth ? ' --auth' : ''}${mixWith === undefined ? '' : ` --mix-with ${shellQuote(mixWith)}`}`;
+  const load = `--clients ${flags.clients} --period ${flags.period}${more}`;
   return {
     scenario,
     durationMs,
@@ -93,6 +98,8 @@ function optionsOf(flags: ChaosFlags, signal: AbortSignal): ChaosOptions {
     replicas,
     clients: wholeNumber('--clients', flags.clients, 1, 100),
     periodMs: timeOf('--period', flags.period, 1, 60_000),
+    auth,
+    mixWith,
     dataDir: dataDirFor(flags),
     command: `kuorum chaos --scenario ${scenario} --duration ${flags.duration} --seed ${seed} --replicas ${replicas} ${load}`,
     progress: (line) => print(pc.dim(line)),

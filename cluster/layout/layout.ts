@@ -50,6 +50,8 @@ export interface Layout {
   readonly nodes: readonly NodePlace[];
   /** many simulated nodes that share one process. `nodes` is empty then */
   readonly fleet: readonly Pick<NodePlace, 'name' | 'podCidr'>[];
+  /** the program file of components that run another version, which is not saved */
+  readonly programs?: Readonly<Record<string, string | undefined>>;
   /** additional environment for each component, which is not saved */
   readonly environment?: Readonly<Record<string, Readonly<Record<string, string | undefined>>>>;
 }

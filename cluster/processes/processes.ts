@@ -105,7 +105,8 @@ function heapFlagsOf(component: string): readonly string[] {
 }
 
 export function programOf(layout: Layout, component: string): ComponentProgram {
-  const { file, flags } = ownProgram();
+  const other = layout.programs?.[component];
+  const { file, flags } = other === undefined ? ownProgram() : { file: other, flags: [] };
   return {
     words: [
       process.execPath,

@@ -1,0 +1,41 @@
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { ownProgram } from '../../cluster/layout/own-program.ts';
+
+const run = promisify(execFile);
+
+/** Puts a commit of this checkout into `folder`. It uses this checkout's packages, so it needs no network. */
+async function unpackCommit(commit: string, folder: string): Promise<void> {
+  const checkout = dirname(dirname(ownProgram().file));
+  if (!existsSync(join(checkout, '.git')))
+    throw new Error('it is no folder, and commits need a git checkout of Kuorum');
+  const archive = `${folder}.tar`;
+  mkdirSync(folder, { recursive: true });
+  try {
+    await run('git', ['-C', checkout, 'archive', '--output', archive, '--end-of-options', commit]);
+    await run('tar', ['-xf', archive, '-C', folder]);
+  } finally {
+    rmSync(archive, { force: true });
+  }
+  symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
+}
+
+/** Returns the program file of another Kuorum: the folder of its package or checkout, or a commit, which it builds in `buildDir`. */
+export async function otherVersion(version: string, buildDir: string): Promise<string> {
+  const folder = existsSync(version) ? resolve(version) : buildDir;
+  try {
+    if (folder === buildDir) await unpackCommit(version, folder);
+    const command = ['kuorum.cjs', 'kuorum.mjs'].map((name) => join(folder, 'bin', name)).find(existsSync);
+    if (command === undefined) throw new Error(`${folder} has no bin/kuorum.cjs`);
+    // a checkout builds itself at its first command
+    const env = { ...process.env, KUORUM_NO_BUILD: undefined };
+    await run(process.execPath, [command, 'component', '--help'], { env });
+    const bundle = join(folder, 'bin', 'run-bundle.cjs');
+    return existsSync(bundle) ? bundle : command;
+  } catch (error) {
+    throw new UserError(`--mix-with ${version}: ${messageOf(error).trim()}`, 2, { cause: error });
+  }
+}

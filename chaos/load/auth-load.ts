@@ -1,0 +1,106 @@
+import { sleep } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { Random } from '../../base/random.ts';
+import { describeMember } from '../../cluster/status/describe.ts';
+import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
+import { StoreClient } from '../cluster/store-client.ts';
+import { bytesOf } from './etcd-wire.ts';
+
+const callTimeoutMs = 2000;
+const setUpTimeoutMs = 30_000;
+const roundPauseMs = 1000;
+const user = { name: 'chaos', password: 'chaos' };
+/** the name in the certificate of the API servers and of the other clients */
+const certificateUser = 'kube-apiserver-etcd-client';
+const readWrite = 2;
+
+/** Turns the store's authentication on. Clients with the API servers' certificate keep all rights. */
+export async function enableAuth({ layout }: ChaosCluster): Promise<void> {
+  const client = new StoreClient(layout, layout.replicas[0]!);
+  const call = (method: string, request: object): Promise<object> =>
+    client.call(`Auth/${method}`, request, setUpTimeoutMs);
+  try {
+    for (const name of ['root', user.name]) await call('RoleAdd', { name });
+    await call('UserAdd', user);
+    await call('UserGrantRole', { user: user.name, role: user.name });
+    for (const name of ['root', certificateUser]) {
+      await call('UserAdd', { name, options: { noPassword: true } });
+      await call('UserGrantRole', { user: name, role: 'root' });
+    }
+    await call('AuthEnable', {});
+  } finally {
+    client.close();
+  }
+}
+
+/**
+ * Grants a user access to a key, and revokes it again. After each acknowledged change, the user writes or reads the key with a token at
+ * any replica, which must obey the change. Each round has its own key, so a call without an answer cannot disturb later rounds.
+ */
+export class AuthLoadClient {
+  readonly problems: string[] = [];
+  /** the number of answers that were compared with the user's rights */
+  checked = 0;
+  readonly #cluster: ChaosCluster;
+  readonly #random: Random;
+  readonly #clients: readonly StoreClient[];
+  #token: string | undefined;
+  #stopped = false;
+
+  constructor(cluster: ChaosCluster, random: Random) {
+    this.#cluster = cluster;
+    this.#random = random;
+    this.#clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));
+  }
+
+  async run(): Promise<void> {
+    for (let round = 1; !this.#stopped; round++) {
+      await this.#round(`auth/${round}`).catch(() => {}); // a fault hit a change, so the rights are unknown
+      await sleep(roundPauseMs);
+    }
+    for (const client of this.#clients) client.close();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  /** Checks at the end that all members have the same users and roles, and that authentication is still on. */
+  async compareMembers(): Promise<string[]> {
+    const { layout } = this.#cluster;
+    const answers = layout.replicas.map((replica) => describeMember(layout, replica, setUpTimeoutMs).catch(() => []));
+    const members = (await Promise.all(answers)).flat();
+    const differs = ({ auth }: (typeof members)[number]): boolean =>
+      !auth.enabled || members.some((other) => other.auth.revision === auth.revision && other.auth.hash !== auth.hash);
+    return members.filter(differs).map(({ name, auth }) => `${name} has other users or roles: ${JSON.stringify(auth)}`);
+  }
+
+  #any(): StoreClient {
+    return this.#clients[this.#random.below(this.#clients.length)]!;
+  }
+
+  async #round(name: string): Promise<void> {
+    const key = bytesOf(name);
+    this.#token ??= (await this.#any().call<{ token: string }>('Auth/Authenticate', user, callTimeoutMs)).token;
+    const perm = { permType: readWrite, key };
+    await this.#any().call('Auth/RoleGrantPermission', { name: user.name, perm }, callTimeoutMs);
+    await this.#access(name, true);
+    await this.#any().call('Auth/RoleRevokePermission', { role: user.name, key }, callTimeoutMs);
+    await this.#access(name, false);
+  }
+
+  async #access(key: string, isGranted: boolean): Promise<void> {
+    if (this.#token === undefined) return; // without a token, the certificate would give all rights
+    const client = this.#any();
+    const method = this.#random.below(2) === 0 ? 'KV/Put' : 'KV/Range';
+    const error = await client
+      .call(method, { key: bytesOf(key) }, callTimeoutMs, { token: this.#token })
+      .then(() => undefined, messageOf);
+    if (error?.includes('invalid auth token') === true) this.#token = undefined;
+    if (error !== undefined && !error.includes('permission denied')) return;
+    this.checked++;
+    if (isGranted === (error === undefined)) return;
+    const wrong = isGranted ? 'denied after the grant' : 'allowed after the revocation';
+    this.problems.push(`${method} of ${key} at ${client.member} was ${wrong} had been acknowledged`);
+  }
+}
