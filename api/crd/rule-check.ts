@@ -1,20 +1,20 @@
 /** Checks a definition's CEL rules: each must compile, and may use the old value only where it exists. */
 import { shapeOf } from '../cel/schema-shape.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';
-import { goQuote, GoSyntax } from '../meta/go-text.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
 import type { CostCheck } from './rule-cost.ts';
 import { embedded, validations, type ValidationRule } from './schema-props.ts';
 import type { RuleCheck } from './validate-schema.ts';
 
-/** `%#v` of a rule */
-function goRule({ rule, message = '', messageExpression = '', fieldPath = '' }: ValidationRule): GoSyntax {
-  return new GoSyntax(
-    `apiextensions.ValidationRule{Rule:${goQuote(rule)}, Message:${goQuote(message)}, ` +
-      `MessageExpression:${goQuote(messageExpression)}, Reason:(*apiextensions.FieldValueErrorReason)(nil), ` +
-      `FieldPath:${goQuote(fieldPath)}, OptionalOldSelf:(*bool)(nil)}`,
-  );
-}
+/** A rule as Go prints it. */
+const goRule = (rule: ValidationRule): object => ({
+  Rule: rule.rule,
+  Message: rule.message ?? '',
+  MessageExpression: rule.messageExpression ?? '',
+  Reason: rule.reason ?? null,
+  FieldPath: rule.fieldPath ?? '',
+  OptionalOldSelf: rule.optionalOldSelf ?? null,
+});
 
 /** Returns a function that checks the rules of a schema and records their costs. */
 export function checkRules(costs: CostCheck): RuleCheck {

@@ -1,5 +1,4 @@
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
-import { goStrings } from '../meta/go-text.ts';
 import { isDns1035Label, isDns1123Subdomain, isPortNumber } from '../meta/names.ts';
 import type { CustomResourceConversion, ServiceReference, WebhookClientConfig } from '../types/apiextensions-v1.ts';
 
@@ -116,7 +115,7 @@ function validateReviewVersions(versions: readonly string[], path: string, needs
     else errors.push(...isDns1035Label(version).map((message) => invalid(at, version, message)));
   }
   if (needsKnown && !versions.some((version) => reviewVersions.includes(version))) {
-    errors.push(invalid(path, goStrings(versions), 'must include at least one of v1, v1beta1'));
+    errors.push(invalid(path, versions, 'must include at least one of v1, v1beta1'));
   }
   return errors;
 }

@@ -1,7 +1,6 @@
 /** Validates CustomResourceDefinitions with the errors of Kubernetes' apiextensions server. */
 import { deepEqual } from '../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
-import { goStrings, GoSyntax } from '../meta/go-text.ts';
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain, type NameCheck } from '../meta/names.ts';
 import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../types/apiextensions-v1.ts';
@@ -112,19 +111,11 @@ function validateScope(scope: string): FieldError[] {
 const isShared = (versions: readonly Version[], of: (version: Version) => unknown): boolean =>
   versions.every((version) => deepEqual(of(version) ?? null, of(versions[0] as Version) ?? null));
 
-/** The versions in Go's syntax for errors, which show only the names. */
-function goVersions(versions: readonly Version[]): GoSyntax {
-  const type = 'apiextensions.CustomResourceDefinitionVersion';
-  const texts = versions.map(
-    ({ name, served, storage, deprecated = false }) =>
-      `${type}{Name:${JSON.stringify(name)}, Served:${served}, Storage:${storage}, Deprecated:${deprecated}, ` +
-      'DeprecationWarning:(*string)(nil), Schema:(*apiextensions.CustomResourceValidation)(nil), ' +
-      'Subresources:(*apiextensions.CustomResourceSubresources)(nil), ' +
-      'AdditionalPrinterColumns:[]apiextensions.CustomResourceColumnDefinition(nil), ' +
-      'SelectableFields:[]apiextensions.SelectableField(nil)}',
-  );
-  return new GoSyntax(versions.length === 0 ? `[]${type}(nil)` : `[]${type}{${texts.join(', ')}}`);
-}
+/** The versions as errors show them, without their long schemas. */
+const goVersions = (versions: readonly Version[]): object[] | null =>
+  versions.length === 0
+    ? null
+    : versions.map(({ name, served, storage }) => ({ Name: name, Served: served, Storage: storage }));
 
 function validateVersions({ spec: { versions } }: Definition, old: Definition | undefined): FieldError[] {
   const errors = versions.flatMap((version, i) => validateVersion(version, i, versions, old));
@@ -267,10 +258,10 @@ function validateConverting({ spec }: Definition, old: Definition | undefined): 
 function validateStoredVersions({ spec, status }: Definition): FieldError[] {
   const path = 'status.storedVersions';
   const stored = status?.storedVersions ?? [];
-  if (stored.length === 0) return [invalid(path, goStrings(stored), 'must have at least one stored version')];
+  if (stored.length === 0) return [invalid(path, stored, 'must have at least one stored version')];
   const errors = spec.versions
     .filter(({ storage, name }) => storage && !stored.includes(name))
-    .map(({ name }) => invalid(path, goStrings(stored), `must have the storage version ${name}`));
+    .map(({ name }) => invalid(path, stored, `must have the storage version ${name}`));
   for (const [i, name] of stored.entries()) {
     if (spec.versions.some((version) => version.name === name)) continue;
     const why =

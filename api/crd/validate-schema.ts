@@ -1,6 +1,5 @@
 /** Validates a definition's schema, except for its structure: types, extensions, rules. */
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
-import { goStrings } from '../meta/go-text.ts';
 import { findField } from './field-path.ts';
 import {
   additionalOf,
@@ -207,12 +206,12 @@ function keyErrors(keys: readonly string[], items: SchemaProps, path: string): F
   for (const [i, key] of keys.entries()) {
     const property = items.properties?.[key];
     if (property === undefined) {
-      errors.push(invalid(at, goStrings(keys), 'entries must all be names of item properties'));
+      errors.push(invalid(at, keys, 'entries must all be names of item properties'));
     } else if (property.type === 'array' || property.type === 'object') {
       const why = `must be a scalar type if parent array's ${listType} is map`;
       errors.push(invalid(`${path}.items.properties[${key}].type`, items.type, why));
     }
-    if (keys.indexOf(key) < i) errors.push(invalid(at, goStrings(keys), 'must not contain duplicate entries'));
+    if (keys.indexOf(key) < i) errors.push(invalid(at, keys, 'must not contain duplicate entries'));
   }
   return errors;
 }

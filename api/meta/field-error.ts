@@ -1,5 +1,6 @@
 /** Errors of single fields with the texts of Kubernetes' field package. */
-import { goQuote, GoSyntax } from './go-text.ts';
+import { isObject } from './clone.ts';
+import { goJson, goQuote } from './go-text.ts';
 
 export type FieldErrorType =
   | 'FieldValueNotFound'
@@ -18,7 +19,7 @@ export interface FieldError {
   readonly type: FieldErrorType;
   /** e.g. `spec.containers[0].name` */
   readonly field: string;
-  /** without it, the message shows no value */
+  /** absent or `omitValue`: the message shows no value */
   readonly badValue?: unknown;
   readonly detail: string;
 }
@@ -44,11 +45,13 @@ const withoutValue = new Set<FieldErrorType>([
   'InternalError',
 ]);
 
+export const omitValue = Symbol('omitValue');
+
 export const required = (field: string, detail = ''): FieldError => ({ type: 'FieldValueRequired', field, detail });
 export const invalid = (field: string, badValue: unknown, detail: string): FieldError => ({
   type: 'FieldValueInvalid',
   field,
-  badValue,
+  badValue: badValue ?? null,
   detail,
 });
 export const duplicate = (field: string, badValue: unknown): FieldError => ({
@@ -87,16 +90,24 @@ export const tooMany = (field: string, actual: number, max: number): FieldError 
   detail: `must have at most ${max} ${max === 1 ? 'item' : 'items'}`,
 });
 
+/** Go writes the keys of maps in order. Maps of strings are labels and the like; structs rarely look like that. */
+function withSortedMaps(value: unknown): unknown {
+  if (!isObject(value)) return value;
+  const entries = Object.entries(value);
+  const isMap = entries.every(([key, item]) => typeof item === 'string' && !/^[A-Z]/.test(key));
+  return Object.fromEntries(
+    isMap ? entries.sort(([a], [b]) => (a < b ? -1 : 1)) : entries.map(([key, item]) => [key, withSortedMaps(item)]),
+  );
+}
+
 function valueText(value: unknown): string {
-  if (value instanceof GoSyntax) return value.text;
   if (typeof value === 'string') return goQuote(value);
-  if (typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint') return String(value);
-  return JSON.stringify(value) ?? 'null';
+  return typeof value === 'bigint' ? String(value) : goJson(withSortedMaps(value));
 }
 
 /** The message without the field: `Invalid value: -1: must be greater than or equal to 0` */
 export function errorBody(error: FieldError): string {
-  const showsValue = !withoutValue.has(error.type) && error.badValue !== undefined;
+  const showsValue = !withoutValue.has(error.type) && error.badValue !== undefined && error.badValue !== omitValue;
   const head = showsValue ? `${words[error.type]}: ${valueText(error.badValue)}` : words[error.type];
   return error.detail === '' ? head : `${head}: ${error.detail}`;
 }

@@ -3,7 +3,7 @@ import type { ObjectMeta, OwnerReference } from '../types/meta-v1.ts';
 import { semanticEqual } from './deep-equal.ts';
 import { forbidden, invalid, required, tooLong } from './field-error.ts';
 import type { FieldError } from './field-error.ts';
-import { goQuote, goStrings } from './go-text.ts';
+import { goQuote } from './go-text.ts';
 import { validateLabels } from './labels.ts';
 import { byteLength, isDns1123Label, isQualifiedName } from './names.ts';
 import type { NameCheck } from './names.ts';
@@ -14,7 +14,7 @@ export const annotationsBytesMax = 256 * 1024;
 export const fieldManagerLengthMax = 128;
 
 export function validateImmutable(value: unknown, old: unknown, path: string, shown: unknown = value): FieldError[] {
-  return semanticEqual(value, old) ? [] : [invalid(path, shown ?? '', fieldImmutable)];
+  return semanticEqual(value, old) ? [] : [invalid(path, shown === undefined ? '' : shown, fieldImmutable)];
 }
 
 export const validateNonnegative = (value: number | undefined, path: string): FieldError[] =>
@@ -94,7 +94,7 @@ function validateMetaFinalizers(finalizers: string[] | undefined, path: string):
   const errors = (finalizers ?? []).flatMap((f) => isQualifiedName(f).map((message) => invalid(path, f, message)));
   if (finalizers?.includes('orphan') && finalizers.includes('foregroundDeletion')) {
     const why = 'finalizer orphan and foregroundDeletion cannot be both set';
-    errors.push(invalid(path, goStrings(finalizers), why));
+    errors.push(invalid(path, finalizers, why));
   }
   return errors;
 }
@@ -173,7 +173,7 @@ export function validateObjectMetaUpdate(
   if (old.deletionTimestamp) {
     const extra = addedFinalizers(of, old);
     if (extra.length > 0) {
-      const why = `no new finalizers can be added if the object is being deleted, found new finalizers ${goStrings(extra).text}`;
+      const why = `no new finalizers can be added if the object is being deleted, found new finalizers []string{${extra.map(goQuote).join(', ')}}`;
       errors.push(forbidden(`${path}.finalizers`, why));
     }
   }

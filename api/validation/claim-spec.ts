@@ -1,6 +1,5 @@
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
-import { GoSyntax } from '../meta/go-text.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../meta/names.ts';
 import { parseQuantity } from '../meta/quantity.ts';
@@ -40,7 +39,7 @@ function validateSources({ dataSource, dataSourceRef }: PersistentVolumeClaimSpe
   if (dataSourceRef) errors.push(...validateSource(dataSourceRef, `${path}.dataSourceRef`));
   if (!dataSource || !dataSourceRef) return errors;
   // a real server shows the field here as it writes such paths down: empty
-  const shown = new GoSyntax('{}');
+  const shown = {};
   if (dataSourceRef.namespace) {
     return [...errors, invalid(path, shown, 'may not be specified when dataSourceRef.namespace is specified')];
   }

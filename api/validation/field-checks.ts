@@ -1,7 +1,6 @@
 /** Checks that many kinds share. Paths are texts: `spec.containers[0].name`. */
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
-import { goIntOrString } from '../meta/go-text.ts';
 import {
   isDns1123Label,
   isDns1123Subdomain,
@@ -72,7 +71,7 @@ export function domainPrefixedPath(path: string, value: string | undefined): Fie
 
 /** A count, or a part of the whole like `25%`; not negative. */
 export function intOrPercent(path: string, value: number | string | undefined): FieldError[] {
-  if (typeof value === 'string') return isPercent(value).map((m) => invalid(path, goIntOrString(value), m));
+  if (typeof value === 'string') return isPercent(value).map((m) => invalid(path, value, m));
   return (value ?? 0) < 0 ? [invalid(path, value, 'must be greater than or equal to 0')] : [];
 }
 

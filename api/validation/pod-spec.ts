@@ -1,7 +1,6 @@
 /** Pod specs, of pods and of templates. */
 import { duplicate, forbidden, invalid, required, tooLong } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
-import { goStrings } from '../meta/go-text.ts';
 import { validateIp } from '../meta/ip.ts';
 import { validateLabels } from '../meta/labels.ts';
 import { isDns1123Subdomain, isDns1123SubdomainWithUnderscore, isInRange } from '../meta/names.ts';
@@ -37,16 +36,16 @@ function validateDns(spec: PodSpec, path: string): FieldError[] {
   const { nameservers = [], searches = [], options = [] } = config;
   if (nameservers.length > nameserversMax) {
     const why = `must not have more than ${nameserversMax} nameservers`;
-    errors.push(invalid(`${at}.nameservers`, goStrings(nameservers), why));
+    errors.push(invalid(`${at}.nameservers`, nameservers, why));
   }
   errors.push(...each(nameservers, `${at}.nameservers`, (server, serverAt) => validateIp(server, serverAt)));
   if (searches.length > searchPathsMax) {
     const why = `must not have more than ${searchPathsMax} search paths`;
-    errors.push(invalid(`${at}.searches`, goStrings(searches), why));
+    errors.push(invalid(`${at}.searches`, searches, why));
   }
   if (searches.join(' ').length > searchListLengthMax) {
     const why = `must not have more than ${searchListLengthMax} characters (including spaces) in the search list`;
-    errors.push(invalid(`${at}.searches`, goStrings(searches), why));
+    errors.push(invalid(`${at}.searches`, searches, why));
   }
   for (const [i, search] of searches.entries()) {
     const name = search.replace(/\.$/, '');

@@ -1,7 +1,6 @@
 /** Validates projected volumes that hold certificates of the cluster. */
 import { invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
-import { goLabelSelector } from '../meta/go-text.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../types/core-v1.ts';
@@ -29,7 +28,7 @@ export function validateTrustBundle(bundle: ClusterTrustBundleProjection, path: 
     }
     if (labelSelector) {
       const why = 'labelSelector must be unset if name is specified';
-      errors.push(invalid(`${path}.labelSelector`, goLabelSelector(labelSelector), why));
+      errors.push(invalid(`${path}.labelSelector`, labelSelector, why));
     }
   } else if (signerName === undefined) {
     errors.push(required(path, 'either name or signerName must be specified'));

@@ -1,7 +1,6 @@
 /** Kinds of storage that a pod or a PersistentVolume names. Each check gets the source and its path. */
 import { invalid, notSupported, required, tooLong } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
-import { goStrings } from '../meta/go-text.ts';
 import { isDns1123Subdomain, nameIsDnsSubdomain, rangeMessage } from '../meta/names.ts';
 import type * as core from '../types/core-v1.ts';
 import { dnsLabel, dnsSubdomain, named, noBacksteps, requiredText } from './field-checks.ts';
@@ -156,7 +155,7 @@ export function validateFc(source: core.FCVolumeSource, path: string): FieldErro
   }
   if (targetWWNs.length > 0 && wwids.length > 0) {
     const why = 'targetWWNs and wwids can not be specified simultaneously';
-    errors.push(invalid(`${path}.targetWWNs`, goStrings(targetWWNs), why));
+    errors.push(invalid(`${path}.targetWWNs`, targetWWNs, why));
   }
   if (targetWWNs.length === 0) return errors;
   if (lun === undefined) errors.push(required(`${path}.lun`, 'lun is required if targetWWNs is specified'));

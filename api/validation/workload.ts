@@ -1,7 +1,6 @@
 /** Validates the selector of a workload and its match with the template. */
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
-import { goLabelSelector, goStringMap } from '../meta/go-text.ts';
 import { matcherOfSelector, validateLabelSelector } from '../meta/labels.ts';
 import { validateNonnegative } from '../meta/object-meta.ts';
 import type { PodTemplateSpec } from '../types/core-v1.ts';
@@ -20,7 +19,7 @@ export function validateSelectorAndTemplate(
   else errors.push(...validateLabelSelector(selector, at), ...refuseEmptySelector(selector, at, 'deployment'));
   // what cannot be made a matcher keeps the template from being looked at
   if (validateLabelSelector(selector, at).length > 0) {
-    return [...errors, invalid(at, goLabelSelector(selector), 'invalid label selector')];
+    return [...errors, invalid(at, selector, 'invalid label selector')];
   }
   return [
     ...errors,
@@ -32,7 +31,7 @@ export function validateSelectorAndTemplate(
 
 export function refuseEmptySelector(selector: LabelSelector, path: string, kind: string): FieldError[] {
   const size = Object.keys(selector.matchLabels ?? {}).length + (selector.matchExpressions ?? []).length;
-  return size > 0 ? [] : [invalid(path, goLabelSelector(selector), `empty selector is invalid for ${kind}`)];
+  return size > 0 ? [] : [invalid(path, selector, `empty selector is invalid for ${kind}`)];
 }
 
 /** The pods of the template must be those that the selector finds; an empty selector finds all. */
@@ -48,7 +47,7 @@ export function validateTemplateLabels(
 }
 
 export const labelsDoNotMatch = (labels: Record<string, string> | undefined, path: string): FieldError =>
-  invalid(`${path}.metadata.labels`, goStringMap(labels), '`selector` does not match template `labels`');
+  invalid(`${path}.metadata.labels`, labels, '`selector` does not match template `labels`');
 
 /** Pods of controllers that keep a number of them running may not end. */
 export function validateRunsForever(template: PodTemplateSpec | undefined, path: string, kind: string): FieldError[] {

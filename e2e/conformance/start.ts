@@ -10,23 +10,14 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  closeSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
 import { anyDecimal, goDurationMs } from '../../base/go-duration.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import { startCluster } from '../testing/local-cluster.ts';
 import { findPeer } from '../testing/peers.ts';
 import { buildHydrophoneImages, hydrophoneOutcomes, hydrophonePrograms, runHydrophone } from './hydrophone.ts';
@@ -240,12 +231,11 @@ async function runSelected(program: string): Promise<number> {
     const byName = new Map(ran.map((each) => [each.name, each]));
     tests = tests.map((each) => byName.get(each.name) ?? each);
     mkdirSync(dirname(out), { recursive: true });
-    writeFileSync(
-      `${out}.new`,
+    writeWholeSync(
+      out,
       `${JSON.stringify({ date, suite, counts: countOutcomes(tests), tests }, null, 1)}
 `,
     );
-    renameSync(`${out}.new`, out);
   };
   record([]);
   if (flags.hydrophone) record(await runByHydrophone());

@@ -15,8 +15,9 @@ const texts: readonly (readonly [RegExp, string])[] = [
   [/\b[23]\d{4}\b(?=: provided port)/g, '<port>'],
 ];
 
-/** A struct, list or map in an error message, which releases print differently. */
-const shown = /((?:Invalid|Unsupported|Duplicate) value: )(?=[[{*(]|map\[|null|&?\w+\.\w+\{)/;
+/** A struct of Kubernetes' internal types in an error message. We show the fields by their names in the API. */
+const internalStruct = /((?:Invalid|Unsupported|Duplicate) value: )(?=\[?\{"[A-Z]|\{"name":)/;
+const anyStruct = /((?:Invalid|Unsupported|Duplicate) value: )(?=[[{]|null)/;
 
 /** Returns the end of the value that begins at `from`, with balanced brackets and quotes. */
 function valueEnd(text: string, from: number): number {
@@ -33,16 +34,11 @@ function valueEnd(text: string, from: number): number {
   return text.length;
 }
 
-/** One int-or-percent as 1.32 prints it: `intstr.IntOrString{Type:1, IntVal:0, StrVal:"25%"}` */
 /** How both versions of an object differ, line by line: named by us, printed by a real server. */
 const difference = /(immutable after creation[^\n"]*|pod updates may not change[^\n"]*)(\n|\\n)[^]*$/;
 
-const intOrString = /intstr\.IntOrString\{Type:(\d), IntVal:(-?\d+), StrVal:("(?:[^"\\]|\\.)*")\}/g;
-
-function withoutStructs(text: string): string {
-  let rest = text.replaceAll(intOrString, (_, type: string, number: string, word: string) =>
-    type === '0' ? number : word,
-  );
+function withoutStructs(text: string, shown: RegExp): string {
+  let rest = text;
   let out = '';
   for (let match = shown.exec(rest); match !== null; match = shown.exec(rest)) {
     const from = match.index + (match[1] ?? '').length;
@@ -81,7 +77,7 @@ function sortedEntries(entries: unknown[]): unknown[] {
 export function normalize(value: unknown, withManagedFields = false): unknown {
   if (typeof value === 'string') {
     const text = withSortedViolations(value.replace(difference, '$1'));
-    return withoutStructs(texts.reduce((out, [from, to]) => out.replaceAll(from, to), text));
+    return texts.reduce((out, [from, to]) => out.replaceAll(from, to), text);
   }
   if (Array.isArray(value)) return value.map((item) => normalize(item, withManagedFields));
   if (!isObject(value)) return value;
@@ -109,6 +105,13 @@ const cell = (value: unknown): unknown => (typeof value === 'string' && age.test
 /** Returns a line for each difference of two answers, such as `spec.replicas: 1, expected 2`. */
 export function differences(found: unknown, expected: unknown, path = ''): string[] {
   if (Object.is(found, expected)) return [];
+  if (
+    typeof found === 'string' &&
+    typeof expected === 'string' &&
+    internalStruct.test(expected) &&
+    withoutStructs(found, anyStruct) === withoutStructs(expected, anyStruct)
+  )
+    return [];
   const list = Array.isArray(found) && Array.isArray(expected);
   if (list || (isObject(found) && isObject(expected))) {
     const [a, b] = [found as Json, expected as Json];

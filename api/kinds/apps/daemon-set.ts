@@ -1,7 +1,6 @@
 import { age, containerCells, labelsText, nameOf, selectorText } from '../../columns/cell-text.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { goIntOrString, goLabelSelector } from '../../meta/go-text.ts';
 import { matcherOfSelector, validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import {
@@ -35,13 +34,13 @@ function validateRollingUpdate(spec: DaemonSetSpec): FieldError[] {
   for (const key of keys) {
     const value = rolling[key] ?? 0;
     if ((percentOf(value) ?? 0) <= 100) continue;
-    errors.push(invalid(`${at}.${key}`, goIntOrString(value), 'must not be greater than 100%'));
+    errors.push(invalid(`${at}.${key}`, value, 'must not be greater than 100%'));
   }
   const { maxUnavailable, maxSurge } = rolling;
   const [noneAway, noneMore] = [isZeroIntOrPercent(maxUnavailable), isZeroIntOrPercent(maxSurge)];
   if (!noneAway && !noneMore) {
     const why = 'may not be set when maxUnavailable is non-zero';
-    errors.push(invalid(`${at}.maxSurge`, goIntOrString(maxSurge ?? 0), why));
+    errors.push(invalid(`${at}.maxSurge`, maxSurge ?? 0, why));
   } else if (noneAway && noneMore) errors.push(required(`${at}.maxUnavailable`, 'cannot be 0 when maxSurge is 0'));
   return errors;
 }
@@ -82,7 +81,7 @@ function validateDaemonSetUpdate(set: DaemonSet, old: DaemonSet): FieldError[] {
   const [now, before] = [specOf(set).selector, specOf(old).selector];
   return [
     ...validateObjectMetaUpdate(set.metadata, old.metadata),
-    ...validateImmutable(now, before, 'spec.selector', goLabelSelector(now)),
+    ...validateImmutable(now, before, 'spec.selector'),
     ...validateSpec(specOf(set)),
   ];
 }

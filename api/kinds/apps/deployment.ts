@@ -1,6 +1,5 @@
 import { age, containerCells, nameOf, selectorText } from '../../columns/cell-text.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { goIntOrString, goLabelSelector } from '../../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import {
   validateImmutable,
@@ -27,7 +26,7 @@ function validateStrategy(strategy: DeploymentStrategy | undefined, path: string
   if (!rolling) return [required(at, 'this should be defaulted and never be nil')];
   const { maxUnavailable, maxSurge } = rolling;
   const errors = [...intOrPercent(`${at}.maxUnavailable`, maxUnavailable), ...intOrPercent(`${at}.maxSurge`, maxSurge)];
-  const shown = goIntOrString(maxUnavailable ?? 0);
+  const shown = maxUnavailable ?? 0;
   if (isZeroIntOrPercent(maxUnavailable) && isZeroIntOrPercent(maxSurge)) {
     errors.push(invalid(`${at}.maxUnavailable`, shown, 'may not be 0 when `maxSurge` is 0'));
   }
@@ -67,7 +66,7 @@ function validateDeploymentUpdate(deployment: Deployment, old: Deployment): Fiel
   return [
     ...validateObjectMetaUpdate(deployment.metadata, old.metadata),
     ...validateSpec(specOf(deployment)),
-    ...validateImmutable(now, before, 'spec.selector', goLabelSelector(now)),
+    ...validateImmutable(now, before, 'spec.selector'),
   ];
 }
 

@@ -1,6 +1,5 @@
 import { age, containerCells, nameOf, selectorText } from '../../columns/cell-text.ts';
 import { invalid, type FieldError } from '../../meta/field-error.ts';
-import { goLabelSelector } from '../../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import {
   validateImmutable,
@@ -34,7 +33,7 @@ function validateReplicaSetUpdate(replicaSet: ReplicaSet, old: ReplicaSet): Fiel
   return [
     ...validateObjectMetaUpdate(replicaSet.metadata, old.metadata),
     ...validateSpec(specOf(replicaSet)),
-    ...validateImmutable(now, before, 'spec.selector', goLabelSelector(now)),
+    ...validateImmutable(now, before, 'spec.selector'),
   ];
 }
 

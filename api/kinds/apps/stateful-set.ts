@@ -1,7 +1,6 @@
 import { age, containerCells, nameOf } from '../../columns/cell-text.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
-import { goIntOrString, goLabelSelector } from '../../meta/go-text.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsLabel } from '../../meta/names.ts';
 import {
@@ -41,8 +40,8 @@ function validateRollingUpdate(spec: StatefulSetSpec): FieldError[] {
   if (most === undefined) return errors;
   const mostAt = `${at}.maxUnavailable`;
   errors.push(...intOrPercent(mostAt, most));
-  if (isZeroIntOrPercent(most)) errors.push(invalid(mostAt, goIntOrString(most), 'cannot be 0'));
-  if ((percentOf(most) ?? 0) > 100) errors.push(invalid(mostAt, goIntOrString(most), 'must not be greater than 100%'));
+  if (isZeroIntOrPercent(most)) errors.push(invalid(mostAt, most, 'cannot be 0'));
+  if ((percentOf(most) ?? 0) > 100) errors.push(invalid(mostAt, most, 'must not be greater than 100%'));
   return errors;
 }
 
@@ -88,7 +87,7 @@ function templateOf(spec: StatefulSetSpec): PodTemplateSpec {
 function validateTemplate(spec: StatefulSetSpec): FieldError[] {
   const { selector } = spec;
   const at = 'spec.template';
-  if (validateLabelSelector(selector, '').length > 0) return [invalid('spec.selector', goLabelSelector(selector), '')];
+  if (validateLabelSelector(selector, '').length > 0) return [invalid('spec.selector', selector, '')];
   return [...validateTemplateLabels(selector, spec.template, at), ...validatePodTemplate(templateOf(spec), at)];
 }
 
@@ -124,7 +123,7 @@ function validateStatefulSetUpdate(set: StatefulSet, oldSet: StatefulSet): Field
   return [
     ...validateObjectMetaUpdate(set.metadata, oldSet.metadata),
     ...validateSpec(spec, false),
-    ...validateImmutable(spec.selector, old.selector, 'spec.selector', goLabelSelector(spec.selector)),
+    ...validateImmutable(spec.selector, old.selector, 'spec.selector'),
     ...fixed.flatMap((key) => validateImmutable(spec[key], old[key], `spec.${key}`)),
   ];
 }

@@ -3,7 +3,6 @@ import { since } from '../../columns/human-duration.ts';
 import { parseCronSchedule } from '../../cron/schedule.ts';
 import { isTimeZone } from '../../cron/time-zone.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { goLabelSelector } from '../../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateNonnegative, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
 import type { CronJob, CronJobSpec, JobSpec, JobTemplateSpec } from '../../types/batch-v1.ts';
@@ -87,7 +86,7 @@ function validateJobTemplate(template: JobTemplateSpec | undefined, path: string
   const errors = validateSpecBody(spec, `${path}.spec`);
   if (spec.selector) {
     const why = '`selector` will be auto-generated';
-    errors.push(invalid(`${path}.spec.selector`, goLabelSelector(spec.selector), why));
+    errors.push(invalid(`${path}.spec.selector`, spec.selector, why));
   }
   if (spec.manualSelector) errors.push(notSupported(`${path}.spec.manualSelector`, true, ['nil', 'false']));
   return errors;

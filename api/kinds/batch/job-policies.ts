@@ -2,6 +2,7 @@
 import {
   duplicate,
   invalid,
+  omitValue,
   notSupported,
   required,
   tooLong,
@@ -87,10 +88,10 @@ function validateFailureRule(
   if (rule.onExitCodes) errors.push(...validateExitCodes(rule.onExitCodes, `${path}.onExitCodes`, containers));
   if (conditions.length > 0) errors.push(...validateConditions(conditions, `${path}.onPodConditions`));
   if (rule.onExitCodes && conditions.length > 0) {
-    errors.push(invalid(path, undefined, 'specifying both OnExitCodes and OnPodConditions is not supported'));
+    errors.push(invalid(path, omitValue, 'specifying both OnExitCodes and OnPodConditions is not supported'));
   }
   if (!rule.onExitCodes && conditions.length === 0) {
-    errors.push(invalid(path, undefined, 'specifying one of OnExitCodes and OnPodConditions is required'));
+    errors.push(invalid(path, omitValue, 'specifying one of OnExitCodes and OnPodConditions is required'));
   }
   return errors;
 }

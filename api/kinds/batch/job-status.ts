@@ -1,5 +1,5 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import { duplicate, invalid, required, type FieldError } from '../../meta/field-error.ts';
+import { duplicate, invalid, omitValue, required, type FieldError } from '../../meta/field-error.ts';
 import { validateNonnegative, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
 import type { Job, JobStatus } from '../../types/batch-v1.ts';
 import { countIndexes, overlapOf } from './job-indexes.ts';
@@ -7,7 +7,7 @@ import { jobHolds } from './job-validation.ts';
 
 const at = (key: string): string => `status.${key}`;
 const isFinished = (job: Job): boolean => jobHolds(job, 'Complete') || jobHolds(job, 'Failed');
-const wrongConditions = (why: string): FieldError => invalid(at('conditions'), undefined, why);
+const wrongConditions = (why: string): FieldError => invalid(at('conditions'), omitValue, why);
 
 /** Both versions of a job, as the rules need them. */
 interface Change {

@@ -1,7 +1,6 @@
 import { clone } from '../../meta/clone.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { goLabelSelector, goStringMap } from '../../meta/go-text.ts';
 import { matcherOfSelector, validateLabelSelector } from '../../meta/labels.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';
 import {
@@ -29,13 +28,13 @@ function validateSpec(spec: JobSpec, path: string): FieldError[] {
   const labels = spec.template?.metadata?.labels;
   if (matcherOfSelector(spec.selector).matches(labels)) return errors;
   const why = '`selector` does not match template `labels`';
-  return [...errors, invalid(`${path}.template.metadata.labels`, goStringMap(labels), why)];
+  return [...errors, invalid(`${path}.template.metadata.labels`, labels, why)];
 }
 
 function validateHasLabel(labels: Record<string, string>, key: string, expected: string): FieldError[] {
   const at = 'spec.template.metadata.labels';
   if (!Object.hasOwn(labels, key)) return [required(`${at}[${key}]`, `must be '${expected}'`)];
-  return labels[key] === expected ? [] : [invalid(`${at}[${key}]`, goStringMap(labels), `must be '${expected}'`)];
+  return labels[key] === expected ? [] : [invalid(`${at}[${key}]`, labels, `must be '${expected}'`)];
 }
 
 /** The server generates the selector, so the template must have the labels of this very Job. */
@@ -56,7 +55,7 @@ function validateGeneratedSelector(job: Job): FieldError[] {
   if (validateLabelSelector(spec.selector, '').length > 0) return errors;
   const expected = { [oldUid]: uid, [newUid]: uid, [oldName]: name, [newName]: name };
   if (matcherOfSelector(spec.selector).matches(expected)) return errors;
-  return [...errors, invalid('spec.selector', goLabelSelector(spec.selector), '`selector` not auto-generated')];
+  return [...errors, invalid('spec.selector', spec.selector, '`selector` not auto-generated')];
 }
 
 /** Pods of an indexed Job get its name and their index as host name. */
@@ -135,7 +134,7 @@ export function validateJobUpdate(job: Job, oldJob: Job): FieldError[] {
     ...validateObjectMetaUpdate(job.metadata, oldJob.metadata),
     ...validateSpec(spec, 'spec'),
     ...validateCompletionsUpdate(spec, old),
-    ...validateImmutable(spec.selector, old.selector, 'spec.selector', goLabelSelector(spec.selector)),
+    ...validateImmutable(spec.selector, old.selector, 'spec.selector'),
     ...validateTemplateUpdate(job, oldJob),
     ...fixed.flatMap((key) => validateImmutable(spec[key], old[key], `spec.${key}`, spec[key] ?? null)),
     ...validateNameForIndexes(job),

@@ -1,10 +1,8 @@
 import { rfc3339 } from '../../../base/rfc3339.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { humanDuration } from '../../columns/human-duration.ts';
-import { base64ToBytes } from '../../meta/base64.ts';
 import { invalid } from '../../meta/field-error.ts';
 import { fieldPaths } from '../../meta/fields.ts';
-import { goBytes } from '../../meta/go-text.ts';
 import { specOf } from '../../meta/spec-of.ts';
 import type {
   CertificateSigningRequest,
@@ -71,9 +69,7 @@ export const certificateSigningRequest = kind<CertificateSigningRequest>({
   async checkNew(object) {
     const request = object.spec?.request;
     const problem = await requestProblem(request ?? '');
-    return problem === undefined
-      ? []
-      : [invalid('spec.request', goBytes(request ? base64ToBytes(request) : undefined), problem)];
+    return problem === undefined ? [] : [invalid('spec.request', request, problem)];
   },
   prepareForCreate(object, context) {
     nameRequester(object, context);

@@ -1,7 +1,7 @@
 /** Checks the older form of keys in PodCertificateRequests: the key itself, and the pod's UID signed with it. */
 import { hasSigned, readPublicKey } from '../../../base/public-key.ts';
 import { base64Length, base64ToBytes } from '../../meta/base64.ts';
-import { invalid, tooLong, type FieldError } from '../../meta/field-error.ts';
+import { invalid, omitValue, tooLong, type FieldError } from '../../meta/field-error.ts';
 import type { PodCertificateRequestSpec } from '../../types/certificates-v1beta1.ts';
 
 const keyPath = 'spec.pkixPublicKey';
@@ -40,5 +40,5 @@ export function olderKeyErrors({
     return [invalid(keyPath, `${bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')];
   }
   if (hasSigned(key, podUID, base64ToBytes(proofOfPossession))) return [];
-  return [invalid(proofPath, undefined, 'could not verify proof-of-possession signature')];
+  return [invalid(proofPath, omitValue, 'could not verify proof-of-possession signature')];
 }

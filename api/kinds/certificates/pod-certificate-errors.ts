@@ -1,9 +1,7 @@
 /** Checks of PodCertificateRequests that parse certificates. */
 import type { Pkcs10CertificateRequest, PublicKey, X509Certificate } from '@peculiar/x509';
-import { goDurationText } from '../../../base/go-duration.ts';
 import { base64ToBytes } from '../../meta/base64.ts';
-import { invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
-import { GoSyntax } from '../../meta/go-text.ts';
+import { invalid, omitValue, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength } from '../../meta/names.ts';
 import { base64In, pemBlocks } from '../../meta/pem.ts';
 import { parseTime } from '../../meta/time.ts';
@@ -36,7 +34,7 @@ function keyProblem({ algorithm }: PublicKey): FieldError | undefined {
     if (rsaBits.includes(modulusLength ?? 0)) return undefined;
     return invalid(requestPath, `${modulusLength}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096');
   }
-  return invalid(requestPath, undefined, 'unknown public key type; supported types are Ed25519, ECDSA, and RSA');
+  return invalid(requestPath, omitValue, 'unknown public key type; supported types are Ed25519, ECDSA, and RSA');
 }
 
 async function parseRequest(der: string): Promise<Pkcs10CertificateRequest | undefined> {
@@ -52,11 +50,11 @@ async function parseRequest(der: string): Promise<Pkcs10CertificateRequest | und
 export async function stubRequestErrors(der: string): Promise<FieldError[]> {
   if (base64ToBytes(der).length > requestBytesMax) return [tooLong(requestPath, requestBytesMax)];
   const request = await parseRequest(der);
-  if (request === undefined) return [invalid(requestPath, undefined, 'must be a valid PKCS#10 CSR')];
+  if (request === undefined) return [invalid(requestPath, omitValue, 'must be a valid PKCS#10 CSR')];
   const problem = keyProblem(request.publicKey);
   if (problem !== undefined) return [problem];
   const isSigned = await request.verify().catch(() => false);
-  return isSigned ? [] : [invalid(requestPath, undefined, 'invalid signature')];
+  return isSigned ? [] : [invalid(requestPath, omitValue, 'invalid signature')];
 }
 
 /** The certificates of a chain, or its first problem. */
@@ -82,9 +80,6 @@ const sameBytes = (a: ArrayBuffer, b: ArrayBuffer): boolean => {
 
 const msOf = (time: string): number => (parseTime(time)?.seconds ?? 0) * 1000;
 
-/** `2026-01-02T03:04:05Z` as Go prints it */
-const goTime = (time: string): GoSyntax => new GoSyntax(time.replace('T', ' ').replace('Z', ' +0000 UTC'));
-
 function timeErrors({ spec, status }: PodCertificateRequest, leaf: X509Certificate, nowMs: number): FieldError[] {
   const { notBefore, notAfter, beginRefreshAt } = status ?? {};
   const consistent = 'must be present and consistent with the issued certificate';
@@ -99,24 +94,24 @@ function timeErrors({ spec, status }: PodCertificateRequest, leaf: X509Certifica
   const [start, end, refresh] = [msOf(notBefore), msOf(notAfter), msOf(beginRefreshAt)];
   const lifetime = leaf.notAfter.getTime() - leaf.notBefore.getTime();
   const most = spec.maxExpirationSeconds ?? 0;
-  const shownLifetime = new GoSyntax(goDurationText(lifetime));
+  const shownLifetime = lifetime * 1e6; // in nanoseconds
   const rules: readonly (readonly [isBroken: boolean, path: string, value: unknown, why: string])[] = [
     [
       start !== leaf.notBefore.getTime(),
       'status.notBefore',
-      goTime(notBefore),
+      notBefore,
       'must be set to the NotBefore time encoded in the leaf certificate',
     ],
     [
       Math.abs(start - nowMs) >= clockSkewMs,
       'status.notBefore',
-      goTime(notBefore),
+      notBefore,
       "must be set to within 5 minutes of kube-apiserver's current time",
     ],
     [
       end !== leaf.notAfter.getTime(),
       'status.notAfter',
-      goTime(notAfter),
+      notAfter,
       'must be set to the NotAfter time encoded in the leaf certificate',
     ],
     [lifetime < lifetimeMsMin, chainPath, shownLifetime, 'leaf certificate lifetime must be >= 1 hour'],
@@ -129,13 +124,13 @@ function timeErrors({ spec, status }: PodCertificateRequest, leaf: X509Certifica
     [
       refresh < start + refreshMarginMs,
       'status.beginRefreshAt',
-      goTime(beginRefreshAt),
+      beginRefreshAt,
       'must be at least 10 minutes after status.notBefore',
     ],
     [
       refresh > end - refreshMarginMs,
       'status.beginRefreshAt',
-      goTime(beginRefreshAt),
+      beginRefreshAt,
       'must be at least 10 minutes before status.notAfter',
     ],
   ];
@@ -166,7 +161,7 @@ export async function issuedErrors(
   const certificates = await readChain(chain);
   if (typeof certificates === 'string') return [invalid(chainPath, chain, certificates)];
   const wanted = await wantedKey(stored.spec);
-  if (wanted === undefined) return [invalid(requestPath, undefined, 'must be a valid PKCS#10 CSR')];
+  if (wanted === undefined) return [invalid(requestPath, omitValue, 'must be a valid PKCS#10 CSR')];
   const [leaf] = certificates as [X509Certificate, ...X509Certificate[]];
   if (!sameBytes(leaf.publicKey.rawData, wanted)) {
     return [invalid(chainPath, chain, 'leaf certificate was not issued to the requested public key')];

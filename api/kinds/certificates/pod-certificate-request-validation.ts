@@ -1,5 +1,5 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
-import { invalid, notSupported, required, tooLong, type FieldError } from '../../meta/field-error.ts';
+import { invalid, omitValue, notSupported, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import {
   fieldImmutable,
@@ -63,7 +63,7 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
     ...namedOwner('serviceAccount'),
     ...namedOwner('node'),
     ...validateLifetime(spec ?? ({} as Spec)),
-    ...(spec && (hasStub(spec) || hasOlderKey(spec)) ? [] : [invalid('spec', undefined, noKey)]),
+    ...(spec && (hasStub(spec) || hasOlderKey(spec)) ? [] : [invalid('spec', omitValue, noKey)]),
   ];
 }
 
@@ -94,7 +94,7 @@ function validateOutcome({ status }: PodCertificateRequest): FieldError[] {
 export function validateStatusUpdate(request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] {
   const errors = [...validateObjectMetaUpdate(request.metadata, old.metadata), ...validateOutcome(request)];
   if (errors.length > 0) return errors;
-  const refuse = (why: string): FieldError[] => [invalid('status', undefined, why)];
+  const refuse = (why: string): FieldError[] => [invalid('status', omitValue, why)];
   const isSame = semanticEqual(request.status ?? {}, old.status ?? {});
   if (stateOf(old) !== 'Pending') {
     return isSame ? [] : refuse('immutable after PodCertificateRequest is issued, denied, or failed');

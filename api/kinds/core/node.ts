@@ -1,7 +1,6 @@
 import { age, nameOf, none, orNone, unknown } from '../../columns/cell-text.ts';
 import { duplicate, forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
 import { fieldOr, fieldPaths } from '../../meta/fields.ts';
-import { goStrings } from '../../meta/go-text.ts';
 import { ipFamily, validateCidr } from '../../meta/ip.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
@@ -37,7 +36,7 @@ function validateNode(node: Node): FieldError[] {
   }
   const families = cidrs.map((cidr) => ipFamily(cidr.split('/')[0] as string));
   if (cidrs.length > 1 && (cidrs.length > 2 || families[0] === families[1])) {
-    errors.push(invalid(at, goStrings(cidrs), 'may specify no more than one CIDR for each IP family'));
+    errors.push(invalid(at, cidrs, 'may specify no more than one CIDR for each IP family'));
   }
   return errors;
 }

@@ -1,7 +1,6 @@
 import { clone } from '../../meta/clone.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
-import { goStringMap } from '../../meta/go-text.ts';
 import { ipFamily, validateIp } from '../../meta/ip.ts';
 import { isInRange, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
@@ -122,7 +121,7 @@ function validateNarrowing(spec: PodSpec, old: PodSpec): FieldError[] {
   const selector = old.nodeSelector ?? {};
   if (Object.keys(selector).some((key) => spec.nodeSelector?.[key] !== selector[key])) {
     const why = 'only additions to spec.nodeSelector are allowed (no mutations or deletions)';
-    errors.push(invalid('spec.nodeSelector', goStringMap(spec.nodeSelector), why));
+    errors.push(invalid('spec.nodeSelector', spec.nodeSelector, why));
   }
   const needed = 'requiredDuringSchedulingIgnoredDuringExecution';
   const before = old.affinity?.nodeAffinity?.[needed]?.nodeSelectorTerms ?? [];

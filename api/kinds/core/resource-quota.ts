@@ -1,6 +1,5 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { goStrings } from '../../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { fieldImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
 import { compareQuantities, parseQuantity } from '../../meta/quantity.ts';
@@ -35,9 +34,6 @@ const plainScopes = new Set([
   'CrossNamespacePodAffinity',
 ]);
 
-const goScopes = (list: readonly string[] | undefined): ReturnType<typeof goStrings> =>
-  goStrings(list, 'core.ResourceQuotaScope');
-
 type Quantities = Record<string, string> | undefined;
 
 const validateQuantities = (list: Quantities, path: string): FieldError[] =>
@@ -57,7 +53,7 @@ const hasOpposites = (list: readonly string[]): number =>
 
 function validateScopes(spec: ResourceQuotaSpec): FieldError[] {
   const list = spec.scopes ?? [];
-  const refuse = (why: string): FieldError => invalid('spec.scopes', goScopes(list), why);
+  const refuse = (why: string): FieldError => invalid('spec.scopes', list, why);
   return [
     ...list.flatMap((scope) => [
       ...(Object.hasOwn(scopes, scope) ? [] : [refuse('unsupported scope')]),
@@ -81,7 +77,7 @@ function validateRequirement(requirement: ScopedResourceSelectorRequirement, pat
     if (values.length === 0) errors.push(required(`${path}.values`, why));
   } else if (operator === 'Exists' || operator === 'DoesNotExist') {
     const why = "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector";
-    if (values.length > 0) errors.push(invalid(`${path}.values`, goStrings(values), why));
+    if (values.length > 0) errors.push(invalid(`${path}.values`, values, why));
   } else errors.push(invalid(`${path}.operator`, operator ?? '', 'not a valid selector operator'));
   return errors;
 }
@@ -100,10 +96,7 @@ function validateScopeSelector(spec: ResourceQuotaSpec): FieldError[] {
   ]);
   const conflicts = hasOpposites(list.map(({ scopeName }) => scopeName));
   // a real server shows the scopes here, not the selector
-  return [
-    ...errors,
-    ...Array.from({ length: conflicts }, () => invalid(at, goScopes(spec.scopes), 'conflicting scopes')),
-  ];
+  return [...errors, ...Array.from({ length: conflicts }, () => invalid(at, spec.scopes, 'conflicting scopes'))];
 }
 
 const validateSpec = (spec: ResourceQuotaSpec): FieldError[] => [
@@ -123,7 +116,7 @@ function validateResourceQuotaUpdate(quota: ResourceQuota, old: ResourceQuota): 
   return [
     ...validateObjectMetaUpdate(quota.metadata, old.metadata),
     ...validateSpec(quota.spec ?? {}),
-    ...(same ? [] : [invalid('spec.scopes', goScopes(quota.spec?.scopes), fieldImmutable)]),
+    ...(same ? [] : [invalid('spec.scopes', quota.spec?.scopes, fieldImmutable)]),
   ];
 }
 

@@ -1,5 +1,4 @@
 import { invalid, type FieldError } from '../../meta/field-error.ts';
-import { goStrings } from '../../meta/go-text.ts';
 
 /** An allocator's error, in Kubernetes' words. */
 export const nodePortTaken = (index: number, port: number): FieldError =>
@@ -11,10 +10,10 @@ export const nodePortOutOfRange = (index: number, port: number, range: string): 
     `provided port is not in the valid range. The range of valid ports is ${range}`,
   );
 export const clusterIpTaken = (ips: readonly string[], ip: string): FieldError =>
-  invalid('spec.clusterIPs', goStrings(ips), `failed to allocate IP ${ip}: provided IP is already allocated`);
+  invalid('spec.clusterIPs', ips, `failed to allocate IP ${ip}: provided IP is already allocated`);
 export const clusterIpOutOfRange = (ips: readonly string[], ip: string, cidr: string): FieldError =>
   invalid(
     'spec.clusterIPs',
-    goStrings(ips),
+    ips,
     `failed to allocate IP ${ip}: the provided IP (${ip}) is not in the valid range. The range of valid IPs is ${cidr}`,
   );

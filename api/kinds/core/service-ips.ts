@@ -1,5 +1,4 @@
 import { duplicate, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { goStrings } from '../../meta/go-text.ts';
 import { ipFamily, validateIp } from '../../meta/ip.ts';
 import type { ServiceSpec } from '../../types/core-v1.ts';
 import { oneOfIfSet } from '../../validation/field-checks.ts';
@@ -14,10 +13,10 @@ function validateShape(spec: ServiceSpec): FieldError[] {
   if (spec.clusterIP) {
     if (list.length === 0) errors.push(required(ips));
     else if (list[0] !== spec.clusterIP) {
-      errors.push(invalid(ips, goStrings(list), 'first value must match `clusterIP`'));
+      errors.push(invalid(ips, list, 'first value must match `clusterIP`'));
     }
   } else if (list.length > 0) {
-    errors.push(invalid(ips, goStrings(list), 'must be empty when `clusterIP` is not specified'));
+    errors.push(invalid(ips, list, 'must be empty when `clusterIP` is not specified'));
   }
   const seen = new Set<string>();
   for (const [i, family] of (spec.ipFamilies ?? []).entries()) {
@@ -37,14 +36,14 @@ export function validateClusterIps(spec: ServiceSpec, old: ServiceSpec | undefin
   const wrong: FieldError[] = [];
   for (const [i, ip] of list.entries()) {
     if (i === 0 && ip === 'None') {
-      if (list.length > 1) wrong.push(invalid(ips, goStrings(list), "'None' must be the first and only value"));
+      if (list.length > 1) wrong.push(invalid(ips, list, "'None' must be the first and only value"));
     } else wrong.push(...validateIp(ip, `${ips}[${i}]`, old?.clusterIPs));
   }
   errors.push(...wrong);
-  if (list.length > 2) errors.push(invalid(ips, goStrings(list), 'may only hold up to 2 values'));
+  if (list.length > 2) errors.push(invalid(ips, list, 'may only hold up to 2 values'));
   if (wrong.length > 0) return errors;
   if (list.length === 2 && ipFamily(list[0] as string) === ipFamily(list[1] as string)) {
-    errors.push(invalid(ips, goStrings(list), 'may specify no more than one IP for each IP family'));
+    errors.push(invalid(ips, list, 'may specify no more than one IP for each IP family'));
   }
   if (isHeadless(spec)) return errors;
   for (const [i, ip] of list.entries()) {
@@ -63,13 +62,13 @@ function validateListUpdate(
   key: 'clusterIPs' | 'ipFamilies',
 ): FieldError[] {
   const what = key === 'clusterIPs' ? 'clusterIP' : 'ipFamily';
-  const changed = (i: number): FieldError => invalid(`spec.${key}[${i}]`, goStrings(now), 'may not change once set');
+  const changed = (i: number): FieldError => invalid(`spec.${key}[${i}]`, now, 'may not change once set');
   if (now.length === old.length) {
     return old.flatMap((value, i) => (value === now[i] ? [] : [changed(key === 'clusterIPs' ? i : 0)]));
   }
   const errors: FieldError[] = [];
   if (now.length === 0) {
-    errors.push(invalid(`spec.${key}[0]`, goStrings(undefined), `primary ${what} can not be unset`));
+    errors.push(invalid(`spec.${key}[0]`, undefined, `primary ${what} can not be unset`));
   } else if (old.length > 0 && now[0] !== old[0]) errors.push(changed(0));
   if (now.length < old.length && now.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
     const why = `must be set to 'SingleStack' when releasing the secondary ${what}`;

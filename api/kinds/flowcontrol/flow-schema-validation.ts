@@ -1,6 +1,5 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { goQuote, goStrings, GoSyntax } from '../../meta/go-text.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type {
@@ -29,13 +28,13 @@ function wildcardList(
   if (!list?.length) return [required(path, missing)];
   if (!list.includes('*')) return 'named';
   if (list.length === 1) return [];
-  return [invalid(path, goStrings(list), `if '*' is present, must not specify other ${others}`)];
+  return [invalid(path, list, `if '*' is present, must not specify other ${others}`)];
 }
 
 function validateVerbs(list: readonly string[] | undefined, path: string): FieldError[] {
   const errors = wildcardList(list, path, 'verbs must contain at least one value', 'verbs');
   if (errors !== 'named') return errors;
-  return list?.every((verb) => verbs.includes(verb)) ? [] : [notSupported(path, goStrings(list), verbs)];
+  return list?.every((verb) => verbs.includes(verb)) ? [] : [notSupported(path, list, verbs)];
 }
 
 function urlProblem(url: string): string | undefined {
@@ -144,8 +143,7 @@ function validateSchemaSpec({ metadata, spec }: FlowSchema): FieldError[] {
     errors.push(invalid(at, precedence, "only the schema named 'exempt' may have matchingPrecedence 1"));
   }
   if (method && !distinguishers.includes(method.type)) {
-    const shown = new GoSyntax(`flowcontrol.FlowDistinguisherMethod{Type:${goQuote(method.type)}}`);
-    errors.push(notSupported('spec.distinguisherMethod.type', shown, distinguishers));
+    errors.push(notSupported('spec.distinguisherMethod.type', { Type: method.type }, distinguishers));
   }
   const levelAt = 'spec.priorityLevelConfiguration.name';
   if (level?.name) errors.push(...dnsSubdomain(levelAt, level.name));

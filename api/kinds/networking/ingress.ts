@@ -1,7 +1,6 @@
 import { age, nameOf, none } from '../../columns/cell-text.ts';
 import { loadBalancerText } from '../../columns/load-balancer-text.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { GoSyntax } from '../../meta/go-text.ts';
 import { parseIp, validateIp } from '../../meta/ip.ts';
 import {
   isDns1123Subdomain,
@@ -88,8 +87,7 @@ function validateSpec({ spec }: Ingress): FieldError[] {
   const { rules, defaultBackend, tls, ingressClassName } = spec ?? {};
   const errors: FieldError[] = [];
   if (!rules?.length && !defaultBackend) {
-    const empty = new GoSyntax(rules ? '[]networking.IngressRule{}' : '[]networking.IngressRule(nil)');
-    errors.push(invalid('spec', empty, 'either `defaultBackend` or `rules` must be specified'));
+    errors.push(invalid('spec', rules, 'either `defaultBackend` or `rules` must be specified'));
   }
   if (defaultBackend) errors.push(...validateBackend(defaultBackend, 'spec.defaultBackend'));
   errors.push(...each(rules, 'spec.rules', validateRule), ...each(tls, 'spec.tls', validateTls));

@@ -1,6 +1,5 @@
 import { age, nameOf, none } from '../../columns/cell-text.ts';
 import { required, type FieldError } from '../../meta/field-error.ts';
-import { goQuote, GoSyntax } from '../../meta/go-text.ts';
 import { validateCanonicalIp } from '../../meta/ip.ts';
 import { nameIsPathSegment, type NameCheck } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
@@ -27,26 +26,16 @@ const validateIpAddress = (address: IPAddress): FieldError[] => [
   ...validateParent(address.spec?.parentRef),
 ];
 
-/** As Go prints it. */
-function goParent(parent: ParentReference | undefined): GoSyntax {
-  if (!parent) return new GoSyntax('(*networking.ParentReference)(nil)');
-  const { group = '', resource = '', namespace = '', name = '' } = parent;
-  return new GoSyntax(
-    `networking.ParentReference{Group:${goQuote(group)}, Resource:${goQuote(resource)}, ` +
-      `Namespace:${goQuote(namespace)}, Name:${goQuote(name)}}`,
-  );
+/** As Go prints it. An empty group equals an absent one. */
+function goParent(parent: ParentReference | undefined): object | null {
+  const { group = '', resource = '', namespace = '', name = '' } = parent ?? {};
+  return parent ? { Group: group, Resource: resource, Namespace: namespace, Name: name } : null;
 }
 
 const validateIpAddressUpdate = (address: IPAddress, old: IPAddress): FieldError[] => [
   ...validateIpAddress(address),
   ...validateObjectMetaUpdate(address.metadata, old.metadata),
-  // an empty group equals an absent one
-  ...validateImmutable(
-    goParent(address.spec?.parentRef).text,
-    goParent(old.spec?.parentRef).text,
-    'spec.parentRef',
-    goParent(address.spec?.parentRef),
-  ),
+  ...validateImmutable(goParent(address.spec?.parentRef), goParent(old.spec?.parentRef), 'spec.parentRef'),
 ];
 
 export const ipAddress = kind<IPAddress>({

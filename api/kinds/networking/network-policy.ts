@@ -1,6 +1,5 @@
 import { age, nameOf, selectorText } from '../../columns/cell-text.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { goStrings } from '../../meta/go-text.ts';
 import { isStrictSubnet, validateCidr } from '../../meta/ip.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { isPortName, nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -87,7 +86,7 @@ function validateSpec({ spec }: NetworkPolicy, old: NetworkPolicy | undefined): 
   ];
   const types = spec?.policyTypes ?? [];
   if (types.length > policyTypes.length) {
-    const shown = goStrings(types, 'networking.PolicyType');
+    const shown = types;
     return [...errors, invalid('spec.policyTypes', shown, 'may not specify more than two policyTypes')];
   }
   const unknown = (type: string, at: string): FieldError[] =>

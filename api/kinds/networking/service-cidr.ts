@@ -1,6 +1,5 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { goStrings, GoSyntax } from '../../meta/go-text.ts';
 import { cidrFamily, validateCanonicalCidr } from '../../meta/ip.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -13,15 +12,12 @@ function validateCidrs({ spec }: ServiceCIDR): FieldError[] {
   const at = 'spec.cidrs';
   const cidrs = spec?.cidrs ?? [];
   if (cidrs.length === 0) return [required(at, 'at least one CIDR required')];
-  if (cidrs.length > 2) {
-    const shown = new GoSyntax(`networking.ServiceCIDRSpec{CIDRs:${goStrings(cidrs).text}}`);
-    return [invalid(at, shown, 'may only hold up to 2 values')];
-  }
+  if (cidrs.length > 2) return [invalid(at, { CIDRs: cidrs }, 'may only hold up to 2 values')];
   const errors = each(cidrs, at, (cidr, cidrAt) => validateCanonicalCidr(cidr, cidrAt));
   const [first, second] = cidrs.map(cidrFamily);
   if (cidrs.length === 2 && first !== undefined && first === second) {
     const why = 'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64';
-    errors.push(invalid(at, goStrings(cidrs), why));
+    errors.push(invalid(at, cidrs, why));
   }
   return errors;
 }
@@ -31,7 +27,7 @@ function validateCidrsUpdate(cidr: ServiceCIDR, old: ServiceCIDR): FieldError[] 
   const [after, before] = [cidr.spec?.cidrs ?? [], old.spec?.cidrs ?? []];
   const at = 'spec.cidrs';
   if (after.length !== before.length && !(before.length === 1 && after.length === 2)) {
-    return [invalid(at, goStrings(after), fieldImmutable)];
+    return [invalid(at, after, fieldImmutable)];
   }
   const changed = before.flatMap((one, i) =>
     one === after[i] ? [] : [invalid(`${at}[${i}]`, after[i] ?? '', fieldImmutable)],

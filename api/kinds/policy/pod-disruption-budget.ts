@@ -1,6 +1,5 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, notSupported, type FieldError } from '../../meta/field-error.ts';
-import { GoSyntax } from '../../meta/go-text.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsPathSegment } from '../../meta/names.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
@@ -17,17 +16,12 @@ function share(path: string, value: number | string | undefined): FieldError[] {
   return (percentOf(value) ?? 0) > 100 ? [...errors, invalid(path, value, 'must not be greater than 100%')] : errors;
 }
 
-const pointer = (type: string, value: unknown): string =>
-  `(*${type})(${value === undefined || value === null ? 'nil' : '0xc000000000'})`;
-
-/** Go shows addresses here; ours are all the same. */
-const shown = (spec: PodDisruptionBudgetSpec): GoSyntax =>
-  new GoSyntax(
-    `policy.PodDisruptionBudgetSpec{MinAvailable:${pointer('intstr.IntOrString', spec.minAvailable)}, ` +
-      `Selector:${pointer('v1.LabelSelector', spec.selector)}, ` +
-      `MaxUnavailable:${pointer('intstr.IntOrString', spec.maxUnavailable)}, UnhealthyPodEvictionPolicy:` +
-      `${pointer('policy.UnhealthyPodEvictionPolicyType', spec.unhealthyPodEvictionPolicy)}}`,
-  );
+const shown = (spec: PodDisruptionBudgetSpec): object => ({
+  MinAvailable: spec.minAvailable,
+  Selector: spec.selector ?? null,
+  MaxUnavailable: spec.maxUnavailable,
+  UnhealthyPodEvictionPolicy: spec.unhealthyPodEvictionPolicy ?? null,
+});
 
 function validateSpec(spec: PodDisruptionBudgetSpec): FieldError[] {
   const { minAvailable, maxUnavailable, unhealthyPodEvictionPolicy: policy } = spec;

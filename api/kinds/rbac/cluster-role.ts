@@ -1,5 +1,4 @@
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { goLabelSelector } from '../../meta/go-text.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsPathSegment } from '../../meta/names.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
@@ -18,7 +17,7 @@ function validateAggregation({ aggregationRule }: ClusterRole): FieldError[] {
     const at = `${path}[${index}]`;
     const errors = validateLabelSelector(selector, at);
     // a real server reports an invalid selector twice
-    const whole = invalid(at, goLabelSelector(selector), 'invalid label selector.');
+    const whole = invalid(at, selector, 'invalid label selector.');
     return errors.length === 0 ? [] : [...errors, whole];
   });
 }

@@ -1,5 +1,4 @@
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
-import { goStrings } from '../../meta/go-text.ts';
 import type { PolicyRule } from '../../types/rbac-v1.ts';
 
 const filled = (list: readonly string[] | undefined): boolean => (list?.length ?? 0) > 0;
@@ -10,11 +9,11 @@ function validateRule(rule: PolicyRule, namespaced: boolean, path: string): Fiel
   if (filled(rule.nonResourceURLs)) {
     const at = `${path}.nonResourceURLs`;
     if (namespaced) {
-      errors.push(invalid(at, goStrings(rule.nonResourceURLs), 'namespaced rules cannot apply to non-resource URLs'));
+      errors.push(invalid(at, rule.nonResourceURLs, 'namespaced rules cannot apply to non-resource URLs'));
     }
     if (filled(rule.apiGroups) || filled(rule.resources) || filled(rule.resourceNames)) {
       const why = 'rules cannot apply to both regular resources and non-resource URLs';
-      errors.push(invalid(at, goStrings(rule.nonResourceURLs), why));
+      errors.push(invalid(at, rule.nonResourceURLs, why));
     }
     return errors;
   }

@@ -1,7 +1,6 @@
 import { age, nameOf, unset } from '../../columns/cell-text.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { duplicate, invalid, type FieldError } from '../../meta/field-error.ts';
-import { goStrings } from '../../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
 import { specOf } from '../../meta/spec-of.ts';
@@ -56,7 +55,7 @@ const validateDriverUpdate = (driver: CSIDriver, old: CSIDriver): FieldError[] =
     driver.spec?.volumeLifecycleModes,
     old.spec?.volumeLifecycleModes,
     'spec.volumeLifecycleModes',
-    goStrings(driver.spec?.volumeLifecycleModes, 'storage.VolumeLifecycleMode'),
+    driver.spec?.volumeLifecycleModes,
   ),
 ];
 

@@ -1,6 +1,5 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, type FieldError } from '../../meta/field-error.ts';
-import { goLabelSelector } from '../../meta/go-text.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { fieldImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
@@ -21,7 +20,7 @@ function validateCapacity(capacity: CSIStorageCapacity, old: CSIStorageCapacity 
   if (old === undefined) return errors;
   errors.push(...validateObjectMetaUpdate(capacity.metadata, old.metadata));
   if (!nodeTopology !== !old.nodeTopology || !semanticEqual(nodeTopology, old.nodeTopology)) {
-    errors.push(invalid('nodeTopology', goLabelSelector(nodeTopology), fieldImmutable));
+    errors.push(invalid('nodeTopology', nodeTopology, fieldImmutable));
   }
   if (storageClassName !== old.storageClassName) {
     errors.push(invalid('storageClassName', storageClassName, fieldImmutable));

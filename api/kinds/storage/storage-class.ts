@@ -1,6 +1,5 @@
 import { age, nameOf, unset } from '../../columns/cell-text.ts';
 import { duplicate, required, type FieldError } from '../../meta/field-error.ts';
-import { goStringMap } from '../../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
 import type { TopologySelectorLabelRequirement, TopologySelectorTerm } from '../../types/core-v1.ts';
@@ -57,7 +56,7 @@ const validateStorageClass = (storageClass: StorageClass): FieldError[] => [
 
 const validateStorageClassUpdate = (storageClass: StorageClass, old: StorageClass): FieldError[] => [
   ...validateObjectMetaUpdate(storageClass.metadata, old.metadata),
-  ...validateImmutable(storageClass.parameters, old.parameters, 'parameters', goStringMap(storageClass.parameters)),
+  ...validateImmutable(storageClass.parameters, old.parameters, 'parameters'),
   ...validateImmutable(storageClass.provisioner, old.provisioner, 'provisioner'),
   ...validateImmutable(storageClass.reclaimPolicy, old.reclaimPolicy, 'reclaimPolicy'),
   ...validateImmutable(storageClass.volumeBindingMode, old.volumeBindingMode, 'volumeBindingMode'),

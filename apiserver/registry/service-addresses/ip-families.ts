@@ -1,5 +1,4 @@
 import { invalid, type FieldError } from '../../../api/meta/field-error.ts';
-import { goStrings } from '../../../api/meta/go-text.ts';
 import { newInvalid } from '../../../api/meta/status.ts';
 import type { Service, ServiceSpec } from '../../../api/types/core-v1.ts';
 
@@ -40,7 +39,7 @@ function inferFamilies(spec: ServiceSpec, served: readonly string[]): FieldError
     if (served.includes(family)) spec.ipFamilies = [...(spec.ipFamilies ?? []), family];
     else {
       const why = `${family} is not configured on this cluster`;
-      errors.push(invalid(`spec.clusterIPs[${index}]`, goStrings(spec.clusterIPs), why));
+      errors.push(invalid(`spec.clusterIPs[${index}]`, spec.clusterIPs, why));
     }
   }
   return errors;
