@@ -53,7 +53,7 @@ export class LocalVolumes {
     const path = found ?? join(this.folder, name);
     if (isNew) {
       await makeFolder(path);
-      await chmod(path, 0o777); // a container may run as any user
+      await chmod(path, 0o777); // containers run with all sorts of ids
       await writeFile(made, '');
     } else if (found === undefined && !isSimulated) {
       const former = spec?.hostPath?.path === path ? '' : ` It was made at ${spec?.hostPath?.path}.`;
