@@ -1,8 +1,9 @@
 import { isAlreadyExists, isInvalid } from '../../client/api-errors.ts';
-import { endpoints, services } from '../../client/resources.ts';
+import { services } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { Layout } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
+import { ensureEndpoints } from './ensure-endpoints.ts';
 
 /** Programs find the cluster's nameserver by this name. */
 const metadata = {
@@ -40,5 +41,5 @@ export async function ensureDnsService(client: KubeClient, layout: Layout): Prom
   const service = made ?? (await all.get(name, namespace).catch(() => undefined));
   if (service === undefined || Object.keys(service.spec?.selector ?? {}).length > 0) return;
   const subsets = [{ addresses: apiAddresses.map((ip) => ({ ip })), ports }];
-  await created(client.resource(endpoints).create({ metadata, subsets }));
+  await ensureEndpoints(client, { metadata, subsets });
 }

@@ -1,8 +1,9 @@
-import { isAlreadyExists, isConflict } from '../../client/api-errors.ts';
-import { endpoints, services } from '../../client/resources.ts';
+import { isAlreadyExists } from '../../client/api-errors.ts';
+import { services } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { Layout } from '../layout/layout.ts';
 import { monitoredParts, monitoredPorts } from '../layout/monitored-ports.ts';
+import { ensureEndpoints } from './ensure-endpoints.ts';
 
 const metadata = {
   name: 'kuorum-replicas',
@@ -22,20 +23,5 @@ export async function ensureMonitoringService(client: KubeClient, { replicas }: 
   if (addresses.length === 0) return;
   const spec = { clusterIP: 'None', ports };
   await client.resource(services).create({ metadata, spec }).catch(unlessExists);
-  const subsets = [{ addresses, ports }];
-  const all = client.resource(endpoints);
-  if ((await all.create({ metadata, subsets }).catch(unlessExists)) !== undefined) return;
-  const found = await all.get(metadata.name, metadata.namespace);
-  const known = found.subsets?.flatMap((subset) => subset.addresses ?? []).map(({ ip }) => ip);
-  if (
-    known?.toSorted().join() ===
-    addresses
-      .map(({ ip }) => ip)
-      .toSorted()
-      .join()
-  )
-    return;
-  await all.update({ ...found, subsets }).catch((error: unknown) => {
-    if (!isConflict(error)) throw error; // another `kuorum up` has just done it
-  });
+  await ensureEndpoints(client, { metadata, subsets: [{ addresses, ports }] });
 }
