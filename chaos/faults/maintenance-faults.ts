@@ -6,7 +6,8 @@ import { NotNowError, victimOf } from './injector.ts';
 import type { Inject, Strike } from './injector.ts';
 
 const callTimeoutMs = 20_000;
-const killDelayMsMax = 60;
+const killDelayMsMax = 30;
+const writeBehindMs = 3000;
 
 interface Maintenance {
   /** the fault point inside it */
@@ -34,11 +35,12 @@ const defragmentation: Maintenance = {
   },
 };
 
-async function runAtVictim(maintenance: Maintenance, strike: Strike): Promise<string> {
+/** Calls `onSent` when the call is on its way. */
+async function runAtVictim(maintenance: Maintenance, strike: Strike, onSent = (): void => {}): Promise<string> {
   const client = new StoreClient(strike.cluster.layout, strike.cluster.place(victimOf(strike)));
   try {
     // connect first, so that a kill does not come during the handshake
-    await client.call('Maintenance/Status', {}, callTimeoutMs);
+    await client.call('Maintenance/Status', {}, callTimeoutMs).finally(onSent);
     return await maintenance.run(client, strike);
   } finally {
     client.close();
@@ -54,29 +56,37 @@ const undisturbed =
     return { detail, heal: async () => undefined };
   };
 
-/** Kills the replica inside the work: at its fault point, or while the fault point lets it go on after a moment. */
+/** Lets the replica die at the fault point, and returns the details. */
+async function crashAtPoint(maintenance: Maintenance, strike: Strike): Promise<string> {
+  const { cluster } = strike;
+  await runAtVictim(maintenance, strike).catch(() => {});
+  // the database is written after the answer
+  const isHit = await cluster.ended(victimOf(strike), writeBehindMs);
+  await cluster.kill(victimOf(strike));
+  return `${isHit ? 'at' : 'did not reach'} ${maintenance.point}`;
+}
+
+/** Kills the replica a moment after the call, and returns the details. */
+async function killSoon(maintenance: Maintenance, strike: Strike): Promise<string> {
+  const delayMs = Math.round(strike.planned.pick * killDelayMsMax);
+  let killed: Promise<void> | undefined;
+  const kill = (): void => void (killed = sleep(delayMs).then(() => strike.cluster.kill(victimOf(strike))));
+  const answer = await runAtVictim(maintenance, strike, kill).catch(() => undefined);
+  await killed;
+  return answer === undefined ? `SIGKILL ${delayMs} ms into the call` : 'SIGKILL just after the answer';
+}
+
 const crashing =
   (maintenance: Maintenance): Inject =>
   async (strike) => {
     const { cluster, planned } = strike;
-    const { point } = maintenance;
     const victim = victimOf(strike);
-    const delayMs = Math.round(Math.max(0, 2 * planned.strength - 1) * killDelayMsMax);
-    const hitsBefore = await cluster.faultHits(victim, point).catch(() => 0);
-    await arm(strike, victim, point, delayMs === 0 ? 'panic' : '1*sleep(1)');
+    // older versions lack the fault points
+    const usesPoint = planned.strength < 0.5 && !cluster.runsOtherVersion(victim);
+    if (usesPoint) await arm(strike, victim, maintenance.point, 'panic');
     cluster.expectEnd(victim);
-    let isOver = false;
-    const work = runAtVictim(maintenance, strike).catch(() => {});
-    void work.then(() => (isOver = true));
-    const hasPassed = async (): Promise<boolean> =>
-      isOver || (await cluster.faultHits(victim, point).catch(() => Infinity)) > hitsBefore;
-    while (!(await hasPassed())) await sleep(1);
-    await sleep(delayMs);
-    const isInside = delayMs === 0 ? await cluster.ended(victim, 1000) : !isOver;
-    await cluster.kill(victim);
-    await work;
     return {
-      detail: isInside ? `${delayMs === 0 ? 'at' : `${delayMs} ms after`} ${point}` : 'after the call',
+      detail: await (usesPoint ? crashAtPoint : killSoon)(maintenance, strike),
       heal: async () => {
         cluster.start(victim);
         return undefined;
