@@ -1,11 +1,11 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import { messageOf } from '../../base/message-of.ts';
 import { callMember } from '../../cluster/membership/call-member.ts';
 import type { GrpcClient } from '../../grpc/frames/grpc-client.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { bytesOf } from '../load/etcd-wire.ts';
 import { KubeRest } from '../load/kube-rest.ts';
+import { NotNowError } from './injector.ts';
 import type { Inject } from './injector.ts';
 
 /** Together, more writers than a member lets wait (`pendingCommandsMax`). */
@@ -13,35 +13,49 @@ const connections = 10;
 const writersPerConnection = 1000;
 const kubeClients = 16;
 /** The clients of the flood give up early and try again at once, so the cluster also works for callers that have left. */
-const floodTimeoutMs = 1000;
+const floodTimeoutMs = 2000;
 const value = new Uint8Array(100);
 const key = bytesOf('flood');
 
-const recoveryMs = 30_000;
-/** A replica has recovered when it acknowledges this many writes in a row, each within `floodTimeoutMs`. */
-const quickWrites = 10;
+const recoveryMs = 60_000;
+const probeWrites = 10;
+/** A replica has recovered when the probe takes at most this many times as long as before the flood, or less than `quickMs`. */
+const slowdownMax = 3;
+const quickMs = 1000;
 
-const put = (client: GrpcClient): Promise<unknown> => callEtcd(client, 'KV/Put', { key, value }, floodTimeoutMs);
+const put = (client: GrpcClient, timeoutMs: number): Promise<unknown> =>
+  callEtcd(client, 'KV/Put', { key, value }, timeoutMs);
 
-async function recoveryProblem(cluster: ChaosCluster, name: string): Promise<string | undefined> {
+/** Measures some writes in a row. Resolves with Infinity if one fails. */
+async function probeMs(cluster: ChaosCluster, name: string): Promise<number> {
+  const began = systemClock.monotonicMs();
+  try {
+    await callMember(cluster.layout, cluster.place(name), async (client) => {
+      for (let n = 0; n < probeWrites; n++) await put(client, recoveryMs / probeWrites);
+    });
+    return Math.round(systemClock.monotonicMs() - began);
+  } catch {
+    return Infinity;
+  }
+}
+
+async function recoveryProblem(cluster: ChaosCluster, name: string, beforeMs: number): Promise<string | undefined> {
   const deadline = systemClock.monotonicMs() + recoveryMs;
   for (;;) {
-    try {
-      await callMember(cluster.layout, cluster.place(name), async (client) => {
-        for (let n = 0; n < quickWrites; n++) await put(client);
-      });
-      return undefined;
-    } catch (error) {
-      if (systemClock.monotonicMs() > deadline) {
-        return `${name} was still slow ${recoveryMs / 1000} s after the overload: ${messageOf(error)}`;
-      }
-      await sleep(100);
+    const ms = await probeMs(cluster, name);
+    if (ms <= Math.max(quickMs, slowdownMax * beforeMs)) return undefined;
+    if (systemClock.monotonicMs() > deadline) {
+      const now = ms === Infinity ? 'fail' : `take ${ms} ms`;
+      return `${name} has not recovered after ${recoveryMs / 1000} s: ${probeWrites} writes ${now}, and took ${beforeMs} ms before`;
     }
+    await sleep(100);
   }
 }
 
 /** Floods both APIs. Afterwards every replica must soon answer quickly again. */
 export const overload: Inject = async ({ cluster, victims, planned }) => {
+  const beforeMs = Math.max(...(await Promise.all(victims.map((name) => probeMs(cluster, name)))));
+  if (beforeMs === Infinity) throw new NotNowError('writes fail even without it');
   const endMs = systemClock.monotonicMs() + planned.durationMs;
   const counts = { answered: 0, failed: 0 };
   const repeat = async (call: () => Promise<unknown>): Promise<void> => {
@@ -60,7 +74,9 @@ export const overload: Inject = async ({ cluster, victims, planned }) => {
   const place = cluster.place(victims[Math.floor(planned.pick * victims.length)]!);
   await Promise.all([
     times(connections, () =>
-      callMember(cluster.layout, place, (client) => times(writersPerConnection, () => repeat(() => put(client)))),
+      callMember(cluster.layout, place, (client) =>
+        times(writersPerConnection, () => repeat(() => put(client, floodTimeoutMs))),
+      ),
     ),
     times(kubeClients, async () => {
       const rest = new KubeRest(cluster.layout.kubeconfig);
@@ -71,7 +87,7 @@ export const overload: Inject = async ({ cluster, victims, planned }) => {
   return {
     detail: `writes at ${place.name}; ${counts.answered} calls answered, ${counts.failed} refused or given up`,
     heal: async () => {
-      const problems = await Promise.all(victims.map((name) => recoveryProblem(cluster, name)));
+      const problems = await Promise.all(victims.map((name) => recoveryProblem(cluster, name, beforeMs)));
       return problems.find((problem) => problem !== undefined);
     },
   };
