@@ -79,7 +79,8 @@ export class EnvtestPlane {
     mkdirSync(folder, { recursive: true });
   }
 
-  async start(): Promise<void> {
+  /** Resolves with the address of the API. */
+  async start(): Promise<string> {
     const [etcdPort, peerPort, port] = [await freePort(), await freePort(), await freePort()];
     const etcdUrl = `http://127.0.0.1:${etcdPort}`;
     await this.#launch(
@@ -115,6 +116,7 @@ export class EnvtestPlane {
     );
     const namespace = '/api/v1/namespaces/default';
     await this.#until(namespacePollMs, () => apiStatus(port, namespace, this.#files));
+    return `https://127.0.0.1:${port}`;
   }
 
   /** envtest first asks for the help text, to find out which flags there are. */

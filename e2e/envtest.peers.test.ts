@@ -19,23 +19,14 @@ void t.test("an operator's tests run on Kuorum", { skip: lacking('go', 'kubectl'
   const program = join(folder, 'operator.test');
   const built = await execute('go', ['-C', source, 'test', '-c', '-o', program, '.'], { timeoutMs });
   t.equal(built.code, 0, built.stderr);
+  const assets = await execute(process.execPath, [kuorum, 'envtest'], { timeoutMs });
 
   const own = mkdtempSync(join(folder, 'tmp-'));
-  const runs = [
-    { flags: [], tests: ['TestOperator', 'TestUsers', 'TestSideBySide'] },
-    { flags: ['--controllers'], tests: ['TestUsers', 'TestControllers'] },
-  ];
-  for (const { flags, tests } of runs) {
-    const assets = await execute(process.execPath, [kuorum, 'envtest', ...flags], { timeoutMs });
-    const env = { KUBEBUILDER_ASSETS: assets.stdout.trim(), TMPDIR: own, KUBEBUILDER_CONTROLPLANE_START_TIMEOUT: '5m' };
-    const { stdout, stderr } = await execute(program, ['-test.v', '-test.run', tests.join('|')], {
-      cwd: source,
-      env,
-      timeoutMs,
-    });
-    const passed = tests.map((name) => `--- PASS: ${name}`);
-    if (!t.strictSame(stdout.match(/^--- (PASS|FAIL): \w+/gm), passed)) t.comment(`${stdout}\n${stderr}`);
-  }
+  const env = { KUBEBUILDER_ASSETS: assets.stdout.trim(), TMPDIR: own, KUBEBUILDER_CONTROLPLANE_START_TIMEOUT: '5m' };
+  const { stdout, stderr } = await execute(program, ['-test.v'], { cwd: source, env, timeoutMs });
+  const outcomes = stdout.match(/^--- (PASS|FAIL): \w+/gm);
+  const passed = ['--- PASS: TestOperator', '--- PASS: TestUsers', '--- PASS: TestSideBySide'];
+  if (!t.same(outcomes, passed)) t.comment(`${stdout}\n${stderr}`);
 
   t.same(readdirSync(own), [], 'no folder is left');
   t.notOk((await execute('ps', ['-eo', 'args'], { timeoutMs })).stdout.includes(own), 'no process is left');

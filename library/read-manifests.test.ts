@@ -45,6 +45,7 @@ void t.test('readManifests names the file that it refuses', async (t) => {
     'comment.yaml': '# nothing\n',
     'kind.yaml': 'apiVersion: v1\nmetadata: {name: x}\n',
     'broken.yaml': `${pod('a')}---\na: b: c\n`,
+    'pasted.yaml': pod('a').replace(' ', '\u00a0'),
     'name.yaml': pod('no'),
     'base.yaml': 'apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\n',
   });
@@ -54,6 +55,7 @@ void t.test('readManifests names the file that it refuses', async (t) => {
     'comment.yaml': /comment\.yaml: no objects to apply$/,
     'kind.yaml': /kind\.yaml: apiVersion or kind is missing$/,
     'broken.yaml': /broken\.yaml: yaml: line 5: /,
+    'pasted.yaml': /pasted\.yaml: yaml: line 1: .* \(the file has non-breaking spaces\)$/,
     'name.yaml': /name\.yaml: Pod: metadata\.name means false; put it in quotes$/,
     'base.yaml': /base\.yaml: a Kustomization is built only from a file named kustomization\.yaml$/,
   };

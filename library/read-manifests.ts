@@ -72,7 +72,7 @@ export async function readManifests(
   const found: FoundObject[][] = [];
   for (const manifest of manifests) {
     if (typeof manifest !== 'string') {
-      found.push(objectsOf(manifest, '').map((object) => checked(object, '')));
+      found.push(objectsOf(manifest).map((object) => checked(object, '')));
       continue;
     }
     for (const { name, text } of await textsAt(manifest)) {

@@ -12,16 +12,16 @@ export interface ManifestObject {
 }
 
 /** Takes a `List` or a list such as `PodList` apart, and refuses what is no object of the API. */
-export function objectsOf(value: unknown, source: string): ManifestObject[] {
+export function objectsOf(value: unknown): ManifestObject[] {
   if (value === null || value === undefined) return [];
   const { apiVersion, kind, items } = value as Partial<ManifestObject> & { items?: unknown };
   if (typeof apiVersion !== 'string' || typeof kind !== 'string') {
-    throw new UserError(`${source}apiVersion or kind is missing`);
+    throw new UserError('apiVersion or kind is missing');
   }
   if (!kind.endsWith('List') || (items !== null && !Array.isArray(items))) return [value as ManifestObject];
   // the API leaves the type out of the items
   const type = kind === 'List' ? {} : { apiVersion, kind: kind.slice(0, -'List'.length) };
-  return (items ?? []).flatMap((item: unknown) => objectsOf(isObject(item) ? { ...type, ...item } : item, source));
+  return (items ?? []).flatMap((item: unknown) => objectsOf(isObject(item) ? { ...type, ...item } : item));
 }
 
 /** Returns the offsets at which the JSON objects at the start of the text end. */
@@ -52,18 +52,28 @@ function documentsIn(text: string): ParsedYaml[] {
   });
 }
 
+/** Frequent reasons why a file is no manifest, which the parser's words do not name. */
+const hints: readonly (readonly [RegExp, string])[] = [
+  [/^```/m, 'the file has the ``` of Markdown'],
+  [/^[\w -]*:?\u00a0/m, 'the file has non-breaking spaces'],
+  [/^[ \t]*\/\//m, 'JSON has no comments'],
+  [/^[\w .-]*(: +)?\{\{/m, 'the file looks like a template; render it first'],
+];
+
 /** Returns all objects of a file's text. `onDuplicate` hears of each key that a map has twice; without it, they are errors. */
 export function objectsIn(text: string, file: string, onDuplicate?: (text: string) => void): ManifestObject[] {
   try {
     return documentsIn(text).flatMap(({ value, duplicates }) => {
       for (const duplicate of duplicates) {
-        if (onDuplicate === undefined) throw new UserError(`${file}: ${duplicate}`);
+        if (onDuplicate === undefined) throw new UserError(duplicate);
         onDuplicate(`${file}: ${duplicate}`);
       }
-      return objectsOf(value, `${file}: `);
+      return objectsOf(value);
     });
   } catch (error) {
-    throw error instanceof JsonSyntaxError ? new UserError(`${file}: ${error.message}`, 1, { cause: error }) : error;
+    if (!(error instanceof JsonSyntaxError || error instanceof UserError)) throw error;
+    const hint = hints.find(([pattern]) => pattern.test(text))?.[1];
+    throw new UserError(`${file}: ${error.message}${hint === undefined ? '' : ` (${hint})`}`, 1, { cause: error });
   }
 }
 

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { parseYaml } from '../../api/codec/yaml.ts';
+import { readYamlFile } from '../../api/codec/yaml.ts';
 import { yamlText } from '../../base/yaml-text.ts';
 import { localSettings } from '../../node/kubelet/configuration/fields.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
@@ -53,7 +53,7 @@ function settingsIn(text: string, fieldsOfCluster: readonly string[]): KubeletSe
 /** Returns the checked KubeletConfiguration, with a `staticPodPath` that begins at `folder`. */
 function checked(text: string, folder: string, runtime: string): Document {
   const settings = settingsIn(text, runtime.startsWith('unix:') ? ofCluster : [...ofCluster, ...ofClusterDns]);
-  const document = parseYaml(text).value as Document;
+  const document = readYamlFile(text) as Document;
   if (settings.staticPodPath === '') return document;
   const staticPodPath = resolve(folder, settings.staticPodPath);
   // a node gets this folder at its start

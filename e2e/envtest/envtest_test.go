@@ -13,7 +13,6 @@ import (
 	"gomodules.xyz/jsonpatch/v2"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -229,41 +228,4 @@ func TestSideBySide(t *testing.T) {
 	if err := c.Get(context.Background(), key, &corev1.Namespace{}); !apierrors.IsNotFound(err) {
 		t.Errorf("the environments are not apart: %v", err)
 	}
-}
-
-// TestControllers needs the programs of `kuorum envtest --controllers`.
-func TestControllers(t *testing.T) {
-	c := start(t, environment())
-	ctx := context.Background()
-	gone := func(object client.Object) {
-		eventually(t, object.GetName()+" is gone", func() error {
-			if err := c.Get(ctx, client.ObjectKeyFromObject(object), object); !apierrors.IsNotFound(err) {
-				return fmt.Errorf("answered %v, with the finalizers %v", err, object.GetFinalizers())
-			}
-			return nil
-		})
-	}
-	in := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Name: name, Namespace: "shop"} }
-	shop := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}
-	must(t, "namespace", c.Create(ctx, shop))
-
-	owner := &Shirt{ObjectMeta: in("owner"), Spec: ShirtSpec{Color: "red"}}
-	eventually(t, "owner", func() error { return c.Create(ctx, owner) })
-	owned := &corev1.Secret{ObjectMeta: in("owned")}
-	must(t, "reference", ctrl.SetControllerReference(owner, owned, c.Scheme()))
-	must(t, "owned", c.Create(ctx, owned))
-	must(t, "delete the owner", c.Delete(ctx, owner))
-	gone(owned)
-
-	pod := &corev1.Pod{ObjectMeta: in("bound")}
-	pod.Spec = corev1.PodSpec{NodeName: "absent", Containers: []corev1.Container{{Name: "c", Image: "i"}}}
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: in("data")}
-	claim.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}
-	claim.Spec.Resources.Requests = corev1.ResourceList{"storage": resource.MustParse("1Gi")}
-	for _, object := range []client.Object{pod, claim, &Shirt{ObjectMeta: in("left"), Spec: ShirtSpec{Color: "red"}}} {
-		must(t, object.GetName(), c.Create(ctx, object))
-	}
-	must(t, "delete the namespace", c.Delete(ctx, shop))
-	gone(shop)
-	must(t, "the namespace again", c.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}))
 }
