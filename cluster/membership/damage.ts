@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
@@ -40,8 +40,13 @@ export interface Healing {
 const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'healed.json');
 
 /** Returns the healings by replica. */
-export const healingsOf = (layout: Layout): Readonly<Record<string, Healing>> =>
-  existsSync(fileOf(layout)) ? (JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Record<string, Healing>) : {};
+export function healingsOf(layout: Layout): Readonly<Record<string, Healing>> {
+  try {
+    return JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Record<string, Healing>;
+  } catch {
+    return {}; // without the record, `kuorum up` still finishes the join
+  }
+}
 
 /** Undefined deletes the record. */
 export function noteHealing(layout: Layout, replica: string, healing: Healing | undefined): void {
