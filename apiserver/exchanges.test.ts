@@ -1,4 +1,4 @@
-/** Requests that a real 1.32 server was sent, in order, and its answers: ours must be the same. */
+/** Requests that a real 1.32 server was sent, in order, and its answers, with the values in errors as 1.37 prints them: ours must be the same. */
 import t from 'tap';
 import { isObject } from '../api/meta/clone.ts';
 import { readTestdata } from '../api/testdata/read-testdata.ts';
@@ -22,7 +22,6 @@ const unservedPaths = /customresource|ex\.io/;
 
 /** Values that differ from one server to the next, wherever they stand. */
 const replacements: readonly (readonly [RegExp, string])[] = [
-  [/0xc[0-9a-f]{9}/g, '<pointer>'],
   [/10\.0\.0\.0\/16/g, '<range>'],
   [/\b10\.(0|96)\.\d+\.\d+(\/16)?\b/g, '<ip>'],
   [/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g, '<uid>'],

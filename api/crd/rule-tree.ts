@@ -5,7 +5,7 @@ import { hasShape, shapeOf, type Shape } from '../cel/schema-shape.ts';
 import { valueOf } from '../cel/schema-values.ts';
 import { CelOptional, type CelValue } from '../cel/values.ts';
 import { isObject } from '../meta/clone.ts';
-import { duplicate, forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
+import { duplicate, forbidden, invalid, omitValue, required, type FieldError } from '../meta/field-error.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
 import { isUnchanged, oldItem, type Old } from './correlation.ts';
 import { additionalOf, embedded, itemsOf, mapType, validations, type SchemaProps } from './schema-props.ts';
@@ -135,7 +135,7 @@ class RuleRun {
     if (outcome.value === true || (!usesOldSelf && place.isUnchanged())) return;
     const text = this.#messageOf(compiled, variables) ?? defaultMessage(compiled);
     const at = compiled.fieldPath === '' ? own : joined(place.path, compiled.fieldPath);
-    this.errors.push(errorFor(rule.reason, at, type === 'object' || type === 'array' ? undefined : value, text));
+    this.errors.push(errorFor(rule.reason, at, type === 'object' || type === 'array' ? omitValue : value, text));
   }
 
   #failed(error: Error, { rule }: CompiledRule, path: string, type: string): void {

@@ -101,7 +101,7 @@ const cases: [apiVersion: string, kind: string, object: KubeObject, errors: stri
     { spec: { matchingPrecedence: 1, distinguisherMethod: { type: 'ByDay' }, rules: [{}] } },
     [
       "spec.matchingPrecedence: Invalid value: 1: only the schema named 'exempt' may have matchingPrecedence 1",
-      'spec.distinguisherMethod.type: Unsupported value: flowcontrol.FlowDistinguisherMethod{Type:"ByDay"}: supported values: "ByNamespace", "ByUser"',
+      'spec.distinguisherMethod.type: Unsupported value: {"Type":"ByDay"}: supported values: "ByNamespace", "ByUser"',
       'spec.priorityLevelConfiguration.name: Required value: must reference a priority level',
       'spec.rules[0].subjects: Required value: subjects must contain at least one value',
       'spec.rules[0]: Required value: at least one of resourceRules and nonResourceRules has to be non-empty',
@@ -116,7 +116,7 @@ const cases: [apiVersion: string, kind: string, object: KubeObject, errors: stri
       }),
     },
     [
-      `spec.rules[0].nonResourceRules[0].verbs: Invalid value: []string{"*", "get"}: if '*' is present, must not specify other verbs`,
+      `spec.rules[0].nonResourceRules[0].verbs: Invalid value: ["*","get"]: if '*' is present, must not specify other verbs`,
       'spec.rules[0].nonResourceRules[0].nonResourceURLs[0]: Invalid value: "a": must start with slash',
       'spec.rules[0].nonResourceRules[0].nonResourceURLs[1]: Invalid value: "/a*": wildcard can only do suffix matching',
     ],

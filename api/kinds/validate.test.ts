@@ -47,7 +47,7 @@ void t.test('metadata on create and update', (t) => {
     [
       'owner without uid',
       { ...meta, ownerReferences: [{ ...owner, uid: '' }] },
-      ['metadata.ownerReferences.uid: Invalid value: "": must not be empty'],
+      ['metadata.ownerReferences[0].uid: Required value: must not be empty'],
     ],
     [
       'finalizer',

@@ -33,10 +33,11 @@ export function validateAnnotations(annotations: Record<string, string> | undefi
 
 function validateOwner(owner: OwnerReference, path: string): FieldError[] {
   const errors: FieldError[] = [];
-  const version = owner.apiVersion.slice(owner.apiVersion.indexOf('/') + 1);
-  if (version === '') errors.push(invalid(`${path}.apiVersion`, owner.apiVersion, 'version must not be empty'));
-  for (const key of ['kind', 'name', 'uid'] as const) {
-    if (owner[key] === '') errors.push(invalid(`${path}.${key}`, '', 'must not be empty'));
+  if (owner.apiVersion !== '' && !/^([^/]*\/)?[^/]+$/.test(owner.apiVersion)) {
+    errors.push(invalid(`${path}.apiVersion`, owner.apiVersion, 'must be <group>/<version> or <version>'));
+  }
+  for (const key of ['apiVersion', 'kind', 'name', 'uid'] as const) {
+    if (owner[key] === '') errors.push(required(`${path}.${key}`, 'must not be empty'));
   }
   if (owner.apiVersion === 'v1' && owner.kind === 'Event') {
     errors.push(invalid(path, owner, '/v1, Kind=Event is disallowed from being an owner'));
@@ -47,8 +48,8 @@ function validateOwner(owner: OwnerReference, path: string): FieldError[] {
 function validateOwnerReferences(owners: OwnerReference[] | undefined, path: string): FieldError[] {
   const errors: FieldError[] = [];
   let controller = '';
-  for (const owner of owners ?? []) {
-    errors.push(...validateOwner(owner, path));
+  for (const [i, owner] of (owners ?? []).entries()) {
+    errors.push(...validateOwner(owner, `${path}[${i}]`));
     if (!owner.controller) continue;
     const name = `${owner.kind}/${owner.name}`;
     if (controller === '') controller = name;

@@ -16,8 +16,8 @@ const texts: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** A struct of Kubernetes' internal types in an error message. We show the fields by their names in the API. */
-const internalStruct = /((?:Invalid|Unsupported|Duplicate) value: )(?=\[?\{"[A-Z]|\{"name":)/;
-const anyStruct = /((?:Invalid|Unsupported|Duplicate) value: )(?=[[{]|null)/;
+const internalStruct = /(?:Invalid|Unsupported|Duplicate) value: (?:\[?\{"[A-Z]|<value>)/;
+const anyStruct = /((?:Invalid|Unsupported|Duplicate) value: )(?=[[{]|null|<value>)/;
 
 /** Returns the end of the value that begins at `from`, with balanced brackets and quotes. */
 function valueEnd(text: string, from: number): number {
@@ -37,10 +37,10 @@ function valueEnd(text: string, from: number): number {
 /** How both versions of an object differ, line by line: named by us, printed by a real server. */
 const difference = /(immutable after creation[^\n"]*|pod updates may not change[^\n"]*)(\n|\\n)[^]*$/;
 
-function withoutStructs(text: string, shown: RegExp): string {
+function withoutStructs(text: string): string {
   let rest = text;
   let out = '';
-  for (let match = shown.exec(rest); match !== null; match = shown.exec(rest)) {
+  for (let match = anyStruct.exec(rest); match !== null; match = anyStruct.exec(rest)) {
     const from = match.index + (match[1] ?? '').length;
     out += `${rest.slice(0, from)}<value>`;
     rest = rest.slice(valueEnd(rest, from));
@@ -109,7 +109,7 @@ export function differences(found: unknown, expected: unknown, path = ''): strin
     typeof found === 'string' &&
     typeof expected === 'string' &&
     internalStruct.test(expected) &&
-    withoutStructs(found, anyStruct) === withoutStructs(expected, anyStruct)
+    withoutStructs(found) === withoutStructs(expected)
   )
     return [];
   const list = Array.isArray(found) && Array.isArray(expected);

@@ -22,22 +22,18 @@ void t.test('Deployments: selector, strategy and counts', (t) => {
       spec({ a: 'b' }, null),
       [
         'spec.selector: Required value',
-        'spec.template.metadata.labels: Invalid value: map[string]string{"a":"b"}: `selector` does not match template `labels`',
+        'spec.template.metadata.labels: Invalid value: {"a":"b"}: `selector` does not match template `labels`',
       ],
     ],
     [
       'labels that do not fit',
       spec({ a: 'c' }, { matchLabels: { a: 'b' } }),
-      [
-        'spec.template.metadata.labels: Invalid value: map[string]string{"a":"c"}: `selector` does not match template `labels`',
-      ],
+      ['spec.template.metadata.labels: Invalid value: {"a":"c"}: `selector` does not match template `labels`'],
     ],
     [
       'surge of 150%',
       spec({ a: 'b' }, { matchLabels: { a: 'b' } }, { strategy: { rollingUpdate: { maxUnavailable: '150%' } } }),
-      [
-        'spec.strategy.rollingUpdate.maxUnavailable: Invalid value: intstr.IntOrString{Type:1, IntVal:0, StrVal:"150%"}: must not be greater than 100%',
-      ],
+      ['spec.strategy.rollingUpdate.maxUnavailable: Invalid value: "150%": must not be greater than 100%'],
     ],
     [
       'recreate with parameters',
@@ -53,7 +49,7 @@ void t.test('Deployments: selector, strategy and counts', (t) => {
   for (const [name, subject, errors] of cases) t.same(errorsOfNew(deployment, subject), errors, name);
   const other = spec({ a: 'c' }, { matchLabels: { a: 'c' } });
   t.same(validateUpdate(deployment, other, fine).map(errorText), [
-    'spec.selector: Invalid value: v1.LabelSelector{MatchLabels:map[string]string{"a":"c"}, MatchExpressions:[]v1.LabelSelectorRequirement(nil)}: field is immutable',
+    'spec.selector: Invalid value: {"matchLabels":{"a":"c"}}: field is immutable',
   ]);
   const status = { ...fine, status: { replicas: 1, readyReplicas: 2 } };
   t.same(validateStatusUpdate(deployment, status, fine).map(errorText), [

@@ -60,7 +60,7 @@ void t.test('a signer issues a certificate once, for the requested key and with 
   await refused('status.notAfter: Required value', issue(keys, { notAfter: undefined }));
   await refused('must be set to the NotAfter time encoded', issue(keys, { notAfter: text(later(3)) }));
   await refused(
-    'Invalid value: 30h0m0s: leaf certificate lifetime must be <= spec.maxExpirationSeconds',
+    'Invalid value: 108000000000000: leaf certificate lifetime must be <= spec.maxExpirationSeconds',
     issue(keys, { notAfter: text(later(30)) }, later(30)),
   );
   await refused('at least 10 minutes before status.notAfter', issue(keys, { beginRefreshAt: text(later(2)) }));

@@ -32,9 +32,7 @@ void t.test('Services: ports, addresses and types', (t) => {
     [
       'two v4 addresses',
       spec({ clusterIPs: ['10.0.0.1', '10.0.0.2'] }),
-      [
-        'spec.clusterIPs: Invalid value: []string{"10.0.0.1", "10.0.0.2"}: may specify no more than one IP for each IP family',
-      ],
+      ['spec.clusterIPs: Invalid value: ["10.0.0.1","10.0.0.2"]: may specify no more than one IP for each IP family'],
     ],
     [
       'traffic policy',
@@ -44,7 +42,7 @@ void t.test('Services: ports, addresses and types', (t) => {
   ];
   for (const [name, subject, errors] of cases) t.same(errorsOfNew(service, subject), errors, name);
   t.same(validateUpdate(service, spec({ clusterIP: '10.0.0.9', clusterIPs: ['10.0.0.9'] }), spec({})).map(errorText), [
-    'spec.clusterIPs[0]: Invalid value: []string{"10.0.0.9"}: may not change once set',
+    'spec.clusterIPs[0]: Invalid value: ["10.0.0.9"]: may not change once set',
   ]);
   t.end();
 });

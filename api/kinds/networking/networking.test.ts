@@ -18,7 +18,7 @@ const ingresses: [title: string, object: KubeObject, errors: string[]][] = [
   [
     'nothing to serve',
     { spec: {} },
-    ['spec: Invalid value: []networking.IngressRule(nil): either `defaultBackend` or `rules` must be specified'],
+    ['spec: Invalid value: null: either `defaultBackend` or `rules` must be specified'],
   ],
   [
     'no type of path',
@@ -127,7 +127,7 @@ const cidrs: [cidrs: string[], errors: string[]][] = [
   [
     ['10.0.0.0/16', '10.1.0.0/16'],
     [
-      'spec.cidrs: Invalid value: []string{"10.0.0.0/16", "10.1.0.0/16"}: may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64',
+      'spec.cidrs: Invalid value: ["10.0.0.0/16","10.1.0.0/16"]: may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64',
     ],
   ],
 ];
