@@ -1,4 +1,4 @@
-import { newBadRequest, newInvalid, StatusError } from '../../api/meta/status.ts';
+import { newBadRequest, newInvalid } from '../../api/meta/status.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../api/meta/field-error.ts';
 import { parseFieldSelector } from '../../api/meta/fields.ts';
 import { parseLabelSelector, SelectorError } from '../../api/meta/labels.ts';
@@ -106,7 +106,7 @@ export function versionOf(text: string): number | undefined {
   if (isNumber && BigInt.asUintN(64, BigInt(text)) === BigInt(text)) return Number(text);
   const what = isNumber ? 'value out of range' : 'invalid syntax';
   const why = `strconv.ParseUint: parsing ${JSON.stringify(text)}: ${what}`;
-  throw new StatusError(500, '', `resourceVersion: Invalid value: ${JSON.stringify(text)}: ${why}`);
+  throw newBadRequest(`invalid resource version: resourceVersion: Invalid value: ${JSON.stringify(text)}: ${why}`);
 }
 
 /** Returns the filter of the query's label and field selectors; undefined if there is none. */

@@ -160,7 +160,7 @@ void t.test('watch', async (t) => {
     const lines = (await response.text()).trim().split('\n');
     const tables = lines.map((line) => JSON.parse(line) as Frame);
     t.ok((tables[0]?.object.columnDefinitions?.length ?? 0) > 0);
-    t.equal(tables[1]?.object.columnDefinitions?.length, 0);
+    t.equal(tables[1]?.object.columnDefinitions, null);
     t.ok(tables.every(({ object }) => object.kind === 'Table' && object.rows?.length === 1));
   });
 

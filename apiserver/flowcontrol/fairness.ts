@@ -11,6 +11,7 @@ import { priorityLevelConfiguration } from '../../api/kinds/flowcontrol/priority
 import { entryFor } from '../registry/registry.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { Storages } from '../objects/storages.ts';
+import { markDanglingSchemas } from './dangling-schemas.ts';
 import { FlowController, type LiveObjects } from './flow-controller.ts';
 import { flowRoutes } from './flow-routes.ts';
 import { flowStage, inFlightStage } from './flow-stage.ts';
@@ -59,9 +60,11 @@ export function createFairness(limits: Limits = limitsDefault, storages: Storage
     const entry = entryFor(group, version, resource);
     return entry === undefined ? 1 : storages.of(entry).store.cache.size;
   };
+  const schemas = live<FlowSchema>(storages, flowSchema);
+  const levels = live<PriorityLevelConfiguration>(storages, priorityLevelConfiguration);
   const controller = new FlowController({
-    schemas: live<FlowSchema>(storages, flowSchema),
-    levels: live<PriorityLevelConfiguration>(storages, priorityLevelConfiguration),
+    schemas,
+    levels,
     seats: readsMax + changesMax,
     clock: systemClock,
     objectsOf,
@@ -74,6 +77,7 @@ export function createFairness(limits: Limits = limitsDefault, storages: Storage
     start(objects) {
       controller.start();
       void maintainFlowConfiguration(objects, systemClock, log, ended.signal);
+      void markDanglingSchemas({ schemas, levels }, objects, systemClock, ended.signal);
     },
     stop() {
       ended.abort(new Error('the server stops'));

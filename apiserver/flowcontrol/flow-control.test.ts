@@ -327,6 +327,20 @@ void t.test('a server with few seats', async (t) => {
   );
   t.match(metrics, /apiserver_flowcontrol_nominal_limit_seats\{priority_level="workload-low"\} 7/);
 
+  await t.test('tells that the level of a schema is missing', async () => {
+    const path = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
+    for (const [level, reason] of [
+      ['absent', 'NotFound'],
+      ['catch-all', 'Found'],
+    ]) {
+      const body = { metadata: { name: `to-${level}` }, spec: { priorityLevelConfiguration: { name: level } } };
+      await admin.request('POST', path, { body });
+      await eventually(`the reason is ${reason}`, async () =>
+        (await admin.request('GET', `${path}/to-${level}`)).text.includes(`"reason":"${reason}"`),
+      );
+    }
+  });
+
   await t.test('follows its configuration', async (t) => {
     const path = '/apis/flowcontrol.apiserver.k8s.io/v1';
     const reject = { type: 'Limited', limited: { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } } };

@@ -41,8 +41,8 @@ export async function replaceObject(
   };
   if (createsMissing && !isCached && (await isMissing())) return create();
   try {
-    if (isAnyVersion(wanted.resourceVersion) && !entry.unconditionalUpdate) throw missingVersion(write);
     const object = await changeObject(write, (current) => {
+      if (isAnyVersion(wanted.resourceVersion) && !entry.unconditionalUpdate) throw missingVersion(write);
       checkVersion(entry, wanted, current);
       // another thread completes a large body, so it stays unchanged here
       return isLarge(write) ? body : clone(body);

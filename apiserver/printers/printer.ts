@@ -7,7 +7,7 @@ export interface TableOptions {
   readonly resourceVersion?: string;
   readonly continue?: string;
   readonly remainingItemCount?: number;
-  /** leaves columnDefinitions empty, for `noHeaders` of TableOptions and for watch frames after the first */
+  /** makes columnDefinitions null, for `noHeaders` of TableOptions and for watch frames after the first */
   readonly noHeaders?: boolean;
   readonly nowMs: number;
 }

@@ -352,5 +352,5 @@ void t.test('a table includes the requested part of the object', async (t) => {
   );
   const whole = tablePrinter.table(pods, [object], { includeObject: 'Object', noHeaders: true, nowMs });
   t.match(whole.rows[0]?.object, { kind: 'Pod', apiVersion: 'v1', status: { phase: 'Succeeded' } });
-  t.same(whole.columnDefinitions, []);
+  t.equal(whole.columnDefinitions, null);
 });

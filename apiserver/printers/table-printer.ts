@@ -64,7 +64,8 @@ function formatOf(resource: ResourceInfo): TableFormat {
 }
 
 /** Returns the object to put into a row, for clients that sort, filter or act on it. */
-function rowObject(object: KubeObject, resource: ResourceInfo, include: TableOptions['includeObject']): object {
+function rowObject(object: KubeObject, resource: ResourceInfo, include: TableOptions['includeObject']): object | null {
+  if (include === 'None') return null;
   if (include === 'Metadata') {
     return { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1', metadata: object.metadata };
   }
@@ -84,16 +85,14 @@ export const tablePrinter: Printer = {
       const row: TableRow = { cells: format.rows.cells(object, options.nowMs) };
       const conditions = format.rows.conditions?.(object);
       if (conditions !== undefined) row.conditions = conditions;
-      if (options.includeObject !== 'None') {
-        row.object = rowObject(object, resource, options.includeObject) as Record<string, unknown>;
-      }
+      row.object = rowObject(object, resource, options.includeObject) as Record<string, unknown>;
       return row;
     });
     return {
       kind: 'Table',
       apiVersion: 'meta.k8s.io/v1',
       metadata,
-      columnDefinitions: options.noHeaders ? [] : format.columns,
+      columnDefinitions: options.noHeaders ? (null as never) : format.columns, // as Go writes a missing list
       rows: tableRows,
     };
   },

@@ -194,12 +194,13 @@ export class ListReader {
 
   async #atVersion(query: ListQuery, revision: number): Promise<ListResult> {
     try {
-      return await this.#fromStore(query, query.prefix, revision);
+      // the store takes an int64
+      return await this.#fromStore(query, query.prefix, Math.min(revision, Number.MAX_SAFE_INTEGER));
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       if (error.kind === 'compacted') throw newExpired(expiredVersion);
       if (error.kind === 'future-revision') {
-        throw newTooLargeResourceVersion(String(revision), String(this.#cache.revision));
+        throw newTooLargeResourceVersion(String(revision), String(this.#cache.revision), 0);
       }
       throw error;
     }

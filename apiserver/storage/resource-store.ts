@@ -152,7 +152,7 @@ export class ResourceStore {
       return { current: result.current && (await this.#decode(result.current)) };
     }
     if (object !== 'delete' && value !== undefined) {
-      return { object: this.#written(key, object, value, result.revision, lease), deleted: false };
+      return { object: await this.#written(key, object, value, result.revision, lease), deleted: false };
     }
     if (current === undefined) throw new Error(`${key}: nothing to delete`);
     return { object: current.deletedAt(result.revision), deleted: true };
@@ -174,9 +174,17 @@ export class ResourceStore {
     return encodeForStore(this.#codec === undefined ? object : await this.#codec.toStored(object));
   }
 
-  #written(key: string, object: KubeObject, value: Uint8Array, modRevision: number, lease: string): CachedObject {
-    // a codec may have stored another version than the client's
-    return CachedObject.written({ key, modRevision, lease }, object, this.#codec === undefined ? value : undefined);
+  async #written(
+    key: string,
+    object: KubeObject,
+    value: Uint8Array,
+    modRevision: number,
+    lease: string,
+  ): Promise<CachedObject> {
+    const place = { key, modRevision, lease };
+    if (this.#codec === undefined) return CachedObject.written(place, object, value);
+    // Readers see defaults, and only the fields that the stored version has. If a conversion fails now, the write still counts.
+    return this.#decode({ ...place, value } as KeyValue).catch(() => CachedObject.written(place, object));
   }
 
   async #decode(kv: KeyValue): Promise<CachedObject> {

@@ -1,0 +1,58 @@
+/** Tells in the condition `Dangling` of flow schemas whether their priority level exists. */
+import { goQuote } from '../../api/meta/go-text.ts';
+import type { KubeObject } from '../../api/meta/kube-object.ts';
+import type { FlowSchema } from '../../api/types/flowcontrol-v1.ts';
+import { nextRound, rfc3339, type Clock } from '../../base/clock.ts';
+import { bootstrapObjects } from '../auth/bootstrap-policy.ts';
+import type { ObjectStore } from '../objects/object-store.ts';
+import type { LiveObjects } from './flow-controller.ts';
+
+const lookMs = 500;
+
+export interface FlowObjects {
+  readonly schemas: LiveObjects<FlowSchema>;
+  readonly levels: LiveObjects<{ readonly metadata?: { readonly name?: string } }>;
+}
+
+const isDefault = ({ metadata }: FlowSchema): boolean =>
+  bootstrapObjects.some((object) => object.kind === 'FlowSchema' && object.metadata?.name === metadata?.name);
+
+/** Returns the schema with its right condition; undefined if it has that already. */
+function corrected(schema: FlowSchema, levels: FlowObjects['levels'], nowMs: number): FlowSchema | undefined {
+  const level = schema.spec?.priorityLevelConfiguration?.name ?? '';
+  const exists = levels.all().some(({ metadata }) => metadata?.name === level);
+  const message =
+    `This FlowSchema references the PriorityLevelConfiguration object named ${goQuote(level)} ` +
+    (exists ? 'and it exists' : 'but there is no such object');
+  const conditions = schema.status?.conditions ?? [];
+  if (conditions.some((condition) => condition.message === message)) return undefined;
+  const [status, reason] = exists ? ['False', 'Found'] : ['True', 'NotFound'];
+  const dangling = { type: 'Dangling', status, reason, message, lastTransitionTime: rfc3339(nowMs) };
+  return { ...schema, status: { conditions: [...conditions.filter(({ type }) => type !== 'Dangling'), dangling] } };
+}
+
+/** Runs until the signal. It leaves out the default schemas, which would cost each new cluster a dozen writes. */
+export async function markDanglingSchemas(
+  { schemas, levels }: FlowObjects,
+  store: ObjectStore,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  const changes = (): number => schemas.changes + levels.changes;
+  let seen = -1;
+  while (!signal.aborted) {
+    seen = changes();
+    for (const schema of schemas.all()) {
+      const next = isDefault(schema) ? undefined : corrected(schema, levels, clock.nowMs());
+      if (next === undefined) continue;
+      const update = store.update(
+        'flowcontrol.apiserver.k8s.io',
+        'flowschemas',
+        structuredClone(next) as KubeObject,
+        'status',
+      );
+      await update.catch(() => (seen = -1));
+    }
+    await nextRound(lookMs, clock, signal, () => changes() !== seen);
+  }
+}
