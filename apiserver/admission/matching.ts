@@ -1,5 +1,6 @@
 /** Matches requests with the rules, selectors and match policies of webhooks and admission policies. */
 import { clone } from '../../api/meta/clone.ts';
+import { apiVersionOf } from '../../api/schema/schema.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
 import { newNotFound } from '../../api/meta/status.ts';
 import type {
@@ -126,7 +127,8 @@ export const isExempt = ({ entry }: AdmissionRequest): boolean => entry.info.gro
 
 /** Converts an object to another version, through the stored one. Throws a StatusError if a conversion webhook fails. */
 export const inVersion = async (object: KubeObject, from: ResourceEntry, to: ResourceEntry): Promise<KubeObject> => {
-  if (from === to) return object;
+  // a Scale is the same for all versions
+  if (from === to || object.apiVersion !== apiVersionOf(from.info)) return object;
   if (from.custom !== undefined && to.custom !== undefined) {
     const [converted] = await to.custom.codec.fromStored([clone(await from.custom.codec.toStored(object))]);
     if (converted === undefined) throw new Error('lost in conversion');

@@ -25,7 +25,7 @@ export interface ChangeOptions extends Prepared {
  */
 export async function changeObject(
   write: ObjectWrite,
-  make: (current: KubeObject) => KubeObject,
+  make: (current: KubeObject) => KubeObject | Promise<KubeObject>,
   options: ChangeOptions = {},
 ): Promise<CachedObject> {
   const { entry, storage, namespace, name, dryRun } = write;
@@ -38,7 +38,7 @@ export async function changeObject(
     // a complete object shares its long parts with the current version
     const large = options.isComplete !== true && isLarge(write, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
-    const object = madeElsewhere ?? make(current);
+    const object = madeElsewhere ?? (await make(current));
     options.accept?.(object, current);
     const prepared = madeElsewhere === undefined ? options : preparedLarge;
     const change = await nextVersion(write, { current, stored: stored.object }, object, prepared, large);

@@ -1,5 +1,6 @@
 /** The replicas of an object as a Scale, whatever its kind. */
 import { parentEntries, scaleEntries, type ReplicasPath } from '../../api/apply/scale-fields.ts';
+import { decodePatched } from '../../api/codec/body.ts';
 import type { ScaleAccess } from '../../api/kinds/kind.ts';
 import { invalid } from '../../api/meta/field-error.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -8,9 +9,10 @@ import { apiVersionOf } from '../../api/schema/schema.ts';
 import type { Scale } from '../../api/types/autoscaling-v1.ts';
 import { siblingsOf } from '../registry/registry.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
+import { AdmissionChain } from './admission-chain.ts';
 import { changeObject } from './change-object.ts';
 import { checkName, checkVersion } from './object-preparation.ts';
-import type { ObjectWrite } from './object-write.ts';
+import { admissionRequest, type ObjectWrite } from './object-write.ts';
 
 export const scaleKind = { group: 'autoscaling', version: 'v1', kind: 'Scale' };
 
@@ -52,6 +54,8 @@ function replicasPathOf(entry: ResourceEntry): ReplicasPath {
   return (apiVersion) => versions.get(apiVersion);
 }
 
+const noAdmission = new AdmissionChain([]);
+
 /** Sets an object's replicas to those of the next Scale, and returns the new Scale. */
 export async function changeScale(
   write: ObjectWrite,
@@ -60,20 +64,25 @@ export async function changeScale(
 ): Promise<KubeObject> {
   const { entry } = write;
   const pathOf = replicasPathOf(entry);
-  const make = (current: KubeObject): KubeObject => {
+  const { admission } = write.services;
+  const make = async (current: KubeObject): Promise<KubeObject> => {
     const { managedFields } = current.metadata ?? {};
     const live = scaleOf(access, current);
     live.metadata = { ...live.metadata, ...managed(scaleEntries(managedFields, pathOf)) };
     const next = nextScale(live);
     checkName(write, next);
     checkVersion(entry, next.metadata, current);
-    const object = withReplicas(access, current, next);
+    const admitted = admissionRequest(write, 'UpdateOptions', { operation: 'UPDATE', object: next, old: live });
+    await admission.mutate(admitted);
+    const object = withReplicas(access, current, decodePatched(next, scaleKind, 'Ignore').object);
+    await admission.validate(admitted);
     const { managedFields: _, ...metadata } = object.metadata ?? {};
     const entries = parentEntries(managedFields, next.metadata?.managedFields, apiVersionOf(entry.info), pathOf);
     object.metadata = { ...metadata, ...managed(entries) };
     return object;
   };
-  // This changes the object's spec, so the object's own rules apply, not those of a subresource.
-  const changed = await changeObject({ ...write, subresource: '' }, make, { hasManagers: true });
+  // This changes the object's spec, so the object's own rules apply, not those of a subresource. Admission sees only the Scale.
+  const services = { ...write.services, admission: noAdmission };
+  const changed = await changeObject({ ...write, services, subresource: '' }, make, { hasManagers: true });
   return scaleOf(access, changed.object);
 }

@@ -1,20 +1,53 @@
+import { checkObject } from '../../../api/apply/check-object.ts';
+import { ListItemError } from '../../../api/apply/list-items.ts';
+import { mergeObjects } from '../../../api/apply/merge.ts';
+import { tableSchemaOf } from '../../../api/apply/table-schema.ts';
+import { TypedError } from '../../../api/apply/typed-error.ts';
+import { deducedSchema, type TypedSchema } from '../../../api/apply/typed-schema.ts';
 import { decodePatched } from '../../../api/codec/body.ts';
-import { applyMergePatch } from '../../../api/patch/json-merge.ts';
-import { applyStrategicPatch } from '../../../api/patch/strategic.ts';
-import { typeOf, type GroupVersionKind } from '../../../api/schema/schema.ts';
+import { isObject } from '../../../api/meta/clone.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
+import { newBadRequest } from '../../../api/meta/status.ts';
+import { parseGroupVersion, typeOf, type GroupVersionKind } from '../../../api/schema/schema.ts';
+import type { ResourceEntry } from '../../registry/resource-entry.ts';
 
-/** Sets the configuration's fields in the object. Lists with keys are merged item by item. */
-export const mergeConfiguration = (
-  object: KubeObject,
-  configuration: KubeObject,
-  gvk: GroupVersionKind,
-): KubeObject => {
-  const name = typeOf(gvk.group, gvk.version, gvk.kind);
-  if (name === undefined) return applyMergePatch(object, configuration) as KubeObject;
-  return applyStrategicPatch(object, configuration, name);
-};
+/** The object's own kind, which differs from its resource's for subresources such as `scale`. */
+const kindOf = ({ apiVersion = '', kind = '' }: KubeObject): GroupVersionKind => ({
+  ...parseGroupVersion(apiVersion),
+  kind,
+});
 
-/** Checks that a patched object is still valid for its kind. Throws a StatusError. */
-export const checkedObject = (object: KubeObject, gvk: GroupVersionKind): KubeObject =>
-  typeOf(gvk.group, gvk.version, gvk.kind) === undefined ? object : decodePatched(object, gvk, 'Strict').object;
+/** Returns the paths of values that a merge would replace as a whole. */
+function atomicPaths(value: unknown, schema: TypedSchema | undefined, path: string): string[] {
+  const { list, map } = schema ?? {};
+  if (Array.isArray(value) && list !== undefined) {
+    const below = value.flatMap((item, i) => atomicPaths(item, list.element(), `${path}[${i}]`));
+    return list.associative ? below : [path, ...below];
+  }
+  if (!isObject(value) || map === undefined) return [];
+  const below = Object.keys(value).flatMap((key) => atomicPaths(value[key], map.field(key), `${path}.${key}`));
+  return map.atomic ? [path, ...below] : below;
+}
+
+/** Merges the configuration into the object as server-side apply does. Throws a StatusError. */
+export function mergeConfiguration(object: KubeObject, configuration: KubeObject, entry: ResourceEntry): KubeObject {
+  const schema = tableSchemaOf(kindOf(object)) ?? entry.typed ?? deducedSchema;
+  const refuse = (why: string): Error => newBadRequest(`error applying patch: ${why}`);
+  try {
+    checkObject(configuration, schema);
+    // they would lose what the policy does not repeat
+    const atomic = atomicPaths(configuration, schema, '').join(', ');
+    if (atomic !== '')
+      throw refuse(`invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic}`);
+    return mergeObjects(object, configuration, schema);
+  } catch (error) {
+    if (error instanceof TypedError) throw refuse(`failed to convert patch object to typed object: ${error.message}`);
+    throw error instanceof ListItemError ? refuse(`failed to merge patch: ${error.message}`) : error;
+  }
+}
+
+/** Checks that a patched object is still valid for the kind that it had `before`. Throws a StatusError. */
+export function checkedObject(object: KubeObject, before: KubeObject): KubeObject {
+  const gvk = kindOf(before);
+  return typeOf(gvk.group, gvk.version, gvk.kind) === undefined ? object : decodePatched(object, gvk, 'Strict').object;
+}

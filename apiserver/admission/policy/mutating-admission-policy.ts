@@ -74,7 +74,7 @@ const invoke = async (
       continue;
     }
     const next = await inVersion(result.object, shown, request.entry);
-    fillDefaults(request.entry, next);
+    if (next.kind === request.entry.info.kind) fillDefaults(request.entry, next);
     replaceContents(request.object, next);
   }
   if (!deepEqual(before, request.object)) request.reinvocation?.changed(pluginName);

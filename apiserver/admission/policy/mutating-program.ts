@@ -4,7 +4,6 @@ import { EvaluationError } from '../../../api/cel/errors.ts';
 import { StatusError } from '../../../api/meta/status.ts';
 import { applyJsonPatch } from '../../../api/patch/json-patch.ts';
 import type { MutatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
-import { gvkOf } from '../../registry/resource-names.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { compileExpression, environmentOf, type Expression } from '../../../api/cel/admission-environment.ts';
 import { Budget, budgetMax, OutOfBudget, runExpression } from '../expression-budget.ts';
@@ -89,12 +88,11 @@ export const mutateOnce = (
   try {
     const result = runExpression(expression, lookup, budget);
     if ('error' in result) return result;
-    const gvk = gvkOf(subject.shown);
     const next =
       kind === 'JSONPatch'
         ? patched(object, jsonPatchOf(result.value))
-        : mergeConfiguration(object, objectJson(result.value) as KubeObject, gvk);
-    return { object: checkedObject(next, gvk) };
+        : mergeConfiguration(object, objectJson(result.value) as KubeObject, subject.shown);
+    return { object: checkedObject(next, object) };
   } catch (error) {
     const told = error instanceof OutOfBudget || error instanceof EvaluationError || error instanceof StatusError;
     if (!told) throw error;

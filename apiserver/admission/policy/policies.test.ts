@@ -317,6 +317,45 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
       });
     });
 
+    await t.test('sees /scale as a Scale, and merges lists by all their keys', async (t) => {
+      const mutate = (name: string, resource: string, expression: string) =>
+        install(server, 'Mutating', name, {
+          spec: {
+            reinvocationPolicy: 'Never',
+            matchConstraints: { resourceRules: [rule(resource, 'apps')] },
+            mutations: [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }],
+          },
+        });
+      const inContainer = (fields: string): string =>
+        `Object{spec: Object.spec{template: Object.spec.template{spec: Object.spec.template.spec{
+          containers: [Object.spec.template.spec.containers{name: "c", ${fields}}]}}}}`;
+      const port = 'Object.spec.template.spec.containers.ports{containerPort: 53, protocol: "UDP"}';
+      await mutate(
+        'scale',
+        'deployments/scale',
+        'Object{spec: Object.spec{replicas: object.spec.replicas * 10 + oldObject.spec.replicas}}',
+      );
+      await mutate('udp', 'deployments', inContainer(`ports: [${port}]`));
+      const containers = [{ name: 'c', image: 'i', ports: [{ containerPort: 53 }] }];
+      const labels = { a: 'b' };
+      const body = {
+        metadata: { name: 'd' },
+        spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
+      };
+      const path = '/apis/apps/v1/namespaces/default/deployments';
+      const dryRun = () => server.admin.request('POST', `${path}?dryRun=All`, { body });
+      const { text } = await until(dryRun, ({ text }) => text.includes('UDP'));
+      t.match(text, '"ports":[{"containerPort":53,"protocol":"TCP"},{"containerPort":53,"protocol":"UDP"}]');
+      await server.admin.request('POST', path, { body });
+      await mutate('args', 'deployments', inContainer('args: ["a"]'));
+      const refused = await until(dryRun, ({ text }) => text.includes('atomic'));
+      t.match(refused.text, 'may not mutate atomic arrays, maps or structs: .spec.template.spec.containers[0].args');
+      const scaled = await server.admin.request('PUT', `${path}/d/scale`, {
+        body: { metadata: { name: 'd' }, spec: { replicas: 2 } },
+      });
+      t.strictSame(scaled.json['spec'], { replicas: 21 }, 'and the policies for deployments do not apply');
+    });
+
     await t.test('applies JSON patches, and refuses failing ones', async (t) => {
       await install(server, 'Mutating', 'patches', {
         spec: {
