@@ -1,5 +1,6 @@
 /** Checks that an applied configuration matches its type (structured-merge-diff, typed/validate.go). */
 import { isObject } from '../meta/clone.ts';
+import { roundedIfLarge } from '../meta/large-integer.ts';
 import { itemElement, ListItemError } from './list-items.ts';
 import { fieldElement, type PathElement } from './path-element.ts';
 import { goDetailed, goPlain, goTypeOf, TypedError, typedProblem, type TypedProblem } from './typed-error.ts';
@@ -26,7 +27,7 @@ class Walk {
     if (value === null || value === undefined) return;
     if (kind === 'map') this.#map(value, schema.map as MapSchema);
     else if (kind === 'list') this.#list(value, schema.list as ListSchema);
-    else this.#scalar(value, schema.scalar ?? 'untyped');
+    else this.#scalar(roundedIfLarge(value), schema.scalar ?? 'untyped');
   }
 
   #problem(message: string): void {

@@ -8,7 +8,9 @@ import { checkObject } from './check-object.ts';
 import { difference, type FieldSet } from './field-set.ts';
 import { ListItemError } from './list-items.ts';
 import { fieldsOfObject } from './object-fields.ts';
-import { compareText, goJson } from './path-element.ts';
+import { goJson } from '../meta/go-text.ts';
+import { withMarkedIntegers } from '../meta/large-integer.ts';
+import { compareText } from './path-element.ts';
 import { TypedError } from './typed-error.ts';
 import type { TypedSchema } from './typed-schema.ts';
 
@@ -30,7 +32,7 @@ export function fieldsOfLastApplied(live: Json, apiVersion: string, schema: Type
   const text = annotationsOf(live)?.[lastAppliedAnnotation];
   if (typeof text !== 'string' || text === '') return undefined;
   try {
-    const last = JSON.parse(text) as unknown;
+    const last = JSON.parse(withMarkedIntegers(text)) as unknown;
     if (!isObject(last) || last['apiVersion'] !== apiVersion || typeof last['kind'] !== 'string') return undefined;
     checkObject(live, schema);
     checkObject(last, schema);

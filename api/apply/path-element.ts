@@ -9,7 +9,8 @@
  * Steps are equal if their texts are, because keys are sorted and values have the format of Kubernetes' encoder.
  */
 import { isObject } from '../meta/clone.ts';
-import { goQuote } from '../meta/go-text.ts';
+import { goJson, goQuote } from '../meta/go-text.ts';
+import { withMarkedIntegers } from '../meta/large-integer.ts';
 
 export type PathElement = string;
 
@@ -25,26 +26,11 @@ export function fieldElement(name: string): PathElement {
   return made;
 }
 
-/** matches texts that need no escaping, which are the most common */
-const isPlain = /^[ !#-%'-;=?-[\]-\u007f]*$/;
-const unlike = /[<>&\u2028\u2029]|\\[bf]/g;
-
-/** JSON in Go's format, which also escapes `<`, `>`, `&` and line separators. */
-export function goJson(value: unknown): string {
-  if (typeof value === 'string' && isPlain.test(value)) return `"${value}"`;
-  const text = JSON.stringify(value) ?? 'null';
-  if (typeof value === 'number') return text;
-  return text.replaceAll(unlike, (found) => {
-    const code = found === '\\b' ? 8 : found === '\\f' ? 12 : found.charCodeAt(0);
-    return `\\u${code.toString(16).padStart(4, '0')}`;
-  });
-}
-
 export const valueElement = (value: unknown): PathElement => `v:${goJson(value)}`;
 
 /** `pairs` sorted by name */
 export const keyElement = (pairs: readonly (readonly [name: string, value: unknown])[]): PathElement =>
-  `k:{${pairs.map(([name, value]) => `${isPlain.test(name) ? `"${name}"` : JSON.stringify(name)}:${goJson(value)}`).join(',')}}`;
+  `k:{${pairs.map(([name, value]) => `${goJson(name)}:${goJson(value)}`).join(',')}}`;
 
 /** The text is not a path element. */
 export class PathElementError extends Error {
@@ -78,7 +64,7 @@ export function canonicalElement(text: string): PathElement | undefined {
 
 function parsed(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(withMarkedIntegers(text));
   } catch (error) {
     throw new PathElementError((error as Error).message, { cause: error });
   }

@@ -1,4 +1,5 @@
 import { goQuote } from '../meta/go-text.ts';
+import { largeIntegerOf } from '../meta/large-integer.ts';
 import { isObject } from '../meta/clone.ts';
 import { pathText, type PathElement } from './path-element.ts';
 
@@ -25,6 +26,7 @@ export const typedProblem = (path: readonly PathElement[], message: string): Typ
 export function goTypeOf(value: unknown): string {
   if (value === null || value === undefined) return '<nil>';
   if (Array.isArray(value)) return '[]interface {}';
+  if (largeIntegerOf(value) !== undefined) return 'int64';
   if (typeof value === 'number') return Number.isInteger(value) ? 'int64' : 'float64';
   return typeof value === 'boolean' ? 'bool' : typeof value === 'string' ? 'string' : 'map[string]interface {}';
 }

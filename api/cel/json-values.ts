@@ -1,5 +1,6 @@
 /** Converts JSON to CEL values, lazily where an expression reads it, and back. */
 import { bytesToBase64 } from '../meta/base64.ts';
+import { integerValue, largeIntegerOf } from '../meta/large-integer.ts';
 import { formatDuration, formatTimestamp } from './display.ts';
 import { EvaluationError } from './errors.ts';
 import {
@@ -55,6 +56,7 @@ export const fromJson = (value: unknown): CelValue => {
     case 'number':
       return Number.isInteger(value) && Math.abs(value) <= 2 ** 63 ? BigInt(value) : value;
     case 'string':
+      return largeIntegerOf(value) ?? value;
     case 'boolean':
     case 'bigint':
       return value;
@@ -70,13 +72,13 @@ const keyText = (key: CelValue): string => {
   return key;
 };
 
-/** Converts a value to JSON. Integers that are too large for a double lose digits. */
+/** Converts a value to JSON. */
 export const toJson = (value: CelValue): unknown => {
   if (value === null || typeof value === 'boolean' || typeof value === 'number' || typeof value === 'string') {
     return value;
   }
-  if (typeof value === 'bigint') return Number(value);
-  if (value instanceof CelUint) return Number(value.value);
+  if (typeof value === 'bigint') return integerValue(value);
+  if (value instanceof CelUint) return integerValue(value.value);
   if (value instanceof Uint8Array) return bytesToBase64(value);
   if (value instanceof CelTimestamp) return formatTimestamp(value);
   if (value instanceof CelDuration) return formatDuration(value);

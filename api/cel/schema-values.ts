@@ -1,5 +1,6 @@
 /** Converts JSON with a schema to CEL values, lazily where an expression reads it. */
 import { base64ToBytes } from '../meta/base64.ts';
+import { largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { EvaluationError } from './errors.ts';
 import { fromJson, type Json } from './json-values.ts';
@@ -63,11 +64,11 @@ const scalarValue = (shape: ScalarShape, value: unknown): CelValue => {
       if (typeof value === 'string' || (typeof value === 'number' && Number.isInteger(value))) return fromJson(value);
       throw new EvaluationError('invalid data, expected XIntOrString value to be either a string or integer');
     case 'int':
-      if (typeof value !== 'number' || !Number.isInteger(value)) throw invalid('int', value);
-      return BigInt(value);
+      if (!Number.isInteger(roundedIfLarge(value))) throw invalid('int', value);
+      return largeIntegerOf(value) ?? BigInt(value as number);
     case 'double':
-      if (typeof value !== 'number') throw invalid('float', value);
-      return value;
+      if (typeof roundedIfLarge(value) !== 'number') throw invalid('float', value);
+      return roundedIfLarge(value) as number;
     case 'bool':
       if (typeof value !== 'boolean') throw invalid('bool', value);
       return value;

@@ -2,6 +2,7 @@
  * Decodes request bodies of all media types. Invalid bodies are a BadRequest with the real server's text.
  */
 import { yamlText } from '../../base/yaml-text.ts';
+import { withMarkedIntegers } from '../meta/large-integer.ts';
 import { isObject } from '../meta/clone.ts';
 import { invalid } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
@@ -249,4 +250,13 @@ export function normalizeObject(value: unknown, gvk: GroupVersionKind): JsonObje
   const schema = schemaOf(gvk);
   if (schema === undefined) throw new DecodeError(notRegistered(gvk));
   return withKind(decodeStruct(value, schema).object, gvk);
+}
+
+/** Parses the JSON of a stored object. Large integers keep their digits where the kind has no type for them. */
+export function parseObject(json: string): JsonObject {
+  const marked = withMarkedIntegers(json);
+  const object = JSON.parse(marked) as JsonObject & { apiVersion?: string; kind?: string };
+  if (marked === json) return object;
+  const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };
+  return schemaOf(gvk) === undefined ? object : normalizeObject(object, gvk);
 }

@@ -3,6 +3,7 @@
  * numbers. Errors have the texts of Go's encoding/json.
  */
 import { setOwn } from '../meta/clone.ts';
+import { integerValue } from '../meta/large-integer.ts';
 
 /** The limit of nesting, so that no recursion can overflow the stack. */
 export const nestingMax = 1000;
@@ -258,9 +259,13 @@ export function parseJson(text: string): unknown {
   return plain(scanJson(text).value);
 }
 
-/** Converts numbers to JavaScript's. Integers above 2^53 lose their last digits. */
+/** Converts numbers to JavaScript's. Integers above 2^53 get a mark (large-integer.ts). */
 export function plain(value: unknown): unknown {
-  if (value instanceof JsonNumber) return Number(value.text);
+  if (value instanceof JsonNumber) {
+    return /^-?\d{1,19}$/.test(value.text) && value.text !== '-0'
+      ? integerValue(BigInt(value.text))
+      : Number(value.text);
+  }
   if (Array.isArray(value)) return value.map(plain);
   if (value === null || typeof value !== 'object') return value;
   const copy: Record<string, unknown> = {};

@@ -3,6 +3,7 @@
  * pointers always, even if zero; repeated numbers unpacked; maps sorted by key.
  */
 import protobuf from 'protobufjs/minimal.js';
+import { exactJson } from '../meta/large-integer.ts';
 import type { Writer } from 'protobufjs';
 import { base64ToBytes } from '../meta/base64.ts';
 import { parseMicroTime, parseTime } from '../meta/time.ts';
@@ -124,7 +125,7 @@ function writeMessage(writer: Writer, node: MessageNode, value: unknown): void {
       return;
     case 'fieldsV1':
     case 'rawExtension':
-      if (value !== undefined && value !== null) tag(writer, 1, delimited).bytes(text.encode(JSON.stringify(value)));
+      if (value !== undefined && value !== null) tag(writer, 1, delimited).bytes(text.encode(exactJson(value)));
       return;
     default:
       if (node.go !== emptyMessage) throw new Error(`a ${node.go} has no protobuf form`);

@@ -3,6 +3,7 @@
  * Go's texts, unknown and duplicate fields are listed, and the result has Go's form.
  */
 import { isObject, setOwn } from '../meta/clone.ts';
+import { largeIntegerOf } from '../meta/large-integer.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { formatMicroTime, formatTime, isNormalTime, parseMicroTime, parseTime, zeroTimeSeconds } from '../meta/time.ts';
@@ -74,6 +75,8 @@ function wrongType(value: unknown, node: TypeNode, place: Place, what = describe
 /** For null, returns null if the Go type can be nil, otherwise undefined, which means zero. */
 function decodeNode(value: unknown, node: TypeNode, place: Place, context: Context): unknown {
   if (value === null || value === undefined) return undefined;
+  const large = largeIntegerOf(value);
+  if (large !== undefined) return decodeNode(new JsonNumber(String(large)), node, place, context);
   switch (node.kind) {
     case 'struct':
       return decodeObject(value, node, place, context);
@@ -176,13 +179,16 @@ function decodeMap(value: unknown, node: TypeNode & { kind: 'map' }, place: Plac
 const int32Range: [bigint, bigint] = [-(2n ** 31n), 2n ** 31n - 1n];
 const int64Range: [bigint, bigint] = [-(2n ** 63n), 2n ** 63n - 1n];
 
+/** Larger numbers are written with digits that exceed an int64, and Go's clients could not read the object. */
+const writableMax = 2 ** 63 - 1024;
+
 function decodeInteger(value: unknown, node: TypeNode, place: Place, [low, high]: [bigint, bigint]): number {
   if (typeof value !== 'number' && !(value instanceof JsonNumber)) throw wrongType(value, node, place);
   const text = value instanceof JsonNumber ? value.text : String(value);
   if (!/^-?[0-9]{1,20}$/.test(text)) throw wrongType(value, node, place, `number ${text}`);
   const exact = BigInt(text);
   if (exact < low || exact > high) throw wrongType(value, node, place, `number ${text}`);
-  return Number(exact);
+  return Math.max(-writableMax, Math.min(writableMax, Number(exact)));
 }
 
 type Scalar = Exclude<TypeNode, { kind: 'struct' | 'list' | 'map' | 'any' | 'fieldsV1' | 'rawExtension' | 'schemaOr' }>;

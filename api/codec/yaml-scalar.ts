@@ -1,4 +1,5 @@
 /** The meaning of YAML's unquoted values in Kubernetes, whose go-yaml follows neither YAML 1.1 nor 1.2 exactly. */
+import { integerValue } from '../meta/large-integer.ts';
 
 type Scalar = string | number | boolean | null;
 
@@ -15,7 +16,7 @@ const words = new Map<string, Scalar>(
   ).flatMap(([value, texts]) => texts.split(' ').map((text) => [text, value] as const)),
 );
 
-const integer = /^([-+]?)(0x[\da-f]+|0b[01]+|0o?[0-7]+)$/i;
+const integer = /^([-+]?)(0x[\da-f]+|0b[01]+|0o?[0-7]+|[1-9]\d*)$/i;
 const decimal = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i;
 
 /** `no` is false, `0644` is octal, `1_000` and `08` are numbers. Times, `1:30` and numbers that are too large for Go stay text. */
@@ -25,7 +26,7 @@ export function plainScalar(text: string): Scalar {
   if (!/^([-+\d]|\.\d)/.test(text)) return text;
   const digits = text.replaceAll('_', '');
   const [, sign, unsigned] = integer.exec(digits) ?? [];
-  const size = Number(unsigned?.replace(/^0(?=\d)/, '0o'));
-  if (size <= 2 ** 64) return sign === '-' ? 0 - size : size;
+  const size = unsigned === undefined || unsigned.length > 70 ? undefined : BigInt(unsigned.replace(/^0(?=\d)/, '0o'));
+  if (size !== undefined && size <= 2n ** 64n) return integerValue(sign === '-' ? -size : size);
   return decimal.test(digits) && Number.isFinite(Number(digits)) ? Number(digits) + 0 : text;
 }

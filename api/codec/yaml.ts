@@ -3,14 +3,15 @@
  * that sigs.k8s.io/yaml gives. The package `yaml` reads the syntax, and yaml-scalar.ts says what unquoted values mean.
  */
 import { Composer, Lexer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, stringify } from 'yaml';
+import { largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
 import type { CST, Document, Pair, ParsedNode, Scalar, ScalarTag, ToStringOptions } from 'yaml';
 import { withLineFeeds } from '../../base/yaml-text.ts';
 import { setOwn } from '../meta/clone.ts';
 import { JsonSyntaxError, nestingMax, plain, scanJson } from './json-scanner.ts';
 import { plainScalar } from './yaml-scalar.ts';
 
-/** reading 1 MB of YAML takes about 5 s of processor time, during which a server is blocked */
-const bodyLengthMax = 512 * 1024;
+/** Reading these takes seconds of CPU time, during which a server is blocked. A usual manifest of 3 MiB has fewer. */
+const bodyTokensMax = 750_000;
 /** far more than an object of the API can have */
 const fileLengthMax = 16 * 1024 * 1024;
 
@@ -47,8 +48,18 @@ function* tokensOf(text: string, lines: LineCounter): Generator<CST.Token, void>
   yield* parser.end();
 }
 
+/** Counting tokens takes a small part of the time of parsing them. A character makes at most two. */
+function hasMoreTokens(text: string, most: number): boolean {
+  if (text.length * 2 <= most) return false;
+  let count = 0;
+  for (const _ of lenientLexer().lex(text)) if (++count > most) return true;
+  return false;
+}
+
 /** go-yaml's limit for the share of values that come from aliases: 99 % of a small document, 10 % of a huge one. */
 const aliasShareMax = (values: number): number => Math.max(0.1, 0.99 - 0.89 * Math.max(0, (values - 4e5) / 36e5));
+
+const exactIfLarge = (value: unknown): unknown => largeIntegerOf(value) ?? value;
 
 const tagTypes: Readonly<Record<string, string>> = { int: 'number', float: 'number', bool: 'boolean', null: 'object' };
 
@@ -58,7 +69,7 @@ function scalarValue({ source, type, tag }: Scalar.Parsed): unknown {
   if (name === 'binary') return Buffer.from(source, 'base64').toString();
   if (!Object.hasOwn(tagTypes, name)) return source;
   const value = plainScalar(source);
-  if (typeof value !== tagTypes[name]) throw refusal(`cannot decode \`${source}\` as a !!${name}`);
+  if (typeof roundedIfLarge(value) !== tagTypes[name]) throw refusal(`cannot decode \`${source}\` as a !!${name}`);
   return value;
 }
 
@@ -112,7 +123,7 @@ class Converter {
         merge(object, this.value(value, depth + 1));
         continue;
       }
-      const name = this.value(key, depth + 1) as string | number | boolean | object | null;
+      const name = exactIfLarge(this.value(key, depth + 1)) as string | number | boolean | object | null;
       const line = (): string => `line ${this.#lineOf(key.range[0])}`;
       if (typeof name === 'object') throw refusal(`${line()}: invalid map key: ${JSON.stringify(name)}`);
       if (written.has(String(name)) && this.#aliasDepth === 0) {
@@ -157,14 +168,15 @@ function asJson(text: string): ParsedYaml | undefined {
 }
 
 /** Yields at least one document. `firstLine` is the place of the text in its file. */
-function* documentsOf(source: string, lengthMax: number, firstLine: number): Generator<ParsedYaml, void> {
+function* documentsOf(source: string, tokensMax: number, firstLine: number): Generator<ParsedYaml, void> {
   const text = withLineFeeds(source);
   const json = asJson(text);
   if (json !== undefined) {
     yield json;
     return;
   }
-  if (text.length > lengthMax) throw refusal(`document is too long: limit is ${lengthMax}`);
+  if (text.length > fileLengthMax) throw refusal(`document is too long: limit is ${fileLengthMax}`);
+  if (hasMoreTokens(text, tokensMax)) throw refusal(`document is too long: limit is ${tokensMax} tokens`);
   const lines = new LineCounter();
   const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false, strict: false });
   try {
@@ -178,13 +190,13 @@ function* documentsOf(source: string, lengthMax: number, firstLine: number): Gen
 
 /** Reads the body of a request: only its first document. Throws JsonSyntaxError with a `yaml: …` message. */
 export function parseYaml(text: string): ParsedYaml {
-  const [first] = documentsOf(text, bodyLengthMax, 1);
+  const [first] = documentsOf(text, bodyTokensMax, 1);
   return first as ParsedYaml;
 }
 
 /** Reads the documents of a file, except for empty ones. Throws like `parseYaml`. */
 export const parseYamlDocuments = (text: string, firstLine = 1): ParsedYaml[] =>
-  [...documentsOf(text, fileLengthMax, firstLine)].filter(({ value }) => value !== null);
+  [...documentsOf(text, Infinity, firstLine)].filter(({ value }) => value !== null);
 
 /** Reads a configuration file; null if it is empty. Also refuses what would be ignored: a second document, and duplicate keys. */
 export function readYamlFile(text: string): unknown {
@@ -204,4 +216,9 @@ const goNumber: ScalarTag = {
 
 /** Writes YAML that means the same to every reader: it quotes texts such as `no` and `1_000`. */
 export const writeYaml = (value: unknown, options: ToStringOptions = {}): string =>
-  stringify(value, { compat: 'yaml-1.1', customTags: [goNumber], aliasDuplicateObjects: false, ...options });
+  stringify(value, (_, item) => exactIfLarge(item), {
+    compat: 'yaml-1.1',
+    customTags: [goNumber],
+    aliasDuplicateObjects: false,
+    ...options,
+  });

@@ -5,6 +5,7 @@
  *     .items[0:2]   .status.conditions[?(@.type=="Ready")].status
  */
 import { isObject } from '../meta/clone.ts';
+import { largeIntegerOf } from '../meta/large-integer.ts';
 
 type Step =
   | { readonly field: string }
@@ -129,7 +130,7 @@ function holds(item: unknown, { path, operator, value }: Filter): boolean {
 /** Formats a value like Go: `[a b]`, `map[a:1]`. */
 export function printedValue(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(printedValue).join(' ')}]`;
-  if (typeof value === 'string') return value;
+  if (typeof value === 'string') return String(largeIntegerOf(value) ?? value);
   if (typeof value === 'number' || typeof value === 'boolean') return String(value);
   if (!isObject(value)) return '<nil>';
   const keys = Object.keys(value).sort();

@@ -1,4 +1,6 @@
 import { isObject } from '../meta/clone.ts';
+import { roundedIfLarge } from '../meta/large-integer.ts';
+import { goTypeOf } from '../apply/typed-error.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';
 import { printedValue } from './json-path.ts';
 import type { CustomResourceSubresourceScale } from '../types/apiextensions-v1.ts';
@@ -31,21 +33,6 @@ export function setAtPath(object: Record<string, unknown>, path: string, value: 
   at[last] = value;
 }
 
-const goTypeOf = (value: unknown): string =>
-  typeof value === 'string'
-    ? 'string'
-    : typeof value === 'boolean'
-      ? 'bool'
-      : typeof value === 'number'
-        ? Number.isInteger(value)
-          ? 'int64'
-          : 'float64'
-        : Array.isArray(value)
-          ? '[]interface {}'
-          : value === null
-            ? '<nil>'
-            : 'map[string]interface {}';
-
 /** Returns an error if the value at the path has the wrong type; undefined if it is valid or missing. */
 export function wrongTypeAt(object: unknown, path: string, wanted: 'int64' | 'string'): string | undefined {
   const value = valueAtPath(object, path);
@@ -57,7 +44,7 @@ export function wrongTypeAt(object: unknown, path: string, wanted: 'int64' | 'st
 function validateReplicas(object: unknown, path: string): FieldError[] {
   const wrong = wrongTypeAt(object, path, 'int64');
   if (wrong !== undefined) return [invalid(path, 0, wrong)];
-  const replicas = Number(valueAtPath(object, path) ?? 0);
+  const replicas = Number(roundedIfLarge(valueAtPath(object, path)) ?? 0);
   if (replicas < 0) return [invalid(path, replicas, 'should be a non-negative integer')];
   return replicas > int32Max ? [invalid(path, replicas, `should be less than or equal to ${int32Max}`)] : [];
 }

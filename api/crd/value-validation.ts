@@ -3,6 +3,8 @@
  * in unchanged parts are ignored (ratcheting), so each step needs the old value too.
  */
 import { isObject } from '../meta/clone.ts';
+import { printedValue } from './json-path.ts';
+import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
@@ -64,18 +66,19 @@ const wrongType = (place: Place, wanted: string, found: string): FieldError => (
   detail: inBody(place, `must be of type ${wanted}: ${goQuote(found)}`),
 });
 
-function checked(value: unknown, schema: SchemaProps, place: Place): Findings {
+function checked(exact: unknown, schema: SchemaProps, place: Place): Findings {
+  const value = roundedIfLarge(exact);
   const findings = new Findings();
   if (value === null || value === undefined) {
     checkNull(schema, place, findings);
     return findings;
   }
   checkType(value, schema, place, findings);
-  checkJunctors(value, schema, place, findings);
+  checkJunctors(exact, schema, place, findings);
   if (typeof value === 'string') checkString(value, schema, place, findings);
   if (typeof value === 'number') checkNumber(value, schema, place, findings);
   if (Array.isArray(value)) checkList(value, schema, place, findings);
-  checkEnum(value, schema, place, findings);
+  checkEnum(exact, schema, place, findings);
   if (isObject(value)) checkObject(value, schema, place, findings);
   findings.matches++;
   return findings;
@@ -193,7 +196,9 @@ function checkEnum(value: unknown, schema: SchemaProps, place: Place, findings: 
   const allowed = schema.enum ?? [];
   findings.matches++;
   if (allowed.length === 0 || allowed.some((candidate) => candidate !== null && deepEqual(candidate, value))) return;
-  const names = allowed.map((candidate) => (typeof candidate === 'string' ? candidate : JSON.stringify(candidate)));
+  const names = allowed.map((candidate) =>
+    typeof candidate === 'string' ? printedValue(candidate) : exactJson(candidate),
+  );
   findings.add(notSupported(fieldOf(place), value, names));
 }
 

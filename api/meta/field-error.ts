@@ -1,5 +1,6 @@
 /** Errors of single fields with the texts of Kubernetes' field package. */
 import { isObject } from './clone.ts';
+import { roundedIfLarge } from './large-integer.ts';
 import { goJson, goQuote } from './go-text.ts';
 
 export type FieldErrorType =
@@ -101,7 +102,7 @@ function withSortedMaps(value: unknown): unknown {
 }
 
 function valueText(value: unknown): string {
-  if (typeof value === 'string') return goQuote(value);
+  if (typeof roundedIfLarge(value) === 'string') return goQuote(value as string);
   return typeof value === 'bigint' ? String(value) : goJson(withSortedMaps(value));
 }
 

@@ -1,5 +1,6 @@
 /** Parses and matches field selectors (`spec.nodeName=a,status.phase!=Failed`), and defines the selectable fields of each kind. */
 import { SelectorError } from './labels.ts';
+import { largeIntegerOf } from './large-integer.ts';
 
 export interface FieldRequirement {
   /** the field's name in the stored kind */
@@ -24,7 +25,9 @@ function read(object: unknown, path: string): string {
     if (at === null || typeof at !== 'object' || !Object.hasOwn(at, name)) return '';
     at = (at as Record<string, unknown>)[name];
   }
-  return typeof at === 'string' || typeof at === 'number' || typeof at === 'boolean' ? String(at) : '';
+  return typeof at === 'string' || typeof at === 'number' || typeof at === 'boolean'
+    ? String(largeIntegerOf(at) ?? at)
+    : '';
 }
 
 /** Reads the value of a field that a selector names; '' if there is none. */

@@ -1,4 +1,5 @@
 /** Formats values like Go's fmt, because Kubernetes' messages contain such text. */
+import { exactJson } from './large-integer.ts';
 
 const escapes: Record<string, string> = {
   '"': '\\"',
@@ -27,9 +28,16 @@ export function goQuote(text: string): string {
   return `"${inner}"`;
 }
 
-/** `json.Marshal`, which escapes what HTML would read. */
-export const goJson = (value: unknown): string =>
-  (JSON.stringify(value) ?? 'null').replaceAll(
-    /[<>&\u2028\u2029]/g,
-    (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+/** matches texts that need no escaping, which are the most common */
+const isPlain = /^[ !#-%'-;=?-[\]-\u007f]*$/;
+const escapeOrUnlike = /[<>&\u2028\u2029]|\\./g;
+const codes: Readonly<Record<string, number>> = { '\\b': 8, '\\f': 12 };
+
+/** JSON in Go's format, which also escapes `<`, `>`, `&` and line separators. */
+export function goJson(value: unknown): string {
+  if (typeof value === 'string' && isPlain.test(value)) return `"${value}"`;
+  return exactJson(value).replaceAll(escapeOrUnlike, (found) => {
+    const code = found.length === 1 ? found.charCodeAt(0) : codes[found];
+    return code === undefined ? found : `\\u${code.toString(16).padStart(4, '0')}`;
+  });
+}

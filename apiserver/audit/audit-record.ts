@@ -1,4 +1,5 @@
 import { rfc3339Micro } from '../../base/clock.ts';
+import { exactJson } from '../../api/meta/large-integer.ts';
 import { decodeObject, hasProtobufPrefix, protobufMediaType } from '../../api/codec/protobuf.ts';
 import { parseYaml } from '../../api/codec/yaml.ts';
 import type { Status } from '../../api/types/meta-v1.ts';
@@ -157,7 +158,7 @@ export class AuditRecord implements AuditTrail {
       stageTimestamp: rfc3339Micro(this.#nowMs()),
       ...(Object.keys(this.#annotations).length > 0 && { annotations: this.#annotations }),
     };
-    return this.#sink.write(eventHead + JSON.stringify(event).slice(1));
+    return this.#sink.write(eventHead + exactJson(event).slice(1));
   }
 
   #objectRef(withObject: boolean): object {

@@ -291,3 +291,83 @@ void t.test('a definition without served versions can be deleted with its object
     .range({ key: '/registry/stable.example.com/', rangeEnd: '/registry/stable.example.com0' });
   t.same(left.kvs, [], 'with all that it had');
 });
+
+void t.test('answers of custom resources', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const { admin } = server;
+  const schema = {
+    type: 'object',
+    properties: {
+      spec: {
+        type: 'object',
+        'x-kubernetes-preserve-unknown-fields': true,
+        properties: {
+          id: { type: 'integer', format: 'int64', 'x-kubernetes-validations': [{ rule: 'self % 2 == 1' }] },
+          text: { type: 'string' },
+        },
+      },
+      status: { type: 'object', default: { seen: -1 }, properties: { seen: { type: 'integer' } } },
+    },
+  };
+  const version = {
+    name: 'v1',
+    served: true,
+    storage: true,
+    subresources: { status: {} },
+    schema: { openAPIV3Schema: schema },
+    additionalPrinterColumns: [{ name: 'Id', type: 'integer', jsonPath: '.spec.id' }],
+  };
+  const definition = cronTabs();
+  await admin.request('POST', definitionsPath, {
+    body: { ...definition, spec: { ...(definition['spec'] as object), versions: [version] } },
+  });
+  await waitServed(admin, 'crontabs.stable.example.com');
+  const apply = (name: string, spec: string): Promise<Answer> =>
+    admin.request('PATCH', `${path}/${name}?fieldManager=m`, {
+      contentType: 'application/apply-patch+yaml',
+      body: `apiVersion: stable.example.com/v1\nkind: CronTab\nmetadata: {name: ${name}}\nspec:\n${spec}`,
+    });
+  const numbers = ({ text }: Answer): string[] => text.match(/[: ,[]-?\d{16,}/g)?.map((found) => found.slice(1)) ?? [];
+
+  await t.test('a new object has the default of its status, as Flux defines it', async (t) => {
+    t.strictSame((await apply('new', '  text: a')).json['status'], { seen: -1 });
+  });
+
+  await t.test('a PUT of a missing object is not found, also without a version', async (t) => {
+    t.equal((await admin.request('PUT', `${path}/absent`, { body: cronTab('absent', {}) })).status, 404);
+  });
+
+  await t.test('integers above 2^53 keep their digits', async (t) => {
+    const [id, least] = ['9007199254740993', '-9223372036854775807'];
+    t.strictSame(numbers(await apply('large', `  id: ${id}\n  any: [${least}]`)), [id, least]);
+    const patch = (body: string) => admin.request('PATCH', `${path}/large`, { ...merge, body });
+    t.strictSame(numbers(await patch('{"spec":{"text":"a"}}')), [id, least]);
+    const get = (accept: string) => admin.request('GET', path, { headers: { accept } });
+    t.strictSame(numbers(await get('application/json')), [id, least]);
+    t.strictSame(numbers(await get('application/yaml')), [id, least]);
+    t.strictSame(numbers(await get('application/json;as=Table;v=v1;g=meta.k8s.io')), [id]);
+    t.match((await patch('{"spec":{"id":9007199254740994}}')).text, /Invalid value: 9007199254740994: failed rule/);
+    t.match((await patch(`{"spec":{"text":${id}}}`)).text, /must be of type string/);
+    t.equal((await patch(`{"metadata":{"labels":{"a":${id}}}}`)).status, 422);
+  });
+
+  await t.test('YAML may be longer than 512 KiB', async (t) => {
+    const { json } = await apply('long', `  id: 9007199254740993\n  text: ${'x'.repeat(600_000)}`);
+    t.equal((json['spec'] as { text: string }).text.length, 600_000);
+    t.strictSame(numbers(await admin.request('GET', `${path}/long`)), ['9007199254740993']);
+  });
+
+  await t.test('lists refuse versions that are no number, or lie in the future', async (t) => {
+    const queries = ['abc', '999999&limit=5', '18446744073709551615&resourceVersionMatch=Exact'];
+    const answers = await Promise.all(queries.map((query) => admin.request('GET', `${path}?resourceVersion=${query}`)));
+    t.strictSame(
+      answers.map(({ status, json }) => [status, String(json['message']).split(': ', 2).join(': ')]),
+      [
+        [400, 'invalid resource version: resourceVersion'],
+        [504, 'Timeout: Too large resource version'],
+        [504, 'Timeout: Too large resource version'],
+      ],
+    );
+  });
+});

@@ -1,4 +1,5 @@
 import { readAtMost } from '../../base/read-at-most.ts';
+import { exactJson, withMarkedIntegers } from '../../api/meta/large-integer.ts';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
@@ -104,9 +105,9 @@ export class WebhookClient {
 
   /** Returns the JSON of the answer. */
   async ask(target: WebhookTarget, body: unknown, timeoutMs: number): Promise<unknown> {
-    const text = await this.send(target, JSON.stringify(body), timeoutMs);
+    const text = await this.send(target, exactJson(body), timeoutMs);
     try {
-      return JSON.parse(text) as unknown;
+      return JSON.parse(withMarkedIntegers(text)) as unknown;
     } catch {
       const reason = `couldn't get version/kind; json parse error: invalid JSON in the answer`;
       throw new WebhookCallFailure(reason, { code: 200 });

@@ -1,5 +1,6 @@
 /** Encodes lists in slices. A long one takes seconds, and the server must answer other requests between. */
 import { encodeListItem, encodeMessage, envelopeOf, protobufMediaType } from '../../api/codec/protobuf.ts';
+import { exactJson } from '../../api/meta/large-integer.ts';
 import { apiVersionOf, parseGroupVersion } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Printer } from '../printers/printer.ts';
@@ -128,7 +129,7 @@ export async function sendList(
     }
     const rowOf = (item: CachedObject): string => {
       const { rows } = tableOf(ctx, printer, entry, [objectOf(item)], { ...options, noHeaders: true });
-      return JSON.stringify((rows as unknown[])[0]);
+      return exactJson((rows as unknown[])[0]);
     };
     sendJson(ctx, tableOf(ctx, printer, entry, [], options), await all(jsonParts(result.items, rowOf)));
     return;

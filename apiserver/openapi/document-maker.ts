@@ -1,5 +1,6 @@
 /** Creates OpenAPI documents on a separate thread. It caches the schemas of custom resources by the hash of their JSON. */
 import type { ResourceInfo } from '../../api/schema/resources.ts';
+import { exactJson } from '../../api/meta/large-integer.ts';
 import { documentV2, documentV3 } from './documents.ts';
 import { encodeDocumentV2 } from './v2-protobuf.ts';
 import { KeptObjects } from '../thread/kept-objects.ts';
@@ -46,6 +47,6 @@ export class DocumentMaker {
     this.#schemas.trim(wanted);
     if (form === 'v2-protobuf') return { body: Uint8Array.from(encodeDocumentV2(documentV2(served))) };
     const document = form === 'v3' ? documentV3(served) : documentV2(served);
-    return { body: Uint8Array.from(Buffer.from(JSON.stringify(document))) };
+    return { body: Uint8Array.from(Buffer.from(exactJson(document))) };
   }
 }

@@ -1,4 +1,5 @@
 import { contentHash, contentLength } from '../../base/content-hash.ts';
+import { exactJson } from '../../api/meta/large-integer.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { DescribedResource, DocumentForm, DocumentInput, DocumentOutput } from './document-maker.ts';
 import { serverThread } from '../thread/server-thread.ts';
@@ -22,7 +23,7 @@ function described(info: ResourceInfo): DescribedResource {
 export async function makeDocument(form: DocumentForm, resources: Served): Promise<string | Uint8Array> {
   const schemas = resources.flatMap((info) => schemaOf(info) ?? []);
   const characters = schemas.reduce((sum, schema) => sum + contentLength(schema), 0);
-  if (form === 'v3' && characters < longCharacters) return JSON.stringify(documentV3(resources));
+  if (form === 'v3' && characters < longCharacters) return exactJson(documentV3(resources));
   const input = { form, resources: resources.map(described) };
   for (;;) {
     const { body, missing = [] } = await thread.run(input);

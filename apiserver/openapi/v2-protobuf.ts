@@ -1,5 +1,6 @@
 /** Encodes an OpenAPI v2 document in protobuf. Maps become lists of named values, and free-form values YAML text. */
 import { loadProto, type ProtoCodec } from '../../proto/load.ts';
+import { exactJson } from '../../api/meta/large-integer.ts';
 import { openapiV2Proto } from '../../proto/openapi-v2.ts';
 import type { DocumentV2, Operation, Parameter, PathItem, Schema } from './openapi-types.ts';
 
@@ -11,7 +12,7 @@ type Message = Record<string, unknown>;
 
 const methods = ['get', 'put', 'post', 'delete', 'patch'] as const;
 
-const any = (value: unknown): Message => ({ yaml: `${JSON.stringify(value)}\n` });
+const any = (value: unknown): Message => ({ yaml: `${exactJson(value)}\n` });
 
 const named = <T>(map: Readonly<Record<string, T>>, convert: (value: T) => Message): Message[] =>
   Object.entries(map).map(([name, value]) => ({ name, value: convert(value) }));

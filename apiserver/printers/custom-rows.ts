@@ -1,5 +1,6 @@
 /** Returns the rows of custom resources, whose columns name a field by its JSONPath. */
 import { findByJsonPath, parseJsonPath, printedValue, type JsonPath } from '../../api/crd/json-path.ts';
+import { exactJson, largeIntegerOf } from '../../api/meta/large-integer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceColumn, ResourceInfo } from '../../api/schema/resources.ts';
 import { nameOf } from '../../api/columns/cell-text.ts';
@@ -7,9 +8,9 @@ import { since } from '../../api/columns/human-duration.ts';
 import type { Cell, Columns } from '../../api/columns/columns.ts';
 
 function cellOf(value: unknown, type: string, nowMs: number): Cell {
-  if (type === 'string')
-    return typeof value === 'object' && value !== null ? JSON.stringify(value) : printedValue(value);
+  if (type === 'string') return typeof value === 'object' && value !== null ? exactJson(value) : printedValue(value);
   if (value === null || value === undefined) return null;
+  if (largeIntegerOf(value) !== undefined) return type === 'integer' || type === 'number' ? (value as string) : null;
   if (type === 'integer') return typeof value === 'number' ? Math.trunc(value) : null;
   if (type === 'number') return typeof value === 'number' ? value : null;
   if (type === 'boolean') return typeof value === 'boolean' ? value : null;

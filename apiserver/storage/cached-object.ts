@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
+import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { decodeObject, hasProtobufPrefix } from '../../api/codec/protobuf.ts';
 import { UnreadableError, type KeyValue } from './etcd-client.ts';
@@ -50,7 +51,7 @@ export class CachedObject {
     const stored = readStored(value, kv.modRevision);
     if (stored !== undefined) return CachedObject.#ofJson(kv, stored, value.length, kv.form);
     try {
-      const object = (hasProtobufPrefix(value) ? decodeObject(value) : JSON.parse(textOf(kv))) as KubeObject;
+      const object = (hasProtobufPrefix(value) ? decodeObject(value) : parseObject(textOf(kv))) as KubeObject;
       return CachedObject.of(kv, object);
     } catch (error) {
       throw new UnreadableError([{ key, why: `unable to decode key "${key}": ${messageOf(error)}` }]);
@@ -93,7 +94,7 @@ export class CachedObject {
   }
 
   get object(): KubeObject {
-    return (this.#object ??= this.#packed?.deref() ?? (JSON.parse(this.json) as KubeObject));
+    return (this.#object ??= this.#packed?.deref() ?? (parseObject(this.json) as KubeObject));
   }
 
   /** Frees what nobody needs soon, and can be made again. A version whose JSON we have keeps only that, which takes a fifth of the memory. */

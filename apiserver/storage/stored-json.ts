@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { exactJson } from '../../api/meta/large-integer.ts';
 import { markedJsonBytes, withMark } from './write-mark.ts';
 
 /** A stored object, ready to be sent as JSON. */
@@ -41,14 +42,14 @@ function typeOfStart(start: string): StoredJson['type'] | undefined {
 export function encodeForStore({ kind, apiVersion, metadata, ...others }: KubeObject): Uint8Array {
   const { resourceVersion: _, managedFields, name, ...more } = metadata ?? {};
   const ordered = metadata && { managedFields, name, ...more };
-  return withMark(JSON.stringify({ kind, apiVersion, metadata: ordered, ...others }));
+  return withMark(exactJson({ kind, apiVersion, metadata: ordered, ...others }));
 }
 
 /** Returns an object's JSON without kind and apiVersion, in the order of the stored form. */
 export function bareJsonOf(object: KubeObject): string {
   const { kind: _, apiVersion: __, metadata, ...others } = object;
   const { resourceVersion, managedFields, name, ...more } = metadata ?? {};
-  return JSON.stringify({ metadata: metadata && { resourceVersion, managedFields, name, ...more }, ...others });
+  return exactJson({ metadata: metadata && { resourceVersion, managedFields, name, ...more }, ...others });
 }
 
 /** Leaves out managedFields, which are 40 % of a pod. */

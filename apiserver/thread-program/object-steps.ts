@@ -1,5 +1,6 @@
 /** The steps of a write that only compute, on texts instead of objects, so that a thread can do them. */
 import { encodeListItem } from '../../api/codec/protobuf.ts';
+import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import { applierOf } from '../endpoints/apply.ts';
@@ -24,7 +25,7 @@ import type { StepOutput } from '../thread/object-thread.ts';
 type Warn = (text: string) => void;
 
 export function encoded({ form, json, list }: EncodingInput): EncodingOutput {
-  const object = JSON.parse(json) as KubeObject;
+  const object = parseObject(json) as KubeObject;
   const written = list === undefined ? encodeAny(object, form) : encodeListItem(object, list);
   // a separate buffer can leave the thread without a copy
   return { body: typeof written === 'string' ? new TextEncoder().encode(written) : new Uint8Array(written) };

@@ -1,5 +1,6 @@
 /** The program of the API server's threads. It runs steps one after another, and answers each with its output or exception. */
 import { parentPort } from 'node:worker_threads';
+import { parseObject } from '../../api/codec/body.ts';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { customEntries } from '../custom/custom-entries.ts';
 import { nameConverter } from '../custom/stored-form.ts';
@@ -38,7 +39,7 @@ async function convertedOutput({ definition, version, into, json }: ConversionIn
   if (!definitions.has(definition)) return { warnings: [], lacksDefinition: true };
   const codec = definitions.get(definition)?.find(({ info }) => info.version === version)?.custom?.codec;
   if (codec === undefined) throw new Error(`the definition has no version ${version}`);
-  const object = JSON.parse(json) as KubeObject;
+  const object = parseObject(json) as KubeObject;
   const [converted] = into === 'shown' ? await codec.fromStored([object]) : [await codec.toStored(object)];
   return { warnings: [], object: JSON.stringify(converted) };
 }

@@ -1,4 +1,5 @@
 import { gzip } from 'node:zlib';
+import { exactJson } from '../../api/meta/large-integer.ts';
 import type { Reply, ReplyStream } from '../request/reply.ts';
 import type { Outlet } from './outlet.ts';
 import type { RequestEnd } from './request-end.ts';
@@ -143,7 +144,7 @@ export class HttpReply implements Reply, OpenAnswer {
   }
 
   json(code: number, value: unknown): void {
-    this.send(code, 'application/json', JSON.stringify(value));
+    this.send(code, 'application/json', exactJson(value));
   }
 
   stream(code: number, contentType: string): ReplyStream {

@@ -1,4 +1,5 @@
 import { messageOf } from '../../../base/message-of.ts';
+import { withMarkedIntegers } from '../../../api/meta/large-integer.ts';
 import { randomUUID } from 'node:crypto';
 import { isObject } from '../../../api/meta/clone.ts';
 import type { Status } from '../../../api/types/meta-v1.ts';
@@ -56,7 +57,7 @@ const decodePatch = (patch: unknown): unknown => {
   if (typeof patch !== 'string' || patch === '') return undefined;
   let decoded: unknown;
   try {
-    decoded = JSON.parse(Buffer.from(patch, 'base64').toString('utf8'));
+    decoded = JSON.parse(withMarkedIntegers(Buffer.from(patch, 'base64').toString('utf8')));
   } catch (error) {
     throw new UndecodablePatch(messageOf(error));
   }

@@ -1,0 +1,46 @@
+/**
+ * Keeps the digits of int64 values above 2^53 in content without a Go type: custom resources and embedded objects.
+ *
+ * JSON.stringify cannot write a bigint, so in memory such a value is a text with a mark: `"\udc009007199254740993"`. The mark is
+ * half a surrogate pair, which no valid text contains. Copies, patches and comparisons need not know of it. Code that asks for a
+ * value's type uses `largeIntegerOf`, and JSON that leaves the server is written by `exactJson`.
+ */
+
+const mark = '\udc00';
+const marked = /^\udc00-?[1-9]\d{15,18}$/;
+
+/** Returns the JSON value of an integer. Like Go, it takes those beyond int64 as floats. */
+export function integerValue(exact: bigint): number | string {
+  const rounded = Number(exact);
+  return Number.isSafeInteger(rounded) || BigInt.asIntN(64, exact) !== exact ? rounded : `${mark}${exact}`;
+}
+
+/** Returns undefined for all other values. */
+export const largeIntegerOf = (value: unknown): bigint | undefined =>
+  typeof value === 'string' && value[0] === mark && marked.test(value) ? BigInt(value.slice(1)) : undefined;
+
+/** Returns a large integer as the nearest number, and any other value unchanged. */
+export function roundedIfLarge(value: unknown): unknown {
+  const exact = largeIntegerOf(value);
+  return exact === undefined ? value : Number(exact);
+}
+
+/** a whole text that is no key, as JSON.stringify writes the mark */
+const markedInJson = /(?<!\\)"\\udc00(-?[1-9]\d{15,18})"(?!:)/g;
+
+/** Like JSON.stringify. */
+export function exactJson(value: unknown, indent?: number): string {
+  const json = JSON.stringify(value, undefined, indent) ?? 'null';
+  return json.includes('\\udc00') ? json.replaceAll(markedInJson, '$1') : json;
+}
+
+const longNumber = /[:,[]\s*-?\d{16}/;
+const textOrLongInteger = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?[1-9]\d{15,18}(?![\d.eE])/g;
+
+/** Returns JSON in which large integers have their mark, for JSON.parse. Without any, it returns the same text. */
+export const withMarkedIntegers = (json: string): string =>
+  longNumber.test(json)
+    ? json.replaceAll(textOrLongInteger, (found) =>
+        found.startsWith('"') ? found : JSON.stringify(integerValue(BigInt(found))),
+      )
+    : json;
