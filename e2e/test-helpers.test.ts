@@ -62,12 +62,13 @@ void t.test('tests read, change and wait for objects', async (t) => {
     );
     const error = await cluster.waitFor(stuck, 'Available', { timeoutMs: 100 }).then(String, String);
     t.match(error, /^Error: Deployment stuck is not as expected after 100 ms: Available is False \(MinimumReplicas/);
+    t.match(error, /\nproblems:\n {2}✗ deployment\/stuck cannot start: no node has the label disk=ssd/);
     t.match(error, /\nobject:\n {2}apiVersion: apps\/v1\n/);
     const file = join(t.testdir(), 'failed.tgz');
     await cluster.record(file);
     t.equal(readFileSync(file).readUInt16BE(), 0x1f8b, 'it is compressed');
     await t.rejects(cluster.record('/none/failed.tgz'), { message: /\/none/ });
-    t.match(error, /\nevents:\n(.*\n)* {2}\d+ s ago {2}Warning {2}FailedScheduling {2}Pod stuck-\w+-\w+: /);
+    t.match(error, /\nevents:\n(.*\n)* {2}\d+[sm] ago {2}Warning {2}FailedScheduling {2}Pod stuck-\w+-\w+: /);
   });
 });
 

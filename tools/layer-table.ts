@@ -66,7 +66,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'node/kubelet',
   ],
   dashboard: ['client', 'api', 'controllers'],
-  library: ['api', 'client', 'cluster'],
+  library: ['api', 'client', 'cluster', 'dashboard'],
   cli: ['*'],
   chaos: ['*'],
   bench: ['*'],
@@ -82,7 +82,7 @@ export const pure: readonly string[] = ['raft/core', 'store/mvcc', 'store/auth',
  * folder connect the rooms, and no room may import them.
  */
 export const rooms: Readonly<Record<string, readonly string[]>> = {
-  dashboard: ['model', 'page', 'proxy'],
+  dashboard: ['model', 'page', 'proxy', 'why'],
   cluster: [
     'folders',
     'config',

@@ -1,9 +1,23 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { withCluster } from '../choice/data-dir.ts';
+import { withKubeAccess } from '../choice/kube-access.ts';
 import type { DashboardFlags } from './dashboard.ts';
 import { examples, wholeNumber } from './describe-command.ts';
+import type { WhyFlags } from './why.ts';
+
+function registerWhy(program: Command): void {
+  const command = withKubeAccess(withCluster(program.command('why [object...]')))
+    .description('say what is wrong in a cluster, or with one object, and what to do; exits with 1 if something is')
+    .option('-n, --namespace <name>', 'only this namespace (default: all; for an object, that of the context)')
+    .addOption(new Option('-A, --all-namespaces', 'all namespaces, which is the default').conflicts('namespace'))
+    .option('-o, --output <format>', 'json (default: text)')
+    .action(async (words: string[], flags: WhyFlags) => (await import('./why.ts')).why(words, flags));
+  examples(command, 'kuorum why\nkuorum why deployment/web -n shop\nkuorum why --context staging -o json');
+}
 
 export function registerDashboardCommand(program: Command): void {
+  registerWhy(program);
   const command = withCluster(program.command('dashboard'))
     .description('show a cluster in the browser: what is wrong, what changed, and every object')
     .option(

@@ -1,14 +1,12 @@
-import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UserError } from '../../base/user-error.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { Layout } from '../../cluster/cluster.ts';
-import { loadState } from '../../cluster/layout/state.ts';
 import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
 import type { Dashboard } from '../../dashboard/proxy/dashboard.ts';
-import { dataDirOf } from '../choice/data-dir.ts';
 import type { ClusterPlace } from '../choice/data-dir.ts';
+import { folderCluster } from '../choice/folder-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
 import { clusterReplicas } from '../dashboard/cluster-replicas.ts';
@@ -32,19 +30,6 @@ export const pageFolder =
   import.meta.url === undefined
     ? join(__dirname, 'dashboard')
     : join(dirname(dirname(dirname(fileURLToPath(import.meta.url)))), 'dist', 'dashboard');
-
-/** Returns the cluster in this folder, if there is one. */
-function folderCluster(place: ClusterPlace): Layout | undefined {
-  const dataDir = dataDirOf(place);
-  const isNamed = place.dataDir !== undefined || place.file !== undefined;
-  if (!isNamed && !existsSync(dataDir)) return undefined;
-  try {
-    return loadState(dataDir);
-  } catch (error) {
-    if (isNamed) throw error;
-    return undefined;
-  }
-}
 
 async function show(dashboard: Dashboard, wantsBrowser: boolean): Promise<void> {
   const link = dashboard.newLink();

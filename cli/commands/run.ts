@@ -3,7 +3,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import { loadState } from '../../cluster/layout/state.ts';
+import { problemsText } from '../../dashboard/why/problems-text.ts';
+import { readCluster } from '../../dashboard/why/read-cluster.ts';
 import { startCluster } from '../../library/start-cluster.ts';
 import { recordCluster } from '../recording/record-cluster.ts';
 import { commandName } from './greeting.ts';
@@ -45,6 +49,16 @@ async function keepFailure(
   }
 }
 
+/** Prints what `kuorum why` would, because the cluster ends with the command. */
+async function showProblems(kubeconfig: string): Promise<void> {
+  const client = createKubeClient(loadUsersCluster([kubeconfig]).config);
+  const text = await readCluster(client, 'default')
+    .then((reading) => problemsText(client, reading, { namespace: '' }))
+    .catch(() => '');
+  await client.close();
+  if (text !== '') process.stderr.write(`kuorum: problems in the cluster:\n${text}\n`);
+}
+
 /** Runs a command with a cluster of its own. Resolves with the command's exit code. */
 export async function run(command: readonly string[], options: RunOptions): Promise<number> {
   const { apply = [], record, ...choices } = options;
@@ -55,7 +69,9 @@ export async function run(command: readonly string[], options: RunOptions): Prom
   try {
     await cluster.apply(...apply);
     const { code, isInterrupted } = await runCommand(name, args, cluster.kubeconfig);
-    if (code !== 0 && !isInterrupted) await keepFailure(cluster.dataDir, command, code, record);
+    if (code === 0 || isInterrupted) return code;
+    await showProblems(cluster.kubeconfig);
+    await keepFailure(cluster.dataDir, command, code, record);
     return code;
   } finally {
     await cluster.stop();

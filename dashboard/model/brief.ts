@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/types/core-v1.ts';
-import { conditionOf } from './object.ts';
+import { conditionOf, groupOf } from './object.ts';
 import type { AnyObject, Condition } from './object.ts';
 import { podReadyText, podStateText } from './pod-state.ts';
 import { levelOfWord } from './state-words.ts';
@@ -18,13 +18,11 @@ function podBrief(object: AnyObject): Brief {
   const text = podStateText(pod);
   const ready = podReadyText(pod);
   const [have, want] = ready.split('/');
-  if (text === 'Succeeded' || text === 'Completed') return good(text);
-  const level = levelOfWord('Status', text);
+  if (pod.status?.phase === 'Succeeded') return good(text);
+  const level = pod.status?.phase === 'Failed' ? 'bad' : levelOfWord('Status', text);
   const isMissing = have !== want;
-  return {
-    text: isMissing && text === 'Running' ? `${ready} ready` : text,
-    level: level === 'good' && isMissing ? 'wait' : level,
-  };
+  if (level !== 'good' || (!isMissing && conditionOf(object, 'Ready')?.status !== 'False')) return { text, level };
+  return { text: text !== 'Running' ? text : isMissing ? `${ready} ready` : 'NotReady', level: 'wait' };
 }
 
 const numberOf = (value: unknown): number => (typeof value === 'number' ? value : 0);
@@ -36,14 +34,17 @@ function workloadBrief(object: AnyObject): Brief {
   const ready = numberOf(status['readyReplicas'] ?? status['numberReady']);
   const hasFailed =
     conditionOf(object, 'ReplicaFailure')?.status === 'True' || conditionOf(object, 'Progressing')?.status === 'False';
-  return { text: `${ready}/${wanted}`, level: hasFailed ? 'bad' : ready < wanted ? 'wait' : 'good' };
+  const isRolling = object.kind === 'Deployment' && numberOf(status['updatedReplicas']) < wanted;
+  return { text: `${ready}/${wanted}`, level: hasFailed ? 'bad' : ready < wanted || isRolling ? 'wait' : 'good' };
 }
 
 function jobBrief(object: AnyObject): Brief {
   const failed = conditionOf(object, 'Failed');
   if (failed?.status === 'True') return { text: failed.reason ?? 'Failed', level: 'bad' };
   if (conditionOf(object, 'Complete')?.status === 'True') return good('Complete');
-  return good(conditionOf(object, 'Suspended')?.status === 'True' ? 'Suspended' : 'Running');
+  if (object.spec?.['suspend'] === true) return good('Suspended');
+  const hasPods = ['active', 'succeeded'].some((field) => numberOf(object.status?.[field]) > 0);
+  return hasPods ? good('Running') : { text: 'Pending', level: 'wait' };
 }
 
 function nodeBrief(object: AnyObject): Brief {
@@ -57,20 +58,39 @@ function nodeBrief(object: AnyObject): Brief {
 }
 
 /** Conditions that say that an object works, in the order in which they count. */
-const wellConditions = ['Ready', 'Available', 'Established', 'Synced', 'Healthy', 'Reconciled', 'ScalingActive'];
+const wellConditions = [
+  'Ready',
+  'Available',
+  'Established',
+  'Programmed',
+  'Accepted',
+  'Synced',
+  'Healthy',
+  'Reconciled',
+  'ScalingActive',
+  'AbleToScale',
+];
+/** Conditions that say that it does not. */
+const illConditions = ['Failed', 'Degraded', 'Stalled', 'Denied'];
 
-function conditionBrief(conditions: readonly Condition[]): Brief | undefined {
-  const found = wellConditions.map((wanted) => conditions.find(({ type }) => type === wanted)).find(Boolean);
-  if (found === undefined) return undefined;
-  if (found.status === 'True') return good(found.type);
-  return { text: found.reason || `not ${found.type}`, level: found.status === 'False' ? 'bad' : 'wait' };
+const firstOf = (object: AnyObject, types: readonly string[]): Condition | undefined =>
+  types.map((type) => conditionOf(object, type)).find(Boolean);
+
+/** Returns the condition that says that an object does not work. */
+export function faultyCondition(object: AnyObject): Condition | undefined {
+  const well = firstOf(object, wellConditions);
+  // an autoscaler is off while its target is scaled to 0
+  if (well !== undefined && well.status !== 'True' && well.reason !== 'ScalingDisabled') return well;
+  return illConditions.map((type) => conditionOf(object, type)).find((condition) => condition?.status === 'True');
 }
 
 function otherBrief(object: AnyObject): Brief {
-  const conditions = object.status?.conditions;
-  const fromConditions = Array.isArray(conditions) ? conditionBrief(conditions) : undefined;
+  const { type, status, reason } = faultyCondition(object) ?? {};
+  if (type !== undefined)
+    return { text: reason || (status === 'True' ? type : `not ${type}`), level: status === 'Unknown' ? 'wait' : 'bad' };
+  const well = firstOf(object, wellConditions);
+  if (well !== undefined) return good(well.status === 'True' ? well.type : (well.reason ?? ''));
   const phase = object.status?.['phase'];
-  if (fromConditions !== undefined) return fromConditions;
   return typeof phase === 'string' ? { text: phase, level: levelOfWord('Status', phase) } : good('');
 }
 
@@ -80,13 +100,13 @@ const briefs: Readonly<Record<string, (object: AnyObject) => Brief>> = {
   StatefulSet: workloadBrief,
   DaemonSet: workloadBrief,
   ReplicaSet: workloadBrief,
+  ReplicationController: workloadBrief,
   Job: jobBrief,
   Node: nodeBrief,
 };
 
 export function briefOf(object: AnyObject): Brief {
   if (object.metadata?.deletionTimestamp !== undefined) return { text: 'Terminating', level: 'wait' };
-  const group = object.apiVersion?.split('/')[0] ?? '';
-  const isBuiltIn = !group.includes('.');
+  const isBuiltIn = !groupOf(object).includes('.');
   return ((isBuiltIn ? briefs[object.kind ?? ''] : undefined) ?? otherBrief)(object);
 }

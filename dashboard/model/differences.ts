@@ -1,3 +1,4 @@
+import { stringify } from 'yaml';
 import type { AnyObject } from './object.ts';
 
 /** One step of a path: a field, or the item of a list that its name, type or position tells apart. */
@@ -19,7 +20,7 @@ export interface Difference {
 }
 
 const differencesMax = 100;
-const textMax = 300;
+const textMax = 600;
 /** These change with every write, or say only that somebody looked. */
 const silentFields =
   /^(metadata\.(resourceVersion|managedFields|generation|uid|selfLink)|status\.observedGeneration)\b|\.(lastHeartbeatTime|lastProbeTime|lastUpdateTime|observedGeneration)$|last-applied-configuration/;
@@ -37,10 +38,16 @@ function keyOf(items: readonly Value[]): string | undefined {
   );
 }
 
-const textOf = (value: Value): string => {
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
+/** Maps and lists become YAML, which ends with a line break. */
+function yamlValue(value: Value): string {
+  const isBlock = typeof value === 'object' && value !== null && Object.keys(value).length > 0;
+  const text = isBlock
+    ? stringify(value, { lineWidth: 0 })
+    : typeof value === 'string' && value !== ''
+      ? value
+      : JSON.stringify(value);
   return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
-};
+}
 
 export const pathText = (steps: readonly Step[]): string =>
   steps
@@ -108,7 +115,7 @@ function managerOf(object: AnyObject, steps: readonly Step[]): string | undefine
 }
 
 /** Returns the fields that differ, those of the spec first. Fields that change with every write do not count. */
-export function differencesOf(before: AnyObject, after: AnyObject): Difference[] {
+export function differencesOf(before: AnyObject, after: AnyObject, textOf = yamlValue): Difference[] {
   const found: Difference[] = [];
   compare(before, after, [], (steps, old, now) => {
     const path = pathText(steps);

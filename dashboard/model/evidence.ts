@@ -1,5 +1,5 @@
 import type { EventNote } from './causes/cause.ts';
-import type { ObjectLink } from './object.ts';
+import type { AnyObject, ObjectLink } from './object.ts';
 
 /** The details of a problem, which the page shows after a click. */
 export interface EvidenceRequest {
@@ -39,4 +39,11 @@ export interface Evidence {
   readonly nodes?: readonly NodeVerdict[];
   /** nodes that would take the pod now */
   readonly suitable?: number;
+}
+
+/** Returns the path of a pod's field where people change it: in the template of the pod's Deployment, CronJob or the like. */
+export function fieldInTemplate(owner: AnyObject | undefined, field: string | undefined): string | undefined {
+  if (field === undefined || owner?.spec === undefined) return undefined;
+  if ('template' in owner.spec) return `spec.template.${field}`;
+  return 'jobTemplate' in owner.spec ? `spec.jobTemplate.spec.template.${field}` : undefined;
 }

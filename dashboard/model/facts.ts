@@ -1,4 +1,5 @@
-import type { Pod } from '../../api/types/core-v1.ts';
+import type { Pod, ServiceStatus } from '../../api/types/core-v1.ts';
+import type { IngressSpec } from '../../api/types/networking-v1.ts';
 import { autoscalerFacts } from './autoscaler-facts.ts';
 import type { AnyObject } from './object.ts';
 import type { ContainerView, Fact } from './object-view.ts';
@@ -26,6 +27,9 @@ const portText = ({ port, targetPort, nodePort }: Port): string =>
 
 const imagesOf = (podSpec: unknown): string =>
   ((record(podSpec)['containers'] ?? []) as readonly { image?: string }[]).map(({ image }) => image ?? '').join(', ');
+
+const balancerText = (status: object): string =>
+  ((status as ServiceStatus).loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip ?? hostname).join(', ');
 
 type Facts = (object: AnyObject) => readonly (readonly [string, string] | Fact)[];
 
@@ -55,11 +59,24 @@ const facts: Readonly<Record<string, Facts>> = {
   StatefulSet: workloadFacts,
   DaemonSet: workloadFacts,
   ReplicaSet: workloadFacts,
-  Service: ({ spec = {} }) => [
+  Service: ({ spec = {}, status = {} }) => [
     ['Type', text(spec['type'])],
     ['Address', text(spec['clusterIP'])],
     ['Ports', ((spec['ports'] ?? []) as readonly Port[]).map(portText).join('; ')],
     ['Selects', pairs(spec['selector'])],
+    ['External address', text(spec['externalName']) || balancerText(status)],
+  ],
+  Ingress: ({ spec = {}, status = {} }) => [
+    ['Class', text(spec['ingressClassName'])],
+    ['Address', balancerText(status)],
+    [
+      'TLS',
+      ((spec as IngressSpec).tls ?? [])
+        .map(
+          ({ hosts, secretName }) => `${hosts?.join(', ') ?? 'all hosts'}: ${secretName ?? 'the default certificate'}`,
+        )
+        .join('; '),
+    ],
   ],
   Node: ({ spec = {}, status = {} }) => [
     ['Version', text(record(status['nodeInfo'])['kubeletVersion'])],

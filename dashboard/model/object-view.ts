@@ -1,6 +1,7 @@
 import type { Brief } from './brief.ts';
 import type { EventNote } from './causes/cause.ts';
 import type { Condition, ObjectLink } from './object.ts';
+import type { Level } from './state-words.ts';
 
 export interface ObjectRequest {
   readonly kind: string;
@@ -36,6 +37,22 @@ export interface ContainerView {
   readonly isInit: boolean;
 }
 
+export interface RelatedRow {
+  readonly level: Level;
+  /** '' if the link names the row */
+  readonly title: string;
+  readonly link?: Omit<ObjectLink, 'uid'>;
+  readonly texts: readonly string[];
+}
+
+/** Such as the endpoints of a Service. */
+export interface RelatedTable {
+  readonly title: string;
+  readonly rows: readonly RelatedRow[];
+  /** stands below the rows */
+  readonly remark: string;
+}
+
 export interface ObjectView {
   /** undefined: it does not exist, or not at that moment */
   readonly link?: ObjectLink;
@@ -44,6 +61,7 @@ export interface ObjectView {
   readonly yaml: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly facts: readonly Fact[];
+  readonly tables: readonly RelatedTable[];
   readonly containers: readonly ContainerView[];
   readonly conditions: readonly Condition[];
   readonly events: readonly EventNote[];

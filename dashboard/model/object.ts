@@ -28,6 +28,14 @@ export interface ObjectLink {
 export const conditionOf = (object: AnyObject, type: string): Condition | undefined => {
   const conditions = object.status?.conditions;
   return Array.isArray(conditions)
-    ? (conditions as readonly Condition[]).find((each) => each.type === type)
+    ? (conditions as readonly (Condition | null)[]).find((each): each is Condition => each?.type === type)
     : undefined;
 };
+
+/** '' for the core group */
+export const groupOf = ({ apiVersion = '' }: AnyObject): string =>
+  apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')));
+
+/** A Namespace counts as a part of itself. The namespace '' has all objects. */
+export const isInNamespace = (link: ObjectLink, namespace: string): boolean =>
+  namespace === '' || link.namespace === namespace || (link.kind === 'namespaces' && link.name === namespace);

@@ -1,12 +1,14 @@
+import { addToGroup, grouped } from '../../base/grouped.ts';
+import { unknownId } from './causes/cause.ts';
 import type { Cause } from './causes/cause.ts';
-import type { AnyObject, ObjectLink } from './object.ts';
+import type { ObjectLink } from './object.ts';
 import { levelRanks } from './state-words.ts';
 
 /** An object that does not work. */
 export interface Broken {
   readonly link: ObjectLink;
-  /** the object at the top of its owners: the Deployment of a pod */
-  readonly root: ObjectLink;
+  /** its owner, the owner of that, and so on: the ReplicaSet and the Deployment of a pod */
+  readonly owners: readonly ObjectLink[];
   readonly cause: Cause;
   /** RFC 3339 */
   readonly since: string;
@@ -14,52 +16,95 @@ export interface Broken {
 
 export interface Problem {
   readonly id: string;
-  /** what people know by name */
+  /** what people know by name: the top owner of the first broken object */
   readonly subject: ObjectLink;
   readonly cause: Cause;
-  /** the broken objects, the first ones at most */
+  /** The first one has the cause. The others have the same, or fail because of it. */
   readonly broken: readonly ObjectLink[];
+  /** how many objects are broken, and how many of them are pods. `broken` may be cut short */
   readonly count: number;
+  readonly pods: number;
   /** RFC 3339 */
   readonly since: string;
 }
 
-const brokenMax = 20;
+const rootOf = ({ link, owners }: Broken): ObjectLink => owners.at(-1) ?? link;
+const idOf = (broken: Broken): string => `${rootOf(broken).uid} ${broken.cause.id}`;
+const rankOf = ({ cause }: { readonly cause: Cause }): number => levelRanks[cause.level];
+const isSymptom = ({ cause }: Broken): boolean => cause.follows !== undefined;
 
-/** Returns when an object broke, as far as it says. */
-export function brokenSince({ metadata, status }: AnyObject): string {
-  const broken = status?.conditions?.find(
-    ({ type, status: value }) => /^(Ready|Available|PodScheduled)$/.test(type) && value !== 'True',
-  );
-  return metadata?.deletionTimestamp ?? broken?.lastTransitionTime ?? metadata?.creationTimestamp ?? '';
+/** True unless it is only a note about a state that is probably intended. */
+export const isFault = ({ cause }: { readonly cause: Cause }): boolean => cause.level !== 'good';
+
+/** Returns a function that finds the object whose cause explains another one; that object itself if there is none. */
+function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
+  // known causes before symptoms, and then the worst first
+  const faults = all
+    .filter(isFault)
+    .sort((a, b) => Number(isSymptom(a)) - Number(isSymptom(b)) || rankOf(a) - rankOf(b));
+  const explainers = new Map(faults.toReversed().map((broken) => [broken.cause.explains, broken]));
+  const within = new Map<string, Broken[]>();
+  for (const broken of faults) for (const { uid } of [broken.link, ...broken.owners]) addToGroup(within, uid, broken);
+  const nextOf = (broken: Broken, seen: ReadonlySet<Broken>): Broken | undefined => {
+    const { link, cause } = broken;
+    const isNew = (each: Broken | undefined): boolean => each !== undefined && !seen.has(each);
+    const places = cause.follows === undefined || !isFault(broken) ? [] : [link.uid, ...cause.follows];
+    // a pod that is just starting joins its failed predecessors
+    const isStarting = cause.id === unknownId && cause.level === 'wait';
+    const siblings = isStarting
+      ? (within.get(rootOf(broken).uid) ?? []).slice(0, 1).filter((each) => !isSymptom(each))
+      : [];
+    return [explainers.get(link.uid), ...places.map((uid) => within.get(uid)?.find(isNew)), ...siblings].find(isNew);
+  };
+  const origins = new Map<Broken, Broken>();
+  return (start) => {
+    // all objects on a path get the same origin, also if it is a circle
+    const path = new Set<Broken>();
+    let last = start;
+    for (
+      let next: Broken | undefined = start;
+      next !== undefined;
+      next = origins.has(last) ? undefined : nextOf(last, path)
+    ) {
+      last = next;
+      path.add(last);
+    }
+    const origin = origins.get(last) ?? last;
+    for (const broken of path) origins.set(broken, origin);
+    return origin;
+  };
 }
 
 /**
- * Returns the problems, the worst first. A Deployment with fifty pods that lack the same image is one problem. A pod explains its
- * owner, so the owner's own complaint is left out.
+ * Returns the problems, the worst first. Each broken object belongs to exactly one. Fifty pods of a Deployment that lack the same
+ * image are one problem, and so are the Deployment, and the Service that has no ready pod because of them.
  */
-export function problemsOf(all: Iterable<Broken>): Problem[] {
-  const found = new Map<string, Problem>();
-  const explained = new Set<string>();
-  for (const { link, root, cause, since } of all) {
-    if (link.uid !== root.uid) explained.add(root.uid);
-    const id = `${root.uid} ${cause.id}`;
-    const known = found.get(id);
-    found.set(id, {
-      id,
-      subject: root,
-      cause: known?.cause ?? cause,
-      broken: known === undefined ? [link] : known.broken.length < brokenMax ? [...known.broken, link] : known.broken,
-      count: (known?.count ?? 0) + 1,
-      since: known !== undefined && known.since < since ? known.since : since,
-    });
-  }
-  return [...found.values()]
-    .filter(({ subject, broken }) => broken[0]?.uid !== subject.uid || !explained.has(subject.uid))
-    .sort(
-      (a, b) =>
-        levelRanks[a.cause.level] - levelRanks[b.cause.level] ||
-        b.since.localeCompare(a.since) ||
-        a.id.localeCompare(b.id),
-    );
+export function problemsOf(all: readonly Broken[]): Problem[] {
+  const originOf = originFinder(all);
+  const groups = grouped(
+    all.map((broken) => ({ broken, origin: originOf(broken) })),
+    ({ origin }) => idOf(origin),
+  );
+  const problems = [...groups].flatMap(([id, members]): Problem[] => {
+    const [first] = members
+      .map(({ origin }) => origin)
+      .sort((a, b) => rankOf(a) - rankOf(b) || a.owners.length - b.owners.length);
+    if (first === undefined) return [];
+    const others = members.map(({ broken }) => broken.link).filter((link) => link !== first.link);
+    const isPod = ({ kind }: ObjectLink): boolean => kind === 'pods';
+    const broken = [first.link, ...others.sort((a, b) => Number(isPod(a)) - Number(isPod(b)))];
+    const since = members.reduce((oldest, { origin }) => (origin.since < oldest ? origin.since : oldest), first.since);
+    return [
+      {
+        id,
+        subject: rootOf(first),
+        cause: first.cause,
+        broken,
+        count: broken.length,
+        pods: broken.filter(isPod).length,
+        since,
+      },
+    ];
+  });
+  return problems.sort((a, b) => rankOf(a) - rankOf(b) || b.since.localeCompare(a.since) || a.id.localeCompare(b.id));
 }

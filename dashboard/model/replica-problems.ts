@@ -47,6 +47,14 @@ export const replicaProblems = (replicas: readonly ReplicaView[]): Problem[] =>
     const subject = { kind: replicaKind, namespace: '', name: replica.name, uid: replica.name };
     const why = `${cause.why} ${outlook(replicas)}`.trim();
     return [
-      { id: `${replica.name} ${cause.id}`, subject, cause: { ...cause, why }, broken: [subject], count: 1, since: '' },
+      {
+        id: `${replica.name} ${cause.id}`,
+        subject,
+        cause: { ...cause, why },
+        broken: [subject],
+        count: 1,
+        pods: 0,
+        since: '',
+      },
     ];
   });

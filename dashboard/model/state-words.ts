@@ -4,7 +4,7 @@ export type Level = 'good' | 'wait' | 'bad';
 export const levelRanks: Readonly<Record<Level, number>> = { bad: 0, wait: 1, good: 2 };
 
 const badWords =
-  /^(.*BackOff|.*Err(or)?|Err.*|Failed|FailedMount|OOMKilled|Evicted|Lost|Unknown|NotReady.*|InvalidImageName|CreateContainer.*|DeadlineExceeded|BackoffLimitExceeded|NodeLost|Expired|Denied|ContainerCannotRun|RunContainerError|StartError)$/;
+  /^(.*BackOff|.*Err(or)?|Err.*|Failed|FailedMount|OOMKilled|Evicted|Lost|Unknown|NotReady.*|InvalidImageName|CreateContainer.*|DeadlineExceeded|BackoffLimitExceeded|NodeLost|Expired|Denied|ContainerCannotRun|RunContainerError|StartError|ExitCode:.*|Signal:.*|OutOf.*|ContainerStatusUnknown|SysctlForbidden|NodeAffinity|NodePorts)$/;
 const waitWords =
   /^(Pending|ContainerCreating|PodInitializing|Init:\d+\/\d+|Terminating|Released|NotReady|SchedulingGated|Progressing|Unschedulable|Suspended|Ready,SchedulingDisabled|Creating|Provisioning|WaitForFirstConsumer)$/;
 

@@ -34,6 +34,8 @@ export interface TableRow {
 
 export interface TableWindow {
   readonly columns: readonly TableColumn[];
+  /** the indexes of the columns in which no matching row has a value */
+  readonly emptyColumns: readonly number[];
   readonly rows: readonly TableRow[];
   readonly from: number;
   /** all rows so far, and those that match the filter */

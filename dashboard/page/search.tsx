@@ -89,7 +89,7 @@ export function SearchDialog() {
         {choices.map(({ id, title, hint, address, found: object }, i) => (
           <li key={id} id={`choice-${i}`} role="option" aria-selected={i === at.value}>
             <a href={address} tabIndex={-1} onClick={close}>
-              <Mark level={object?.brief.level ?? 'good'} />
+              <Mark level={object?.brief.level ?? 'good'} state={object?.brief.text} />
               <b>{title}</b>
               <span>{hint}</span>
             </a>

@@ -7,6 +7,7 @@ import { groups, kindNamed, kinds, namespaces, plural } from './kinds.ts';
 import { later } from './later.tsx';
 import { connection, welcome } from './live.ts';
 import { look, lookWords, nextLook } from './look.ts';
+import { isFault } from '../model/problems.ts';
 import { problems } from './problems.ts';
 import { changeQuery, href, moment, namespace, route } from './route.ts';
 import { isSearching } from './searching.ts';
@@ -86,7 +87,7 @@ const Past = () => (
 );
 
 function Ways({ hasReplicas, isReadOnly }: Welcome) {
-  const count = problems.value?.problems.length ?? 0;
+  const count = problems.value?.problems.filter(isFault).length ?? 0;
   return (
     <>
       <ul>

@@ -69,7 +69,7 @@ const handlersOf = (
       return problems(input, { ...exchange, send });
     },
     evidence: showEvidence(api, record),
-    object: showObject(api, record),
+    object: showObject(api, record, feed.knows),
     logs: showLogs(api, record),
     changes: showChanges(record, feed),
     rollout: showRollout(record),

@@ -6,7 +6,7 @@ import type { ListerOf } from '../../controllers/scheduler/cluster-listers.ts';
 import { PodFilter } from '../../controllers/scheduler/pod-filter.ts';
 import { podInfoOf } from '../../controllers/scheduler/pod-info.ts';
 import type { NodeVerdict } from '../model/evidence.ts';
-import { refusalText } from '../model/causes/pod-causes.ts';
+import { refusalText } from '../model/causes/scheduling-causes.ts';
 import type { ClusterRecord } from './record/cluster-record.ts';
 import { recordLister } from './record/record-lister.ts';
 

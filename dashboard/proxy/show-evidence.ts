@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { fieldInTemplate } from '../model/evidence.ts';
 import type { Evidence, EvidenceRequest } from '../model/evidence.ts';
 import type { AnyObject, ObjectLink } from '../model/object.ts';
 import type { ApiAccess } from './api-access.ts';
@@ -27,11 +28,6 @@ async function logOf(api: ApiAccess, { of, log }: EvidenceRequest): Promise<Evid
   }
 }
 
-const templates: readonly (readonly [string, (spec: Record<string, unknown>) => unknown])[] = [
-  ['spec.template.', (spec) => spec['template']],
-  ['spec.jobTemplate.spec.template.', (spec) => spec['jobTemplate']],
-];
-
 /** Shows a field of a pod where people change it: in the template of the pod's Deployment, CronJob or the like. */
 function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceRequest, atMs: number): Evidence {
   const read = (link: ObjectLink): AnyObject | undefined => {
@@ -39,9 +35,9 @@ function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceReq
     return recorded && record.versionAt(recorded, atMs);
   };
   const top = root.uid === of.uid ? undefined : read(root);
-  const prefix = templates.find(([, templateOf]) => templateOf(top?.spec ?? {}) !== undefined)?.[0];
-  if (top !== undefined && prefix !== undefined && of.kind === 'pods') {
-    const excerpt = excerptOf(top, `${prefix}${field}`);
+  const inTemplate = fieldInTemplate(top, field);
+  if (top !== undefined && inTemplate !== undefined && of.kind === 'pods') {
+    const excerpt = excerptOf(top, inTemplate);
     if (excerpt.length > 0) return { excerpt, excerptOf: root };
   }
   const object = read(of);

@@ -1,6 +1,9 @@
+import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
+import { endpointSlices } from '../../client/resources.ts';
 import { briefOf } from '../model/brief.ts';
 import { containersOf, factsOf } from '../model/facts.ts';
+import { networkTables } from '../model/network-tables.ts';
 import type { AnyObject } from '../model/object.ts';
 import type { ObjectRequest, ObjectView, Relative } from '../model/object-view.ts';
 import { levelRanks } from '../model/state-words.ts';
@@ -10,6 +13,8 @@ import type { Handler } from './exchange.ts';
 import { followList } from './follow-list.ts';
 import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
 import { hideSecrets } from './record/hide-secrets.ts';
+import { RecordView } from './record/record-view.ts';
+import type { Knows } from './record/record-view.ts';
 import { yamlOf } from './yaml-lines.ts';
 
 const relativesMax = 100;
@@ -45,24 +50,13 @@ function addBelow(record: ClusterRecord, uid: string, below: Below, depth = 1): 
   return below;
 }
 
-function ownersOf(record: ClusterRecord, uid: string): Relative[] {
-  const owners: Relative[] = [];
-  let above = record.objects.get(uid)?.owners ?? [];
-  while (above.length > 0 && owners.length < 10) {
-    const owner = above.map((each) => record.objects.get(each)).find((each) => each !== undefined);
-    if (owner === undefined) break;
-    owners.unshift(relativeOf(owner, 0));
-    above = owner.owners;
-  }
-  return owners;
-}
-
 const missing: ObjectView = {
   brief: { text: '', level: 'good' },
   createdAt: '',
   yaml: '',
   labels: {},
   facts: [],
+  tables: [],
   containers: [],
   conditions: [],
   events: [],
@@ -89,36 +83,81 @@ function ownView(object: AnyObject, { kind, namespace, name, reveals }: ObjectRe
   };
 }
 
-function withOthers(view: ObjectView, record: ClusterRecord, atMs: number): ObjectView {
+interface Others {
+  readonly record: ClusterRecord;
+  readonly knows: Knows;
+  /** those of a Service; unknown in the past */
+  readonly slices?: readonly EndpointSlice[];
+}
+
+function withOthers(view: ObjectView, { record, knows, slices }: Others, atMs: number): ObjectView {
   if (view.link === undefined) return view;
   const { kind, uid } = view.link;
+  const recorded = record.objects.get(uid);
+  const object = recorded && record.versionAt(recorded, atMs);
   const below = addBelow(record, uid, { children: [], childCount: 0 });
   return {
     ...view,
     ...below,
+    tables:
+      object === undefined
+        ? []
+        : networkTables(kind, object, slices, new RecordView(record, knows, systemClock.nowMs(), atMs)),
     events: record.events.about(uid, atMs),
-    owners: ownersOf(record, uid),
+    owners: (recorded === undefined ? [] : record.ownersOf(recorded)).reverse().map((owner) => relativeOf(owner, 0)),
     hasLogs: kind === 'pods' || below.children.some(({ link }) => link.kind === 'pods'),
   };
 }
 
 /** Returns the object as the record has it at a moment of the past. */
-export function pastView(record: ClusterRecord, request: ObjectRequest, atMs: number): ObjectView {
+function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectView {
+  const { record } = others;
   for (const recorded of record.objects.values()) {
     const { kind, namespace, name } = recorded.link;
     if (kind !== request.kind || namespace !== request.namespace || name !== request.name) continue;
     const object = record.versionAt(recorded, atMs);
-    if (object !== undefined) return withOthers(ownView(object, request), record, atMs);
+    if (object !== undefined) return withOthers(ownView(object, request), others, atMs);
   }
   return missing;
 }
 
+/** Follows the EndpointSlices of a Service, which the record leaves out. The result returns undefined while they are unknown. */
+function followSlices(
+  api: ApiAccess,
+  { namespace, name }: ObjectRequest,
+  bell: Bell,
+  signal: AbortSignal,
+): () => EndpointSlice[] | undefined {
+  const slices = new Map<string | undefined, EndpointSlice>();
+  let isKnown = false;
+  const show = (known: boolean): void => {
+    isKnown = known;
+    bell.ring();
+  };
+  const follower = {
+    begin: () => slices.clear(),
+    page: ({ items }: { readonly items: readonly EndpointSlice[] }) => {
+      for (const slice of items) slices.set(slice.metadata?.uid, slice);
+      return true;
+    },
+    complete: () => show(true),
+    event: (type: string, slice: EndpointSlice) => {
+      if (type === 'DELETED') slices.delete(slice.metadata?.uid);
+      else slices.set(slice.metadata?.uid, slice);
+      show(true);
+    },
+  };
+  const own = { namespace, labelSelector: `kubernetes.io/service-name=${name}` };
+  followList(api.client.resource(endpointSlices), own, follower, signal).catch(() => show(false));
+  return () => (isKnown ? [...slices.values()] : undefined);
+}
+
 /** Sends an object with all that belongs to it, and again when any of that changes. */
 export const showObject =
-  (api: ApiAccess, record: ClusterRecord): Handler<'object'> =>
+  (api: ApiAccess, record: ClusterRecord, knows: Knows): Handler<'object'> =>
   async (request, { signal, send }) => {
     const { kind, namespace, name, at } = request;
-    if (at !== '') return send(pastView(record, request, Date.parse(at)));
+    if (at !== '') return send(pastView({ record, knows }, request, Date.parse(at)));
     const bell = new Bell();
     let own = missing;
     let failure: Error | undefined;
@@ -149,6 +188,7 @@ export const showObject =
       failure = error;
       bell.ring();
     });
+    const slices = kind === 'services' ? followSlices(api, request, bell, signal) : undefined;
     const stop = record.listen(() => bell.ring());
     signal.addEventListener('abort', () => bell.ring());
     try {
@@ -157,7 +197,7 @@ export const showObject =
         if (signal.aborted) return;
         if (failure !== undefined) throw failure;
         const began = systemClock.monotonicMs();
-        const view = withOthers(own, record, Infinity);
+        const view = withOthers(own, { record, knows, slices: slices?.() }, Infinity);
         const text = JSON.stringify(view);
         if (text !== sent) await send(view);
         sent = text;

@@ -67,6 +67,7 @@ class TableView {
     const from = Math.max(0, Math.min(wanted, rows.length - 1));
     return {
       columns: list.columns,
+      emptyColumns: [...list.columns.keys()].filter((i) => rows.every(({ cells }) => (cells[i] ?? '') === '')),
       rows: rows.slice(from, from + Math.min(count, windowRowsMax)),
       from,
       total: list.rows.size,

@@ -29,7 +29,7 @@ const plainColumns = [
 ];
 
 const cellOf = (value: unknown): Cell => {
-  if (value === null || value === undefined || value === '<none>') return null;
+  if (value === null || value === undefined || value === '<none>' || value === '<unset>') return null;
   return typeof value === 'object' ? JSON.stringify(value) : (value as Cell);
 };
 

@@ -1,78 +1,66 @@
-import type { Event, Pod } from '../../api/types/core-v1.ts';
-import { events, pods } from '../../client/resources.ts';
-import { resourcePath } from '../../client/resources.ts';
-import type { KubeClient, KubeObject } from '../../client/types.ts';
-import { isPodReady } from './pod-state.ts';
-import { eventLines, objectLines, section } from './report.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
+import type { KubeClient } from '../../client/types.ts';
+import { containersIn } from '../../dashboard/model/causes/spec-references.ts';
+import { kindId } from '../../dashboard/model/kinds.ts';
+import type { ClusterRecord, Recorded } from '../../dashboard/proxy/record/cluster-record.ts';
+import { lastLines } from '../../dashboard/why/diagnosis.ts';
+import { eventLines, section } from '../../dashboard/why/finding-text.ts';
+import { problemsText } from '../../dashboard/why/problems-text.ts';
+import { readCluster } from '../../dashboard/why/read-cluster.ts';
 import type { FoundTarget } from './find-target.ts';
-import { familyOf, owningKinds } from './family.ts';
+import { objectLines } from './report.ts';
 
-/** The bounds of an explanation, which people read in the output of their tests. */
+/** People read an explanation in the output of their tests. */
 const podsMax = 3;
-const logLines = 10;
-const eventsMax = 10;
 
-const nothing = (): undefined => undefined;
-
-/** Lists what may belong to the object. A kind that does not answer is left out, because this only explains another failure. */
-async function candidates(client: KubeClient, namespace: string): Promise<KubeObject[]> {
-  const lists = await Promise.all(
-    owningKinds.map((ref) =>
-      client
-        .resource(ref)
-        .list({ namespace })
-        .then(
-          ({ items }) => items,
-          () => [],
-        ),
-    ),
+const eventsOf = (record: ClusterRecord, objects: readonly Recorded[]) =>
+  objects.flatMap(({ link, kindName }) =>
+    record.events.about(link.uid).map((event) => ({ ...event, message: `${kindName} ${link.name}: ${event.message}` })),
   );
-  return lists.flat();
-}
 
-async function logSections(client: KubeClient, pod: Pod): Promise<string[]> {
-  const { name = '', namespace = '' } = pod.metadata ?? {};
-  const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
-  const texts = await Promise.all(
-    containers.map(async (container) => {
-      const query = `?tailLines=${logLines}&container=${encodeURIComponent(container.name)}`;
-      const path = resourcePath(pods, namespace, name, 'log') + query;
-      const text = await client.request<string>('GET', path).catch(nothing);
-      return typeof text === 'string' && text.trim() !== '' ? section(`log of ${name}/${container.name}`, text) : '';
-    }),
-  );
-  return texts.filter((text) => text !== '');
-}
-
-export async function explainObject(client: KubeClient, target: FoundTarget, nowMs: number): Promise<string> {
-  const { ref, name, namespace } = target;
-  const object = await client.resource(ref).get(name, namespace).catch(nothing);
-  const others = namespace === '' ? [] : await candidates(client, namespace);
-  const family = familyOf(object, others);
-  const { items } = await client
-    .resource(events)
-    .list(namespace === '' ? {} : { namespace })
-    .catch(() => ({ items: [] }));
-  const isOurs = ({ involvedObject }: Event): boolean =>
-    family.has(involvedObject.uid ?? '') || (involvedObject.kind === ref.kind && involvedObject.name === name);
-  const own = others.filter((other): other is Pod => other.kind === 'Pod' && family.has(other.metadata?.uid ?? ''));
-  const worstFirst = own.sort((a, b) => Number(isPodReady(a)) - Number(isPodReady(b)));
-  const logs = await Promise.all(worstFirst.slice(0, podsMax).map((pod) => logSections(client, pod)));
+/** Describes an object: the problems that `kuorum why` finds, its YAML, the events of all that it owns, and the logs of its pods. */
+export async function explainObject(
+  client: KubeClient,
+  { ref, name, namespace }: FoundTarget,
+  nowMs: number,
+): Promise<string> {
+  const reading = await readCluster(client, namespace);
+  const { record } = reading;
+  const top = record.named({ kind: kindId(ref.resource, ref.group), namespace, name });
+  const family = [...record.objects.values()].filter((each) => top && [each, ...record.ownersOf(each)].includes(top));
+  // another problem of the namespace, such as a crashed operator, may be why the object is missing or does not change
+  const own = top && (await problemsText(client, reading, { namespace, uid: top.link.uid }));
+  const problems = own || (await problemsText(client, reading, { namespace: '' }));
+  const object = await client
+    .resource(ref)
+    .get(name, namespace)
+    .catch(() => undefined);
+  const logs = family
+    .filter(({ link }) => link.kind === 'pods')
+    .slice(0, podsMax)
+    .flatMap((pod) =>
+      containersIn((record.versionAt(pod) as Pod).spec).map(async ([{ name: container }]) => {
+        const title = `${pod.link.name}/${container}`;
+        return problems.includes(title)
+          ? []
+          : section(`log of ${title}`, await lastLines(client, pod.link, { container, previous: false }));
+      }),
+    );
   return [
-    object === undefined ? '' : section('object', objectLines(object)),
-    section('events', eventLines(items.filter(isOurs), nowMs, eventsMax) || 'none'),
-    ...logs.flat(),
-  ]
-    .filter((text) => text !== '')
-    .join('\n');
+    ...section(own ? 'problems' : 'other problems in the cluster', problems ? problems.split('\n') : []),
+    ...section('object', object === undefined ? [] : objectLines(object)),
+    ...section('events', eventLines(eventsOf(record, family), nowMs)),
+    ...(await Promise.all(logs)).flat(),
+  ].join('\n');
 }
 
+/** Describes the cluster's problems and last warnings. */
 export async function explainWarnings(client: KubeClient, nowMs: number): Promise<string> {
-  const { items } = await client.resource(events).list();
-  const text = eventLines(
-    items.filter(({ type }) => type === 'Warning'),
-    nowMs,
-    eventsMax,
-  );
-  return text === '' ? '' : section('last warnings', text);
+  const reading = await readCluster(client, 'default');
+  const problems = await problemsText(client, reading, { namespace: '' });
+  const warnings = eventsOf(reading.record, [...reading.record.objects.values()]).filter(({ isWarning }) => isWarning);
+  return [
+    ...section('problems', problems ? problems.split('\n') : []),
+    ...section('last warnings', eventLines(warnings, nowMs)),
+  ].join('\n');
 }

@@ -2,8 +2,9 @@ import type { Level } from '../state-words.ts';
 
 /** Why something does not work, in words for people who are new to Kubernetes. */
 export interface Cause {
-  /** equal causes of pods with the same owner are one problem */
+  /** equal causes of objects with the same top owner are one problem */
   readonly id: string;
+  /** `good` is a note about a state that is probably intended, such as a suspended CronJob */
   readonly level: Level;
   /** follows the object's name: `cannot start: its image does not exist` */
   readonly what: string;
@@ -16,7 +17,29 @@ export interface Cause {
   readonly log?: { readonly container: string; readonly previous: boolean };
   /** a pod that waits for a node: each node's reason tells more */
   readonly wantsNode?: boolean;
+  /** Marks a symptom. The object joins the problem of an object that it owns, or of one of these uids, if there is one. */
+  readonly follows?: readonly string[];
+  /** the uid of another object that fails for the same reason, and joins this problem */
+  readonly explains?: string;
 }
+
+/** The id of all causes that only repeat an object's state. */
+export const unknownId = 'unknown';
+
+const ofLevel =
+  (level: Level) =>
+  (what: string, why: string, advice: string, more: Partial<Cause> = {}): Cause => ({
+    id: what,
+    level,
+    what,
+    why,
+    advice,
+    ...more,
+  });
+
+export const bad = ofLevel('bad');
+export const warning = ofLevel('wait');
+export const note = ofLevel('good');
 
 /** An event of the API, shortened. */
 export interface EventNote {
@@ -26,4 +49,21 @@ export interface EventNote {
   readonly count: number;
   readonly lastAt: string;
   readonly source: string;
+}
+
+export const lastEvent = (events: readonly EventNote[], ...reasons: readonly string[]): EventNote | undefined =>
+  events.findLast(({ reason }) => reasons.includes(reason));
+
+/** A pattern in a message, the words for it, and the advice. Both may use the pattern's groups: `$1`. */
+export type Rule = readonly [pattern: RegExp, what: string, advice: string, field?: string];
+
+/** Returns the cause of the first rule that matches. `prefix` comes before its words. */
+export function causeByRules(rules: readonly Rule[], prefix: string, message: string): Cause | undefined {
+  for (const [pattern, what, advice, field] of rules) {
+    const groups = pattern.exec(message);
+    if (groups === null) continue;
+    const filled = (text: string): string => text.replaceAll(/\$(\d)/g, (_, n: string) => groups[Number(n)] ?? '');
+    return bad(prefix + filled(what), message, filled(advice), { field });
+  }
+  return undefined;
 }

@@ -1,211 +1,216 @@
+import { restartPolicyOf } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
-import type { Cause, EventNote } from './cause.ts';
+import { counted } from '../../../base/counted.ts';
+import { ageText } from '../age.ts';
+import { bad, causeByRules, lastEvent, warning } from './cause.ts';
+import type { Cause, Rule } from './cause.ts';
+import { msSince, namespaceOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { imageCause, imageReasons } from './image-causes.ts';
+import { probeCause } from './probe-causes.ts';
+import { requiredBy } from './spec-references.ts';
 
-/** A container that does not run, and where the pod describes it. */
-export interface Broken {
+/** A container, and where its pod describes it. */
+export interface PodContainer {
   readonly pod: Pod;
   readonly container: Container;
   /** `spec.containers.0` */
   readonly path: string;
   readonly status: ContainerStatus;
-  readonly events: readonly EventNote[];
+  readonly cluster: ClusterView;
 }
 
-const messageWith = (events: readonly EventNote[], ...reasons: readonly string[]): string =>
-  events.findLast(({ reason }) => reasons.includes(reason))?.message ?? '';
+/** A container that is not ready for this long is more than slow. */
+const startMsMax = 60_000;
+/** A restarted container counts as crashing until it has lived twice as long as before, or this long. */
+const stableMs = 120_000;
+const crashMsMax = 600_000;
 
-function imageCause({ container, path, status, events }: Broken): Cause {
-  const { reason = '', message = '' } = status.state?.waiting ?? {};
-  const text = `${message} ${events
-    .filter((event) => event.reason === 'Failed')
-    .map((event) => event.message)
-    .join(' ')}`;
-  const { image = '' } = container;
-  const base = { id: `image ${image}`, level: 'bad', field: `${path}.image` } as const;
-  if (reason === 'InvalidImageName') {
-    return {
-      ...base,
-      what: 'cannot start: the name of its image is invalid',
-      why: `"${image}" is not the name of an image.`,
-      advice: 'Correct the name. It has the form registry/name:tag, in small letters.',
-    };
-  }
-  if (reason === 'ErrImageNeverPull') {
-    return {
-      ...base,
-      what: 'cannot start: its image is not on the node',
-      why: `The pull policy is Never, and the node does not have ${image}.`,
-      advice: 'Load the image onto the node, or change imagePullPolicy.',
-    };
-  }
-  if (/unauthori[sz]ed|denied|authentication|forbidden|\b40[13]\b/i.test(text)) {
-    return {
-      ...base,
-      what: 'cannot start: the registry refuses access to its image',
-      why: `The registry wants a login for ${image}, or the image does not exist there.`,
-      advice: 'Check the name, and name a Secret with the login in imagePullSecrets.',
-    };
-  }
-  if (/not found|manifest unknown|does not exist|\b404\b/i.test(text)) {
-    return {
-      ...base,
-      what: 'cannot start: its image does not exist',
-      why: `The registry has no ${image}.`,
-      advice: 'Correct the name or the tag, or push the image.',
-    };
-  }
-  if (/no such host|timeout|timed out|refused|unreachable|offline|dial/i.test(text)) {
-    return {
-      ...base,
-      what: 'cannot start: the registry of its image does not answer',
-      why: `The node could not reach the registry of ${image}.`,
-      advice: 'Check the name of the registry, and whether nodes reach it.',
-    };
-  }
-  return {
-    ...base,
-    what: 'cannot start: its image cannot be pulled',
-    why: message || `The node could not pull ${image}.`,
-    advice: 'Check the name of the image. The events below have the details.',
-  };
-}
+/** Fields are paths in the container. */
+const startRules: readonly Rule[] = [
+  [
+    /(configmap|secret) "([^"]+)" not found/i,
+    'the $1 $2 does not exist',
+    'Create it in this namespace, or correct its name.',
+  ],
+  [
+    /couldn't find key (\S+) in (\w+) (?:\S+\/)?(\S+)/i,
+    'the $2 $3 has no key $1',
+    'Add the key to the $2, or correct its name.',
+    'env',
+  ],
+  [
+    /runAsNonRoot and image has non-numeric user/,
+    'it must not run as root, and its image names its user only by name',
+    'Set securityContext.runAsUser to the number of that user.',
+    'securityContext',
+  ],
+  [
+    /runAsNonRoot|non-root policy/,
+    'it must not run as root, but would',
+    'Set securityContext.runAsUser to a user other than 0, or use an image with such a user.',
+    'securityContext',
+  ],
+  [
+    /exec format error/i,
+    'its program is for another kind of processor, or is a script without #!',
+    "Build the image for the node's architecture, or add the script's first line.",
+    'image',
+  ],
+  [/no command specified/i, 'neither it nor its image has a command', 'Set a command.'],
+  [/subPath/i, 'the subPath of a volume cannot be mounted', 'Check that the volume has this path.', 'volumeMounts'],
+  [
+    /seccomp|apparmor/i,
+    'the node lacks its security profile',
+    'Install the profile on the node, or use RuntimeDefault.',
+    'securityContext',
+  ],
+  [/chdir|\bcwd\b/i, 'its working directory cannot be used', 'Correct workingDir.', 'workingDir'],
+  [
+    /mount/i,
+    'a volume cannot be mounted at its path',
+    'Check mountPath: a file cannot replace a folder, and a read-only volume cannot hold another mount.',
+    'volumeMounts',
+  ],
+  [
+    /memory limit too low|OOM-killed/i,
+    'its memory limit is too low',
+    'Raise the limit, and check its unit: Mi, not m.',
+    'resources',
+  ],
+  [
+    /executable file.*not found|no such file or directory/i,
+    'its command does not exist in the image',
+    'Correct the command or the image. Each argument is an item of its own in the list.',
+    'command',
+  ],
+  [
+    /permission denied|is a directory|not executable/i,
+    'its command is not executable',
+    'Correct the command, or make the file executable. For a script in a volume, set defaultMode: 0755.',
+    'command',
+  ],
+];
 
-/** The place that names a missing ConfigMap or Secret, such as `spec.containers.0.envFrom.1`. */
-function referenceTo({ container, path }: Broken, name: string): string {
-  const inEnvFrom = container.envFrom?.findIndex((from) => (from.configMapRef ?? from.secretRef)?.name === name) ?? -1;
-  if (inEnvFrom >= 0) return `${path}.envFrom.${inEnvFrom}`;
-  const inEnv =
-    container.env?.findIndex(
-      ({ valueFrom }) => (valueFrom?.configMapKeyRef ?? valueFrom?.secretKeyRef)?.name === name,
-    ) ?? -1;
-  return inEnv >= 0 ? `${path}.env.${inEnv}` : path;
-}
-
-function configCause(broken: Broken): Cause {
-  const message = broken.status.state?.waiting?.message ?? '';
-  const [, kind = '', name = ''] = /(configmap|secret) "([^"]+)" not found/i.exec(message) ?? [];
-  if (name !== '') {
-    const word = kind.toLowerCase() === 'secret' ? 'Secret' : 'ConfigMap';
-    const short = name.split('/').at(-1) ?? name;
-    return {
-      id: `missing ${word} ${short}`,
-      level: 'bad',
-      field: referenceTo(broken, short),
-      what: `cannot start: the ${word} ${short} does not exist`,
-      why: `The container "${broken.container.name}" reads its settings from there.`,
-      advice: `Create the ${word} in this namespace, or correct its name.`,
-    };
-  }
-  const [, key = '', of = ''] = /couldn't find key (\S+) in (.+)/i.exec(message) ?? [];
-  const field = key === '' ? broken.path : referenceTo(broken, of.split('/').at(-1) ?? '');
-  return {
-    id: `config ${message}`,
-    level: 'bad',
-    field,
-    what: key === '' ? 'cannot start: its settings are wrong' : `cannot start: ${of} has no key ${key}`,
-    why: message,
-    advice: 'Correct the field below.',
-  };
-}
-
-const commandError = /executable file not found|no such file or directory|permission denied|exec format error/i;
-
-function startCause({ path, status, container }: Broken, message: string): Cause {
-  const isCommand = commandError.test(message);
-  const isWrongMachine = /exec format error/i.test(message);
-  const what = isWrongMachine
-    ? 'cannot start: its image is for another kind of processor'
-    : 'cannot start: its command does not exist in the image';
-  return {
-    id: `start ${container.name} ${message.slice(0, 80)}`,
-    level: 'bad',
-    field: isWrongMachine ? `${path}.image` : container.command === undefined ? path : `${path}.command`,
-    what: isCommand ? what : 'cannot start: the node could not create its container',
-    why: message || (status.state?.waiting?.reason ?? ''),
-    advice: isCommand ? 'Correct the command or the image.' : 'The message above and the events below name the reason.',
-  };
+function startCause({ pod, path }: PodContainer, message: string): Cause {
+  const cause =
+    causeByRules(startRules, 'cannot start: ', message) ??
+    bad('cannot start: the node could not create its container', message, 'Correct what the message names.');
+  const source = /find key \S+ in \w+ (?:\S+\/)?(\S+)/.exec(message)?.[1];
+  const reference = requiredBy(pod.spec, namespaceOf(pod)).find(
+    ({ name, field }) => name === source && field?.startsWith(path),
+  );
+  return { ...cause, field: reference?.field ?? (cause.field === undefined ? path : `${path}.${cause.field}`) };
 }
 
 const exitMeanings: Readonly<Record<number, string>> = {
-  126: 'Its command is no program that can run.',
-  127: 'Its command was not found.',
+  126: 'A command is not executable.',
+  127: 'A command was not found.',
+  132: 'The program uses instructions that the processor lacks.',
   134: 'The program aborted itself.',
-  137: 'Something killed the program: often a lack of memory, or a failed liveness check.',
+  137: 'Something killed the program: often a lack of memory, or a failed liveness probe.',
   139: 'The program accessed memory that it does not own.',
   143: 'The program was told to stop.',
 };
 
-function crashCause({ container, path, status, events }: Broken): Cause {
-  const { exitCode = 0, reason = '', message = '' } = status.lastState?.terminated ?? status.state?.terminated ?? {};
-  const { name } = container;
-  const log = { container: name, previous: status.state?.terminated === undefined };
-  const restarts = status.restartCount === 1 ? 'once' : `${status.restartCount} times`;
-  const since = status.restartCount > 0 ? ` It was started again ${restarts}.` : '';
-  if (reason === 'OOMKilled') {
-    const limit = container.resources?.limits?.['memory'];
-    return {
-      id: `memory ${name}`,
-      level: 'bad',
-      log,
-      field: limit === undefined ? path : `${path}.resources.limits.memory`,
-      what: 'runs out of memory',
-      why: `The container "${name}" used more than ${limit === undefined ? 'the node has' : `its limit of ${limit}`}, so it was killed.${since}`,
-      advice: 'Raise the limit, or find out why the program needs so much.',
-    };
-  }
-  if (commandError.test(message)) return startCause({ container, path, status, events, pod: {} }, message);
-  const liveness = messageWith(events, 'Unhealthy');
-  if (/liveness/i.test(liveness)) {
-    return {
-      id: `liveness ${name}`,
-      level: 'bad',
-      log,
-      field: `${path}.livenessProbe`,
-      what: 'is restarted again and again, because it fails its liveness check',
-      why: `${liveness}.${since}`.replace('..', '.'),
-      advice: 'If the program only starts slowly, add a startupProbe. Otherwise its log says why it does not answer.',
-    };
-  }
-  if (exitCode === 0) {
-    return {
-      id: `ends ${name}`,
-      level: 'bad',
-      log,
-      field: path,
-      what: 'ends right after its start',
-      why: `The program in "${name}" finished without an error, but it should keep running.${since}`,
-      advice: 'Start a program that keeps running, or use a Job for work that ends.',
-    };
-  }
-  const meaning = exitMeanings[exitCode] ?? 'The program ended by itself.';
-  return {
-    id: `crash ${name} ${exitCode}`,
-    level: 'bad',
-    log,
-    what: `keeps crashing with exit code ${exitCode}`,
-    why: `${meaning}${since}`,
-    advice: 'Its last log lines usually name the reason.',
-  };
+function hookCause({ container, path }: PodContainer, why: string): Cause {
+  const advice = "Correct the hook's command. The container is killed if it fails, and does not start until it ends.";
+  return bad('cannot start: its postStart hook does not succeed', why, advice, {
+    id: `hook ${container.name}`,
+    field: `${path}.lifecycle.postStart`,
+  });
 }
 
-const causes: Readonly<Record<string, (broken: Broken) => Cause>> = {
-  ErrImagePull: imageCause,
-  ImagePullBackOff: imageCause,
-  InvalidImageName: imageCause,
-  ErrImageNeverPull: imageCause,
-  ImageInspectError: imageCause,
-  RegistryUnavailable: imageCause,
-  CreateContainerConfigError: configCause,
-  CrashLoopBackOff: crashCause,
-};
+function exitCause(own: PodContainer): Cause {
+  const { pod, container, path, status, cluster } = own;
+  const { exitCode = 0, reason = '', message = '' } = status.state?.terminated ?? status.lastState?.terminated ?? {};
+  const { name } = container;
+  const events = cluster.events(pod);
+  const log = { container: name, previous: status.state?.terminated === undefined };
+  const restarts = status.restartCount > 0 ? ` It was restarted ${counted(status.restartCount, 'time')}.` : '';
+  const subject = `The ${path.includes('init') ? 'init ' : ''}container "${name}"`;
+  if (reason === 'OOMKilled') {
+    const limit = container.resources?.limits?.['memory'];
+    const why = `${subject} used more than ${limit === undefined ? 'the node has' : `its limit of ${limit}`}, so it was killed.${restarts}`;
+    const field = limit === undefined ? path : `${path}.resources.limits.memory`;
+    return bad('runs out of memory', why, 'Raise the limit, or find out why the program needs so much.', {
+      log,
+      field,
+    });
+  }
+  if (reason === 'StartError' || reason === 'ContainerCannotRun') return startCause(own, message);
+  const hook = container.lifecycle?.postStart && lastEvent(events, 'FailedPostStartHook');
+  if (hook) return hookCause(own, hook.message);
+  // a probe also fails while a program crashes by itself
+  const killed = events.findLast((event) => event.reason === 'Killing' && event.message.includes(`${name} failed`));
+  const probe = killed && probeCause(container, path, /startup/i.test(killed.message) ? 'startup' : 'liveness', events);
+  if (probe) return { ...probe, log };
+  if (exitCode === 0) {
+    const why = `${subject} finished without an error, but it should keep running.${restarts}`;
+    return bad(
+      'ends right after its start',
+      why,
+      'Start a program that keeps running, or use a Job for work that ends.',
+      { log, field: path },
+    );
+  }
+  const verb = restartPolicyOf(container, pod.spec) === 'Never' ? 'has failed' : 'keeps crashing';
+  const what = path.includes('init') ? `cannot start: its init container ${name} ${verb}` : verb;
+  const why = [`${subject} ended.`, exitMeanings[exitCode], message.trim(), restarts.trim()].filter(Boolean).join(' ');
+  return bad(`${what} with exit code ${exitCode}`, why, 'Its last log lines usually name the reason.', { log });
+}
 
-/** Returns why a container does not run; undefined if nothing is wrong. */
-export function containerCause(broken: Broken): Cause | undefined {
-  const { waiting, terminated } = broken.status.state ?? {};
-  const known = causes[waiting?.reason ?? ''];
-  if (known !== undefined) return known(broken);
-  if (waiting?.reason !== undefined && waiting.reason.endsWith('Error'))
-    return startCause(broken, waiting.message ?? '');
-  const mayEnd = broken.pod.spec?.restartPolicy !== 'Always' && terminated?.exitCode === 0;
-  return terminated !== undefined && !mayEnd ? crashCause(broken) : undefined;
+function runningCause(own: PodContainer): Cause | undefined {
+  const { pod, container, path, status, cluster } = own;
+  const runsMs = msSince(status.state?.running?.startedAt, cluster);
+  const level = runsMs < startMsMax ? 'wait' : 'bad';
+  const log = { container: container.name, previous: false };
+  const last = status.lastState?.terminated;
+  const events = cluster.events(pod);
+  if (last !== undefined && last.reason !== 'Unknown') {
+    const livedMs = msBetween(last.startedAt, last.finishedAt);
+    // a container that ends after a long life was rather stopped with its node
+    const hasCrashed = livedMs < crashMsMax || last.reason === 'OOMKilled';
+    if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);
+  }
+  if (path.includes('init') && container.restartPolicy !== 'Always') {
+    const command = [...(container.command ?? []), ...(container.args ?? [])].join(' ');
+    const why = `It has run for ${ageText(runsMs)}${command && ` (${command.slice(0, 300)})`}. The other containers start when it ends.`;
+    const advice = 'Its log may say what it waits for. If it should keep running, give it restartPolicy: Always.';
+    return warning(`waits for its init container ${container.name}`, why, advice, { level, log, field: path });
+  }
+  if (status.ready) return undefined;
+  const kind = container.startupProbe !== undefined && status.started !== true ? 'startup' : 'readiness';
+  const failed = probeCause(container, path, kind, events);
+  if (failed !== undefined) return { ...failed, level };
+  const delaySeconds = container[`${kind}Probe`]?.initialDelaySeconds ?? 0;
+  if (delaySeconds * 1000 <= runsMs) return undefined;
+  const why = `The first probe comes ${delaySeconds} s after the start.`;
+  return warning(`is not ready, because its ${kind} probe has not begun`, why, 'Wait, or lower initialDelaySeconds.', {
+    field: `${path}.${kind}Probe`,
+  });
+}
+
+const msBetween = (from?: string | null, to?: string | null): number =>
+  Date.parse(to ?? '') - Date.parse(from ?? '') || 0;
+
+/** Returns why a container does not work; undefined if it does, or if its status does not tell. */
+export function containerCause(own: PodContainer): Cause | undefined {
+  const { pod, container, path, status, cluster } = own;
+  const { waiting, terminated, running } = status.state ?? {};
+  const { reason = '', message = '' } = waiting ?? {};
+  if (running !== undefined) return runningCause(own);
+  if (imageReasons.has(reason))
+    return imageCause(pod, container.image ?? '', `${path}.image`, `${reason}: ${message}`, cluster);
+  if (reason === 'CrashLoopBackOff') return exitCause(own);
+  if (reason === 'PostStartHookError') return hookCause(own, message);
+  if (reason.endsWith('Error')) return startCause(own, message || reason);
+  if (terminated === undefined) {
+    const started = container.lifecycle?.postStart && lastEvent(cluster.events(pod), 'Started');
+    return started && msSince(started.lastAt, cluster) > 10_000 ? hookCause(own, 'The hook has not ended.') : undefined;
+  }
+  const mayEnd = path.includes('init')
+    ? container.restartPolicy !== 'Always'
+    : restartPolicyOf(container, pod.spec) !== 'Always';
+  return mayEnd && terminated.exitCode === 0 ? undefined : exitCause(own);
 }

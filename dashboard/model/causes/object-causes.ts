@@ -1,184 +1,127 @@
-import type { Pod } from '../../../api/types/core-v1.ts';
-import { briefOf } from '../brief.ts';
-import { conditionOf } from '../object.ts';
-import type { AnyObject, Condition } from '../object.ts';
-import type { Cause, EventNote } from './cause.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
+import { ageText } from '../age.ts';
+import { briefOf, faultyCondition } from '../brief.ts';
+import { groupOf } from '../object.ts';
+import type { AnyObject } from '../object.ts';
+import { bad, unknownId, warning } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { apiServiceCause, nodeCause, policyBindingCause, roleBindingCause, webhookCause } from './cluster-causes.ts';
+import { msSince } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { deletionCause } from './deletion-cause.ts';
+import { cronJobCause, isSuperseded, jobCause } from './job-causes.ts';
+import { policyCause } from './network-policies.ts';
 import { podCause } from './pod-causes.ts';
+import { gatewayCause, ingressCause } from './route-causes.ts';
+import { autoscalerCause, budgetCause } from './scaling-causes.ts';
+import { serviceCause } from './service-causes.ts';
+import { claimCause, waitsForPod } from './volume-causes.ts';
+import { workloadCause } from './workload-causes.ts';
 
-/** A controller may need this long before a missing state is worth a word. */
-const patienceMs = 60_000;
+/** After this time an object that is not ready counts as broken, even without a known cause. */
+const readyMsMax = 300_000;
 
-const since = ({ lastTransitionTime }: Condition, nowMs: number): number =>
-  lastTransitionTime === undefined ? Infinity : nowMs - Date.parse(lastTransitionTime);
-
-function workloadCause(object: AnyObject, events: readonly EventNote[]): Cause | undefined {
-  const failure = conditionOf(object, 'ReplicaFailure');
-  const refused =
-    failure?.status === 'True' ? failure.message : events.findLast(({ reason }) => reason === 'FailedCreate')?.message;
-  const isMissing = briefOf(object).level !== 'good';
-  if (refused !== undefined && isMissing) {
-    const isQuota = /exceeded quota/.test(refused);
-    const account = /serviceaccount "([^"]+)" not found/.exec(refused)?.[1];
-    return {
-      id: 'create',
-      level: 'bad',
-      field: account === undefined ? 'spec.template.spec' : 'spec.template.spec.serviceAccountName',
-      what: isQuota
-        ? 'cannot start pods: the quota of its namespace is used up'
-        : account === undefined
-          ? 'cannot start pods: the cluster refuses them'
-          : `cannot start pods: the ServiceAccount ${account} does not exist`,
-      why: refused,
-      advice: isQuota
-        ? 'Raise the ResourceQuota, or ask for less.'
-        : 'Correct the pod template. The message names the reason.',
-    };
-  }
-  const progress = conditionOf(object, 'Progressing');
-  if (progress?.status !== 'False') return undefined;
-  return {
-    id: 'progress',
-    level: 'bad',
-    what: 'does not get its pods ready',
-    why: progress.message ?? '',
-    advice: 'Look at its pods below.',
-  };
-}
-
-function jobCause(object: AnyObject): Cause | undefined {
-  const failed = conditionOf(object, 'Failed');
-  if (failed?.status !== 'True') return undefined;
-  const isLate = failed.reason === 'DeadlineExceeded';
-  return {
-    id: `job ${failed.reason ?? ''}`,
-    level: 'bad',
-    field: isLate ? 'spec.activeDeadlineSeconds' : 'spec.backoffLimit',
-    what: isLate ? 'took longer than it may' : 'has failed',
-    why: failed.message ?? '',
-    advice: 'The log of its last pod names the reason. Delete the Job and create it again to repeat it.',
-  };
-}
-
-const pressureWords: Readonly<Record<string, string>> = {
-  MemoryPressure: 'memory',
-  DiskPressure: 'disk space',
-  PIDPressure: 'process numbers',
+/** By group and kind. Each function takes the type of its kind. */
+const checks: Readonly<Record<string, (object: never, cluster: ClusterView) => Cause | undefined>> = {
+  '/Node': nodeCause,
+  '/PersistentVolumeClaim': claimCause,
+  '/Pod': podCause,
+  '/ReplicationController': workloadCause,
+  '/Service': serviceCause,
+  'admissionregistration.k8s.io/MutatingWebhookConfiguration': webhookCause,
+  'admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding': policyBindingCause,
+  'admissionregistration.k8s.io/ValidatingWebhookConfiguration': webhookCause,
+  'apiregistration.k8s.io/APIService': apiServiceCause,
+  'apps/DaemonSet': workloadCause,
+  'apps/Deployment': workloadCause,
+  'apps/ReplicaSet': workloadCause,
+  'apps/StatefulSet': workloadCause,
+  'autoscaling/HorizontalPodAutoscaler': autoscalerCause,
+  'batch/CronJob': cronJobCause,
+  'batch/Job': jobCause,
+  'gateway.networking.k8s.io/GRPCRoute': gatewayCause,
+  'gateway.networking.k8s.io/Gateway': gatewayCause,
+  'gateway.networking.k8s.io/HTTPRoute': gatewayCause,
+  'networking.k8s.io/Ingress': ingressCause,
+  'networking.k8s.io/NetworkPolicy': policyCause,
+  'policy/PodDisruptionBudget': budgetCause,
+  'rbac.authorization.k8s.io/ClusterRoleBinding': roleBindingCause,
+  'rbac.authorization.k8s.io/RoleBinding': roleBindingCause,
 };
 
-function nodeCause(object: AnyObject): Cause | undefined {
-  const ready = conditionOf(object, 'Ready');
-  if (ready?.status === 'Unknown') {
-    return {
-      id: 'node unknown',
-      level: 'bad',
-      what: 'does not answer',
-      why: 'The cluster has not heard from this node for a while. Its pods start on other nodes after five minutes.',
-      advice: 'Check whether the machine runs, and its network.',
-    };
-  }
-  if (ready?.status !== 'True')
-    return {
-      id: 'node',
-      level: 'bad',
-      what: 'is not ready',
-      why: ready?.message ?? 'It has not reported its state yet.',
-      advice: 'Check the kubelet on this node.',
-    };
-  const pressure = object.status?.conditions?.find(({ type, status }) => type in pressureWords && status === 'True');
-  if (pressure === undefined) return undefined;
-  return {
-    id: pressure.type,
-    level: 'bad',
-    what: `runs out of ${pressureWords[pressure.type] ?? pressure.type}`,
-    why: pressure.message ?? '',
-    advice: 'Pods may be removed from it. Free something, or add a node.',
-  };
+const typeOf = (object: AnyObject): string => `${groupOf(object)}/${object.kind}`;
+
+/** False if the object has no cause unless an event warns about it. Most objects of a large cluster are such pods. */
+export function needsCheck(object: AnyObject): boolean {
+  if (briefOf(object).level !== 'good') return true;
+  if (typeOf(object) !== '/Pod') return typeOf(object) in checks;
+  const { containerStatuses = [], initContainerStatuses = [] } = (object as Pod).status ?? {};
+  return [...containerStatuses, ...initContainerStatuses].some(({ restartCount }) => restartCount > 0);
 }
 
-function claimCause(object: AnyObject, events: readonly EventNote[]): Cause | undefined {
+/** Returns when an object broke, as far as it says. */
+export function brokenSince(object: AnyObject): string {
+  const { deletionTimestamp, creationTimestamp, managedFields = [] } = object.metadata ?? {};
+  const written = managedFields.filter(({ subresource }) => subresource !== 'status').map(({ time }) => time ?? '');
+  return (
+    deletionTimestamp ?? faultyCondition(object)?.lastTransitionTime ?? written.sort().at(-1) ?? creationTimestamp ?? ''
+  );
+}
+
+/** True if the object's state looks wrong but needs no action: a later try has succeeded, or nothing uses it yet. */
+function isAtRest(object: AnyObject, cluster: ClusterView): boolean {
   const phase = object.status?.['phase'];
-  if (phase === 'Bound') return undefined;
-  const event = events.findLast(({ reason }) => ['ProvisioningFailed', 'FailedBinding'].includes(reason));
-  if (phase === 'Lost')
-    return {
-      id: 'lost',
-      level: 'bad',
-      what: 'has lost its volume',
-      why: 'The PersistentVolume behind this claim is gone, and so is its data.',
-      advice: 'Restore the volume from a backup.',
-    };
-  if (event === undefined) return undefined;
-  const storageClass = object.spec?.['storageClassName'];
-  const isClass = /storageclass.* not found/i.test(event.message);
-  return {
-    id: `claim ${event.reason}`,
-    level: 'bad',
-    field: 'spec.storageClassName',
-    what: isClass ? `gets no volume: the storage class ${String(storageClass)} does not exist` : 'gets no volume',
-    why: event.message,
-    advice: isClass
-      ? 'Correct the name of the storage class.'
-      : 'Create a volume that suits it, or name a storage class.',
-  };
+  if (typeOf(object) === '/PersistentVolumeClaim') return waitsForPod(object as PersistentVolumeClaim, cluster);
+  if (typeOf(object) === '/PersistentVolume') return phase === 'Released';
+  return (object.kind === 'Job' || phase === 'Failed') && isSuperseded(object, cluster);
 }
 
-function namespaceCause(object: AnyObject, nowMs: number): Cause | undefined {
-  const reasons = (object.status?.conditions ?? []).filter(
-    ({ status, type }) => status === 'True' && type.startsWith('Namespace'),
-  );
-  if (
-    object.metadata?.deletionTimestamp === undefined ||
-    nowMs - Date.parse(object.metadata.deletionTimestamp) < patienceMs
-  )
-    return undefined;
-  return {
-    id: 'namespace',
-    level: 'bad',
-    what: 'cannot be deleted',
-    why: reasons.map(({ message }) => message).join(' ') || 'Some of its objects are still there.',
-    advice: 'The message names the objects that are left.',
-  };
-}
-
-/** For kinds of which we know only the conditions, such as custom resources. */
-function otherCause(object: AnyObject, nowMs: number): Cause | undefined {
+/** For an object that is not in its wanted state, when no check knows why. */
+function unknownCause(object: AnyObject, cluster: ClusterView): Cause {
   const { level, text } = briefOf(object);
-  if (level === 'good' || text === 'Terminating') return undefined;
-  const condition = object.status?.conditions?.find(
-    ({ status, reason, type }) => status !== 'True' && [reason, `not ${type}`].includes(text),
+  const forMs = msSince(brokenSince(object), cluster);
+  const condition = faultyCondition(object);
+  const said =
+    condition?.message ||
+    object.status?.['message'] ||
+    cluster.events(object).findLast(({ isWarning }) => isWarning)?.message;
+  const why = `Its state is ${text}.${typeof said === 'string' ? ` ${said}` : ''}`;
+  const more = { id: unknownId, follows: [] };
+  if (level === 'bad' && typeof said === 'string') {
+    return bad(
+      `reports a failure: ${text}`,
+      said,
+      'Its controller reports this. The events, and the log of that controller, may tell more.',
+      more,
+    );
+  }
+  if (level === 'wait' && forMs < readyMsMax)
+    return warning('is not ready yet', why, 'Wait a moment. Its events say what happens.', more);
+  return bad(
+    `has not been ready for ${ageText(forMs)}, cause unknown`,
+    why,
+    'Read its events, and check that its controller runs.',
+    more,
   );
-  if (condition === undefined || since(condition, nowMs) < patienceMs) return undefined;
-  const word = condition.type.toLowerCase();
-  return {
-    id: condition.type,
-    level,
-    what: `is not ${word}`,
-    why: condition.message || (condition.reason ?? ''),
-    advice: 'The program that manages this kind of object reports this. Its events and log may tell more.',
-  };
 }
 
-/** Returns why an object does not work; undefined if it does. */
-export function causeOf(object: AnyObject, events: readonly EventNote[], nowMs: number): Cause | undefined {
-  const group = object.apiVersion?.split('/')[0] ?? '';
-  if (group.includes('.') && !group.endsWith('.k8s.io')) return otherCause(object, nowMs);
-  switch (object.kind) {
-    case 'Pod':
-      return podCause(object as Pod, events, nowMs);
-    case 'Deployment':
-    case 'ReplicaSet':
-    case 'StatefulSet':
-    case 'DaemonSet':
-      return workloadCause(object, events);
-    case 'Job':
-      return jobCause(object);
-    case 'Node':
-      return nodeCause(object);
-    case 'PersistentVolumeClaim':
-      return claimCause(object, events);
-    case 'Namespace':
-      return namespaceCause(object, nowMs);
-    default:
-      return otherCause(object, nowMs);
+/** A custom resource may have any shape, and a check that fails on one must not hide the other problems. */
+function knownCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
+  try {
+    return checks[typeOf(object)]?.(object as never, cluster);
+  } catch (error) {
+    return warning('could not be checked', String(error), 'Look at its status and events.');
   }
+}
+
+/**
+ * Returns why an object does not work. Each object whose brief is not `good` has a cause that is not `good`, unless it is at rest or
+ * its deletion is on time.
+ */
+export function causeOf(object: AnyObject, cluster: ClusterView): Cause | undefined {
+  if (object.metadata?.deletionTimestamp !== undefined) return deletionCause(object, cluster);
+  if (isAtRest(object, cluster)) return undefined;
+  const known = knownCause(object, cluster);
+  const isExplained = briefOf(object).level === 'good' || (known !== undefined && known.level !== 'good');
+  return isExplained ? known : unknownCause(object, cluster);
 }

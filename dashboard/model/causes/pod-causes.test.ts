@@ -1,19 +1,10 @@
 import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import type { EventNote } from './cause.ts';
-import { podCause } from './pod-causes.ts';
+import { ago, eventOf, objectOf, problemsIn } from '../../testing/problems-in.ts';
+import type { AnyObject } from '../object.ts';
 
-const nowMs = Date.parse('2026-01-01T12:00:00Z');
-const longAgo = '2026-01-01T11:00:00Z';
-
-const event = (reason: string, message: string): EventNote => ({
-  reason,
-  message,
-  isWarning: true,
-  count: 1,
-  lastAt: longAgo,
-  source: 'kubelet',
-});
+const longAgo = ago(3600);
+const event = (reason: string, message: string): AnyObject => eventOf('Pod/web-1', reason, message);
 
 interface Case {
   readonly name: string;
@@ -22,7 +13,8 @@ interface Case {
   readonly last?: object;
   readonly restarts?: number;
   readonly pod?: Pod;
-  readonly events?: readonly EventNote[];
+  /** events and other objects */
+  readonly events?: readonly AnyObject[];
   /** undefined: nothing is wrong */
   readonly what: string | undefined;
   readonly field?: string;
@@ -32,7 +24,7 @@ const podWith = ({ container, state, last, restarts = 0, pod }: Case): Pod => ({
   metadata: { name: 'web-1', creationTimestamp: longAgo, ...pod?.metadata },
   spec: { containers: [{ name: 'sidecar' }, { name: 'app', image: 'shop/web:1', ...container }], ...pod?.spec },
   status: {
-    phase: 'Running',
+    phase: state !== undefined && 'waiting' in state && restarts === 0 ? 'Pending' : 'Running',
     startTime: longAgo,
     containerStatuses: [
       { name: 'sidecar', image: '', imageID: '', ready: true, restartCount: 0, state: { running: {} } },
@@ -61,6 +53,13 @@ const pending = (message: string): Pod => ({
   },
 });
 
+const withInit = (state: object): Pod => ({
+  spec: { containers: [{ name: 'app' }], initContainers: [{ name: 'wait-for-db' }], restartPolicy: 'Always' },
+  status: {
+    initContainerStatuses: [{ name: 'wait-for-db', image: '', imageID: '', ready: false, restartCount: 0, state }],
+  },
+});
+
 const cases: readonly Case[] = [
   {
     name: 'an image that the registry does not have',
@@ -78,12 +77,13 @@ const cases: readonly Case[] = [
   {
     name: 'a registry that is not there',
     state: waiting('ErrImagePull', 'dial tcp: lookup shop: no such host'),
-    what: 'cannot start: the registry of its image does not answer',
+    what: 'cannot start: its image is not on the node, and its registry does not answer',
   },
   {
     name: 'a missing ConfigMap',
     container: { envFrom: [{ secretRef: { name: 'other' } }, { configMapRef: { name: 'settings' } }] },
     state: waiting('CreateContainerConfigError', 'configmap "settings" not found'),
+    events: [objectOf('v1/Secret', 'other')],
     what: 'cannot start: the ConfigMap settings does not exist',
     field: 'spec.containers.1.envFrom.1',
   },
@@ -91,7 +91,8 @@ const cases: readonly Case[] = [
     name: 'a missing key of a Secret',
     container: { env: [{ name: 'A' }, { name: 'B', valueFrom: { secretKeyRef: { name: 'login', key: 'password' } } }] },
     state: waiting('CreateContainerConfigError', "couldn't find key password in Secret shop/login"),
-    what: 'cannot start: Secret shop/login has no key password',
+    events: [objectOf('v1/Secret', 'login')],
+    what: 'cannot start: the Secret login has no key password',
     field: 'spec.containers.1.env.1',
   },
   { name: 'a program that crashes', ...crashing, last: ended(3), what: 'keeps crashing with exit code 3' },
@@ -108,8 +109,12 @@ const cases: readonly Case[] = [
     name: 'a failed liveness check',
     ...crashing,
     last: ended(137),
-    events: [event('Unhealthy', 'Liveness probe failed: HTTP probe failed with statuscode: 500')],
-    what: 'is restarted again and again, because it fails its liveness check',
+    container: { livenessProbe: {} },
+    events: [
+      event('Unhealthy', 'Liveness probe failed: HTTP probe failed with statuscode: 500'),
+      event('Killing', 'Container app failed liveness probe'),
+    ],
+    what: 'is restarted again and again, because it fails its liveness probe',
     field: 'spec.containers.1.livenessProbe',
   },
   {
@@ -122,13 +127,16 @@ const cases: readonly Case[] = [
   {
     name: 'no node with room',
     pod: pending('0/2 nodes are available: 2 Insufficient cpu. preemption: 0/2 nodes are available'),
-    what: 'cannot start: no node suits it',
+    what: 'cannot start: no node has enough free cpu',
   },
   {
     name: 'a missing volume claim',
-    pod: pending('0/2 nodes are available: persistentvolumeclaim "data" not found.'),
-    what: 'cannot start: the volume claim data does not exist',
-    field: 'spec.volumes',
+    pod: {
+      ...pending('persistentvolumeclaim "data" not found'),
+      spec: { containers: [], volumes: [{ name: 'a', persistentVolumeClaim: { claimName: 'data' } }] },
+    },
+    what: 'cannot start: the PersistentVolumeClaim data does not exist',
+    field: 'spec.volumes.0',
   },
   {
     name: 'a missing Secret in a volume',
@@ -142,24 +150,68 @@ const cases: readonly Case[] = [
     name: 'a failed readiness check',
     state: { running: {} },
     events: [event('Unhealthy', 'Readiness probe failed: connection refused')],
-    what: 'runs, but is not ready',
+    container: { readinessProbe: {} },
+    what: 'runs, but is not ready, because it fails its readiness probe',
     field: 'spec.containers.1.readinessProbe',
   },
   {
     name: 'a pod that a finalizer keeps',
     pod: { metadata: { deletionTimestamp: longAgo, finalizers: ['example.com/backup'] } },
-    what: 'does not end',
+    what: 'cannot be deleted: the finalizer example.com/backup keeps it',
     field: 'metadata.finalizers',
   },
-  { name: 'a pod that has just been created', state: waiting('ContainerCreating'), what: undefined },
+  {
+    name: 'a pod that has just been created',
+    pod: { metadata: { creationTimestamp: ago(1) } },
+    state: waiting('ContainerCreating'),
+    what: 'is not ready yet',
+  },
+  {
+    name: 'a root user',
+    state: waiting('CreateContainerConfigError', 'container has runAsNonRoot and image will run as root'),
+    what: 'cannot start: it must not run as root, but would',
+  },
+  {
+    name: 'a pull secret that is missing',
+    pod: { spec: { containers: [{ name: 'app' }], imagePullSecrets: [{ name: 'login' }] } },
+    state: waiting('ErrImagePull', '401'),
+    what: 'cannot pull its image: the Secret login does not exist',
+  },
+  {
+    name: 'an init container that waits',
+    pod: withInit({ running: { startedAt: longAgo } }),
+    state: waiting('PodInitializing'),
+    what: 'waits for its init container wait-for-db',
+  },
+  {
+    name: 'a crash after a finished init container',
+    pod: withInit(ended(0)),
+    ...crashing,
+    last: ended(1),
+    what: 'keeps crashing with exit code 1',
+  },
+  {
+    name: 'a crashing program that runs for a moment',
+    state: { running: { startedAt: ago(2) } },
+    restarts: 1,
+    last: ended(1),
+    what: 'keeps crashing with exit code 1',
+  },
+  {
+    name: 'an eviction for disk use',
+    pod: {
+      status: { phase: 'Failed', reason: 'Evicted', message: 'Usage of EmptyDir volume "a" exceeds the limit "1Mi".' },
+    },
+    what: 'was evicted: it wrote more to disk than its limit allows',
+  },
   { name: 'a finished pod', pod: { status: { phase: 'Succeeded' } }, state: ended(0), what: undefined },
 ];
 
-void t.test('podCause finds why a pod does not work', (t) => {
+void t.test('podCause finds why a pod does not work', async (t) => {
   for (const each of cases) {
-    const cause = podCause(podWith(each), each.events ?? [], nowMs);
+    const [problem] = await problemsIn([objectOf('v1/Pod', 'web-1', { ...podWith(each) }), ...(each.events ?? [])]);
+    const cause = problem?.cause;
     t.equal(cause?.what, each.what, each.name);
     if (each.field !== undefined) t.equal(cause?.field, each.field, `${each.name}: the field`);
   }
-  t.end();
 });

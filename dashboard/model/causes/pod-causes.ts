@@ -1,189 +1,179 @@
+import type { StatefulSet } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { ageText } from '../age.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import type { Cause, EventNote } from './cause.ts';
+import { bad, causeByRules, lastEvent, warning } from './cause.ts';
+import type { Cause, Rule } from './cause.ts';
+import { firstCause, kindIds, missingCause, msSince, nameOf, namespaceOf, someOf, uidOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
 import { containerCause } from './container-causes.ts';
+import { simulationCause } from './image-causes.ts';
+import { schedulingCause } from './scheduling-causes.ts';
+import { containersIn, requiredBy } from './spec-references.ts';
+import { mountCause, podClaimCause } from './volume-causes.ts';
 
-/** A pod may take this long to start before that is worth a word. */
-const startPatienceMs = 20_000;
-const endPatienceMs = 60_000;
+/** The other containers of a Job's pod usually end within this time after the first. */
+const sidecarMsMax = 30_000;
 
-/** `2 Insufficient cpu` → `2 have too little free cpu`. Unknown reasons stay in Kubernetes' words. */
-const refusalWords: readonly (readonly [RegExp, string])[] = [
-  [/^Insufficient (.+)$/, 'too little free $1'],
-  [/^Too many pods$/, 'no place for another pod'],
-  [/^node\(s\) had untolerated taint\(?s?\)?:? ?(.*)$/, 'a taint that the pod does not tolerate $1'],
-  [/^node\(s\) didn't match Pod's node affinity\/selector$/, 'not the labels that the pod wants'],
-  [/^node\(s\) were unschedulable$/, 'been closed for new pods (cordoned)'],
-  [/^node\(s\) didn't have free ports for the requested pod ports$/, 'the wanted port in use'],
-  [/^node\(s\) didn't match pod anti-affinity rules$/, 'a pod that this one avoids'],
-  [/^node\(s\) didn't match pod affinity rules$/, 'no pod that this one wants to be near'],
-  [/^node\(s\) didn't match pod topology spread constraints.*$/, 'more of these pods than others'],
+/** For `reason: message` of a pod that its node has ended or refused. */
+const failureRules: readonly Rule[] = [
+  [
+    /^Evicted.*(exceeds|exceeded) (the|its) .*limit/is,
+    'was evicted: it wrote more to disk than its limit allows',
+    'Raise the limit for ephemeral-storage or the sizeLimit of the emptyDir, or write less.',
+    'spec.containers',
+  ],
+  [
+    /^Evicted/,
+    'was evicted: its node ran out of resources',
+    'Set requests, so that pods get nodes with enough room. Delete the pod to dismiss this.',
+  ],
+  [
+    /^DeadlineExceeded/,
+    'took longer than it may',
+    'Raise activeDeadlineSeconds, or find out why it is slow.',
+    'spec.activeDeadlineSeconds',
+  ],
+  [
+    /^OutOf([^:]+)/,
+    'was refused by its node, which has too little free $1',
+    'Lower the request, or remove nodeName so that the scheduler chooses a node.',
+    'spec.containers',
+  ],
+  [
+    /^SysctlForbidden/,
+    'was refused by its node, which does not allow its sysctl',
+    'Remove the sysctl, or allow it in the kubelet.',
+    'spec.securityContext.sysctls',
+  ],
+  [
+    /^(NodeAffinity|NodePorts|PodOS\w+|AppArmor|TaintToleration|UnexpectedAdmissionError)/,
+    'was refused by its node ($1)',
+    'Change what the message names, or remove nodeName so that the scheduler chooses a node.',
+    'spec',
+  ],
+  [/^(Terminated|NodeShutdown|Shutdown)/, 'was ended by the shutdown of its node', 'Delete the pod to dismiss this.'],
 ];
 
-export function refusalText(reason: string): string {
-  for (const [pattern, text] of refusalWords) {
-    if (pattern.test(reason)) return reason.replace(pattern, text).trim();
-  }
-  return reason;
-}
+const sandboxRules: readonly Rule[] = [
+  [
+    /runtime.?class|handler|no runtime for/i,
+    'its node lacks the runtime of its RuntimeClass',
+    'Remove runtimeClassName, or install that runtime on the node.',
+    'spec.runtimeClassName',
+  ],
+  [
+    /sysctl|\/proc\/sys/i,
+    'the node cannot set its sysctl',
+    'Correct or remove the sysctl.',
+    'spec.securityContext.sysctls',
+  ],
+  [
+    /no (free )?IP address|exhausted/i,
+    'its node has no free pod address',
+    "Remove pods from the node, or enlarge the node's pod range.",
+  ],
+  [/network|cni/i, "the node cannot set up the pod's network", 'Check the network plugin on the node.'],
+  [
+    /^/,
+    "the node cannot create the pod's sandbox",
+    "Correct what the message names, or check the node's container runtime.",
+  ],
+];
 
-function schedulingCause(pod: AnyObject): Cause | undefined {
-  const scheduled = conditionOf(pod, 'PodScheduled');
-  if (scheduled === undefined || scheduled.status === 'True') return undefined;
-  if (scheduled.reason === 'SchedulingGated') {
-    return {
-      id: 'gated',
-      level: 'wait',
-      field: 'spec.schedulingGates',
-      what: 'waits for a scheduling gate',
-      why: 'Another program has to remove the gate before the pod gets a node.',
-      advice: 'Check the program that sets the gate.',
-    };
-  }
-  const message = scheduled.message ?? '';
-  const missing = /persistentvolumeclaim "([^"]+)" not found/.exec(message)?.[1];
-  if (missing !== undefined) {
-    return {
-      id: `claim ${missing}`,
-      level: 'bad',
-      field: 'spec.volumes',
-      what: `cannot start: the volume claim ${missing} does not exist`,
-      why: 'The pod wants to store its data there.',
-      advice: 'Create the PersistentVolumeClaim in this namespace, or correct its name.',
-    };
-  }
-  if (/no nodes available|^0\/0 nodes/.test(message)) {
-    return {
-      id: 'no nodes',
-      level: 'bad',
-      what: 'cannot start: the cluster has no nodes',
-      why: message,
-      advice: 'Add a node.',
-    };
-  }
-  return {
-    id: 'no node',
-    level: 'bad',
-    wantsNode: true,
-    what: 'cannot start: no node suits it',
-    why: message.replace(/\s*preemption:.*$/s, ''),
-    advice: 'Make room, add a node, or ask for less. Each node and its reason is below.',
-  };
-}
-
-/** `MountVolume.SetUp failed for volume "settings" : configmap "x" not found` */
-function volumeCause(pod: Pod, events: readonly EventNote[]): Cause | undefined {
-  const event = events.findLast(({ reason }) =>
-    ['FailedMount', 'FailedAttachVolume', 'FailedMapVolume'].includes(reason),
+/** Returns a symptom if the pod's node is not ready. */
+export function nodeDownCause({ spec }: Pod, cluster: ClusterView): Cause | undefined {
+  const node = cluster.get(kindIds.Node, '', spec?.nodeName ?? '');
+  if (node === undefined || conditionOf(node, 'Ready')?.status === 'True') return undefined;
+  return bad(
+    `is on the node ${nameOf(node)}, which is not ready`,
+    'The node does not report on its pods.',
+    'Repair the node, or delete it.',
+    { follows: [uidOf(node)] },
   );
-  if (event === undefined) return undefined;
-  const volume = /volume "([^"]+)"/.exec(event.message)?.[1] ?? '';
-  const [, kind = '', name = ''] = /(configmap|secret) "([^"]+)" not found/i.exec(event.message) ?? [];
-  const index = pod.spec?.volumes?.findIndex((each) => each.name === volume) ?? -1;
-  const field = index >= 0 ? `spec.volumes.${index}` : 'spec.volumes';
-  const word = kind.toLowerCase() === 'secret' ? 'Secret' : 'ConfigMap';
-  if (name !== '') {
-    return {
-      id: `missing ${word} ${name}`,
-      level: 'bad',
-      field,
-      what: `cannot start: the ${word} ${name} does not exist`,
-      why: `The volume "${volume}" contains its files.`,
-      advice: `Create the ${word} in this namespace, or correct its name.`,
-    };
+}
+
+function containersCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+  const causes = containersIn(pod.spec).flatMap(([container, path]) => {
+    const status = statuses.find(({ name }) => name === container.name);
+    return (status && containerCause({ pod, container, path, status, cluster })) ?? [];
+  });
+  // a container often fails its probe because another one crashes
+  return causes.find(({ field }) => !field?.endsWith('readinessProbe')) ?? causes[0];
+}
+
+function pendingCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const missing = firstCause(requiredBy(pod.spec, namespaceOf(pod)), (each) =>
+    missingCause('cannot start', each, cluster),
+  );
+  const last = lastEvent(cluster.events(pod), 'FailedCreatePodSandBox', 'NetworkNotReady', 'Pulling', 'Pulled');
+  const early =
+    missing ??
+    podClaimCause(pod, cluster) ??
+    containersCause(pod, cluster) ??
+    mountCause(pod, cluster) ??
+    schedulingCause(pod, cluster);
+  if (early !== undefined || last === undefined || last.reason === 'Pulled') return early;
+  if (last.reason !== 'Pulling') return causeByRules(sandboxRules, 'cannot start: ', last.message);
+  return warning(
+    'waits for its image',
+    last.message,
+    'A large image takes a while. Otherwise check whether the node reaches the registry.',
+  );
+}
+
+function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const statuses = pod.status?.containerStatuses ?? [];
+  const done = statuses.find(({ state }) => msSince(state?.terminated?.finishedAt, cluster) > sidecarMsMax);
+  const running = statuses.filter(({ state }) => state?.running !== undefined).map(({ name }) => name);
+  if (done !== undefined && running.length > 0) {
+    return warning(
+      `does not finish: its container ${someOf(running)} keeps running`,
+      `The container "${done.name}" has ended, but a pod ends only with all of its containers.`,
+      'Move a sidecar to initContainers, with restartPolicy: Always.',
+      { field: 'spec.containers' },
+    );
   }
+  const gate = pod.spec?.readinessGates?.find(
+    ({ conditionType }) => conditionOf(pod as AnyObject, conditionType)?.status !== 'True',
+  );
+  return (
+    gate &&
+    warning(
+      `is not ready: it waits for the readiness gate ${gate.conditionType}`,
+      'Another program has to set this condition of the pod to True.',
+      'Check that program, or remove the gate.',
+      { field: 'spec.readinessGates' },
+    )
+  );
+}
+
+/** A StatefulSet does not replace a pod that is not ready, even after its template was corrected. */
+function withOutdatedAdvice(cause: Cause, pod: Pod, cluster: ClusterView): Cause {
+  const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'StatefulSet');
+  const wanted =
+    owner && cluster.get<StatefulSet>(kindIds.StatefulSet, namespaceOf(pod), owner.name)?.status?.updateRevision;
+  if (!wanted || wanted === pod.metadata?.labels?.['controller-revision-hash']) return cause;
   return {
-    id: `volume ${volume}`,
-    level: 'bad',
-    field,
-    what: `cannot start: its volume ${volume} cannot be mounted`,
-    why: event.message,
-    advice: 'Check the volume and its claim.',
+    ...cause,
+    advice: `The pod has an older template, and its StatefulSet waits for it. If the new template corrects this, delete the pod ${nameOf(pod)}. Otherwise: ${cause.advice}`,
   };
 }
 
-function readinessCause(pod: Pod, events: readonly EventNote[], ageMs: number): Cause | undefined {
-  const index =
-    pod.status?.containerStatuses?.findIndex(({ ready, state }) => !ready && state?.running !== undefined) ?? -1;
-  const name = pod.status?.containerStatuses?.[index]?.name;
-  if (name === undefined) return undefined;
-  const at = pod.spec?.containers.findIndex((container) => container.name === name) ?? 0;
-  const event = events.findLast(({ reason, message }) => reason === 'Unhealthy' && /readiness|startup/i.test(message));
-  if (event === undefined && ageMs < endPatienceMs) return undefined;
-  return {
-    id: `readiness ${name}`,
-    level: event === undefined || ageMs < startPatienceMs ? 'wait' : 'bad',
-    field: `spec.containers.${at}.readinessProbe`,
-    log: { container: name, previous: false },
-    what: 'runs, but is not ready',
-    why: event?.message ?? `The container "${name}" has not passed its readiness check yet.`,
-    advice: 'It gets no requests until the check succeeds. The log often says why it does not answer.',
-  };
+function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const { phase, reason = '', message = '' } = pod.status ?? {};
+  if (phase === 'Succeeded') return undefined;
+  if (phase === 'Failed')
+    return causeByRules(failureRules, '', `${reason}: ${message}`) ?? containersCause(pod, cluster);
+  const down = nodeDownCause(pod, cluster);
+  if (down !== undefined) return down;
+  if (phase !== 'Running') return pendingCause(pod, cluster);
+  return containersCause(pod, cluster) ?? runningCause(pod, cluster) ?? simulationCause(pod, cluster);
 }
 
-function endCause(pod: Pod, nowMs: number): Cause | undefined {
-  const { deletionTimestamp, finalizers = [] } = pod.metadata ?? {};
-  const lateMs = deletionTimestamp === undefined ? 0 : nowMs - Date.parse(deletionTimestamp);
-  if (lateMs < endPatienceMs) return undefined;
-  const isHeld = finalizers.length > 0;
-  return {
-    id: `end ${finalizers.join()}`,
-    level: 'bad',
-    field: isHeld ? 'metadata.finalizers' : undefined,
-    what: 'does not end',
-    why: isHeld
-      ? `It was deleted, but ${finalizers.join(', ')} still keeps it.`
-      : `It should have ended ${ageText(lateMs)} ago. Its node may not answer.`,
-    advice: isHeld ? 'Check the program that has to remove this finalizer.' : 'Check the node.',
-  };
-}
-
-/** Returns why a pod does not work; undefined if it does, or only needs a moment. */
-export function podCause(pod: Pod, events: readonly EventNote[], nowMs: number): Cause | undefined {
-  const { status, spec, metadata } = pod;
-  if (metadata?.deletionTimestamp !== undefined) return endCause(pod, nowMs);
-  if (status?.phase === 'Succeeded') return undefined;
-  const sections = [
-    ['initContainers', status?.initContainerStatuses],
-    ['containers', status?.containerStatuses],
-  ] as const;
-  for (const [section, statuses] of sections) {
-    for (const own of statuses ?? []) {
-      const index = spec?.[section]?.findIndex(({ name }) => name === own.name) ?? -1;
-      const container = spec?.[section]?.[index];
-      if (container === undefined) continue;
-      const cause = containerCause({ pod, container, path: `spec.${section}.${index}`, status: own, events });
-      if (cause !== undefined) return cause;
-    }
-  }
-  if (status?.phase === 'Failed') {
-    return {
-      id: `failed ${status.reason ?? ''}`,
-      level: 'bad',
-      what: status.reason === 'Evicted' ? 'was removed from its node' : 'has failed',
-      why: status.message ?? status.reason ?? '',
-      advice:
-        status.reason === 'Evicted'
-          ? 'The node ran out of something. Set requests, so that pods get nodes with enough room.'
-          : 'The events below have the details.',
-    };
-  }
-  const waits = schedulingCause(pod as AnyObject);
-  if (waits !== undefined) return waits;
-  const ageMs = nowMs - Date.parse(status?.startTime ?? metadata?.creationTimestamp ?? '');
-  return volumeCause(pod, events) ?? sandboxCause(events) ?? readinessCause(pod, events, ageMs);
-}
-
-function sandboxCause(events: readonly EventNote[]): Cause | undefined {
-  const last = events.at(-1);
-  if (last?.reason !== 'FailedCreatePodSandBox') return undefined;
-  return {
-    id: 'sandbox',
-    level: 'bad',
-    what: "cannot start: the node cannot set up the pod's network",
-    why: last.message,
-    advice: 'Check the network plugin on the node.',
-  };
+/** Returns why a pod does not work; undefined if it does, or if the cause is unknown. */
+export function podCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const cause = currentCause(pod, cluster);
+  return cause && withOutdatedAdvice(cause, pod, cluster);
 }

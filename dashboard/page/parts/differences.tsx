@@ -6,6 +6,9 @@ const shortPath = (path: string): string =>
     start.endsWith('[') ? 'condition [' : '',
   );
 
+/** YAML of several lines stands below its field. */
+const classOf = (text: string): string | undefined => (text.includes('\n') ? 'block' : undefined);
+
 export const Differences = ({ of, isShort = false }: { of: readonly Difference[]; isShort?: boolean }) => (
   <ul class="differences">
     {of.map(({ path, before, after, by }) => (
@@ -13,8 +16,8 @@ export const Differences = ({ of, isShort = false }: { of: readonly Difference[]
         <span class="field" title={path}>
           {isShort ? shortPath(path) : path}
         </span>
-        {before !== undefined && <del>{before}</del>}
-        {after !== undefined && <ins>{after}</ins>}
+        {before !== undefined && <del class={classOf(before)}>{before}</del>}
+        {after !== undefined && <ins class={classOf(after)}>{after}</ins>}
         {by !== undefined && <small>by {by}</small>}
       </li>
     ))}

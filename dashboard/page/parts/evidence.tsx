@@ -1,9 +1,11 @@
+import { logHint } from '../../model/causes/log-hint.ts';
 import type { Evidence, NodeVerdict } from '../../model/evidence.ts';
 import type { Problem } from '../../model/problems.ts';
 import { kindNamed } from '../kinds.ts';
 import { moment, objectHref } from '../route.ts';
 import { useTopic } from '../use-topic.ts';
 import { EventList } from './event-list.tsx';
+import { LogText } from './log-text.tsx';
 import { YamlLines } from './yaml-lines.tsx';
 
 const Verdicts = ({ nodes, suitable = 0 }: { nodes: readonly NodeVerdict[]; suitable?: number }) => (
@@ -30,14 +32,16 @@ function Log({ evidence, of }: { evidence: Evidence; of: string }) {
   if (evidence.log === undefined && evidence.logFailure === undefined) return null;
   return (
     <section>
-      <h3>Last words of {of}</h3>
+      <h3>Last log lines of {of}</h3>
       {evidence.log === undefined ? (
         <p class="quiet">{evidence.logFailure}</p>
       ) : evidence.log.length === 0 ? (
         <p class="quiet">It has written nothing.</p>
       ) : (
         <pre class="log" tabIndex={0}>
-          {evidence.log.join('\n')}
+          {evidence.log.map((line, i) => (
+            <LogText key={i} text={`${line}\n`} />
+          ))}
         </pre>
       )}
     </section>
@@ -55,7 +59,9 @@ export function EvidenceOf({ problem }: { problem: Problem }) {
   return (
     <div class="evidence">
       <p class="why">{cause.why}</p>
-      <p class="advice">{cause.advice}</p>
+      <p class="advice">
+        {cause.advice} {logHint(value.value?.log ?? [])}
+      </p>
       {excerpt.length > 0 && (
         <section>
           <h3>
@@ -79,7 +85,7 @@ export function EvidenceOf({ problem }: { problem: Problem }) {
         <ul class="links">
           {broken.map(({ kind, namespace, name, uid }) => (
             <li key={uid}>
-              <a href={objectHref(kind, namespace, name)}>{name}</a>
+              <a href={objectHref(kind, namespace, name)}>{name}</a> <span class="quiet">{kindNamed(kind)?.kind}</span>
             </li>
           ))}
           {count > broken.length && <li>and {count - broken.length} more</li>}

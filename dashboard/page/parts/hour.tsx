@@ -10,27 +10,38 @@ export function Hour({ minutes }: { minutes: readonly Minute[] }) {
   const heightOf = (count: number): number => (count === 0 ? 0 : Math.max(2, (count / most) * heightMax));
   const minuteOf = (at: string): string => at.slice(0, 16);
   return (
-    <div class="hour" role="group" aria-label="Changes of the last hour, by minute">
-      {minutes.map(({ at, intended, others }) => {
-        const end = new Date(Date.parse(at) + 59_999).toISOString();
-        const time = clockText(at).slice(0, 5);
-        const isShown = moment.value !== '' && minuteOf(moment.value) === minuteOf(at);
-        const label = `${time}: ${intended} changes, ${others} by the cluster itself`;
-        return (
-          <button
-            key={at}
-            type="button"
-            title={label}
-            aria-label={label}
-            aria-pressed={isShown}
-            tabIndex={intended + others > 0 ? 0 : -1}
-            onClick={() => changeQuery({ at: isShown ? '' : end })}
-          >
-            <span class="others" style={{ height: `${heightOf(others)}px` }} />
-            <span class="intended" style={{ height: `${heightOf(intended)}px` }} />
-          </button>
-        );
-      })}
-    </div>
+    <>
+      <p class="hour-axis">{most} changes a minute</p>
+      <div class="hour" role="group" aria-label="Changes of the last hour, by minute">
+        {minutes.map(({ at, intended, others }) => {
+          const end = new Date(Date.parse(at) + 59_999).toISOString();
+          const time = clockText(at).slice(0, 5);
+          const isShown = moment.value !== '' && minuteOf(moment.value) === minuteOf(at);
+          const label = `${time}: ${intended} changes, ${others} by the cluster itself`;
+          return (
+            <button
+              key={at}
+              type="button"
+              title={label}
+              aria-label={label}
+              aria-pressed={isShown}
+              tabIndex={intended + others > 0 ? 0 : -1}
+              onClick={() => changeQuery({ at: isShown ? '' : end })}
+            >
+              <span class="others" style={{ height: `${heightOf(others)}px` }} />
+              <span class="intended" style={{ height: `${heightOf(intended)}px` }} />
+            </button>
+          );
+        })}
+      </div>
+      <p class="hour-axis" aria-hidden="true">
+        {minutes
+          .filter((_, i) => i % 15 === 0)
+          .map(({ at }) => (
+            <span key={at}>{clockText(at).slice(0, 5)}</span>
+          ))}
+        <span>now</span>
+      </p>
+    </>
   );
 }

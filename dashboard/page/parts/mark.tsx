@@ -1,15 +1,24 @@
 import type { Level } from '../../model/state-words.ts';
 
-const shapes: Readonly<Record<Level, string>> = {
-  good: 'M5 2.5a2.5 2.5 0 1 0 0 5a2.500 2.500 0 0 0 0-5z',
-  wait: 'M5 1a4 4 0 1 0 4 4h-1.600A2.400 2.400 0 1 1 5 2.600z',
-  bad: 'M5 .2 9.800 5 5 9.800.2 5z',
-};
-const words: Readonly<Record<Level, string>> = { good: 'well', wait: 'waiting', bad: 'broken' };
+type Shape = Level | 'done';
 
-/** A state as a shape and a colour, so that nobody needs to tell colours apart. */
-export const Mark = ({ level, label = words[level] }: { level: Level; label?: string }) => (
-  <svg class={`mark ${level}`} viewBox="0 0 10 10" role="img" aria-label={label}>
-    <path d={shapes[level]} />
-  </svg>
-);
+/** A dot, a clock, a cross and a tick. */
+const paths: Readonly<Record<Shape, string>> = {
+  good: 'M5 3.3a1.7 1.7 0 1 0 0 3.4a1.7 1.7 0 0 0 0-3.4z',
+  wait: 'M5 .7a4.3 4.3 0 1 0 0 8.6a4.3 4.3 0 0 0 0-8.6zM5 2.7V5.2h2',
+  bad: 'M1.5 1.5l7 7M8.5 1.5l-7 7',
+  done: 'M1 5.5l2.7 2.7L9 2',
+};
+const words: Readonly<Record<Shape, string>> = { good: 'well', wait: 'waiting', bad: 'broken', done: 'completed' };
+
+export const isDone = (state: string): boolean => /^(Completed?|Succeeded)$/.test(state);
+
+/** A state as a shape and a colour, so that nobody needs to tell colours apart. `state` is its word, such as `Completed`. */
+export function Mark({ level, state = '', label }: { level: Level; state?: string; label?: string }) {
+  const shape = level === 'good' && isDone(state) ? 'done' : level;
+  return (
+    <svg class={`mark ${shape}`} viewBox="0 0 10 10" role="img" aria-label={label ?? words[shape]}>
+      <path d={paths[shape]} />
+    </svg>
+  );
+}

@@ -9,7 +9,7 @@ import { Mark } from './mark.tsx';
 const EvidenceOf = later(async () => (await import('../later-views.ts')).EvidenceOf);
 
 function Entry({ problem, isOpen, toggle }: { problem: Problem; isOpen: boolean; toggle: () => void }) {
-  const { subject, cause, since, count } = problem;
+  const { subject, cause, since, pods } = problem;
   const id = `evidence-${subject.uid}-${cause.id}`.replaceAll(/[^\w-]/g, '_');
   return (
     <li class={`problem ${cause.level}`}>
@@ -22,7 +22,7 @@ function Entry({ problem, isOpen, toggle }: { problem: Problem; isOpen: boolean;
           <span class="where">
             {subject.kind === replicaKind ? 'Replica' : (kindNamed(subject.kind)?.kind ?? subject.kind)}
             {subject.namespace !== '' && ` in ${subject.namespace}`}
-            {count > 1 && ` · ${count} pods`}
+            {pods > 1 && ` · ${pods} pods`}
           </span>
           {since !== '' && <Age since={since} />}
         </button>

@@ -9,7 +9,7 @@ export const Relatives = ({ of }: { of: readonly Relative[] }) => (
   <ul class="relatives">
     {of.map(({ link, brief, createdAt, depth }) => (
       <li key={link.uid} style={{ paddingLeft: `${(depth - 1) * 18}px` }}>
-        <Mark level={brief.level} />
+        <Mark level={brief.level} state={brief.text} />
         <a href={objectHref(link.kind, link.namespace, link.name)}>{link.name}</a>
         <span class="quiet">{kindNamed(link.kind)?.kind ?? link.kind}</span>
         <span class={`state ${brief.level}`}>{brief.text}</span>

@@ -3,7 +3,9 @@ import type { ObjectLink } from '../../model/object.ts';
 import type { UseRange } from '../../model/use.ts';
 import { useTopic } from '../use-topic.ts';
 
-const [width, height] = [240, 40];
+/** The plot, and the room for the labels around it. */
+const [width, height] = [260, 56];
+const margin = { left: 60, top: 8, bottom: 18 };
 
 type Values = readonly (number | null)[];
 
@@ -15,7 +17,7 @@ function partsOf(values: Values, most: number): string[] {
     const part = parts.at(-1);
     if (value === null) parts.push([]);
     else {
-      const y = (height - 2 - (value / most) * (height - 4)).toFixed(1);
+      const y = (height - (value / most) * height).toFixed(1);
       // each value holds for its period, so that a single one is visible
       part?.push(`${(i * step).toFixed(1)},${y}`, `${((i + 1) * step).toFixed(1)},${y}`);
     }
@@ -27,19 +29,36 @@ interface CurveProps {
   readonly title: string;
   readonly values: Values;
   readonly text: (value: number) => string;
+  /** the least value at the top of the axis */
+  readonly unit: number;
+  /** the label of the oldest value */
+  readonly start: string;
 }
 
-function Curve({ title, values, text }: CurveProps) {
+function Curve({ title, values, text, unit, start }: CurveProps) {
   const measured = values.filter((value) => value !== null);
   const [now = 0, most] = [measured.at(-1), Math.max(...measured)];
+  const top = unit * 2 ** Math.ceil(Math.log2(Math.max(1, most / unit)));
+  const box = [-margin.left, -margin.top, width + margin.left, height + margin.top + margin.bottom].join(' ');
   return (
     <figure>
       <figcaption>
         <span class="quiet">{title}</span> {text(now)}
         {most > now && <small>at most {text(most)}</small>}
       </figcaption>
-      <svg class="line" viewBox={`0 0 ${width} ${height}`} role="img" aria-label={`${title}: ${text(now)}`}>
-        {partsOf(values, Math.max(1, most)).map((points) => (
+      <svg class="line" viewBox={box} role="img" aria-label={`${title}: ${text(now)}`}>
+        <path class="axes" d={`M${width} 0H0V${height}H${width}`} />
+        <text x={-6} y={4} text-anchor="end">
+          {text(top)}
+        </text>
+        <text x={-6} y={height + 3} text-anchor="end">
+          0
+        </text>
+        <text y={height + 15}>{start}</text>
+        <text x={width} y={height + 15} text-anchor="end">
+          now
+        </text>
+        {partsOf(values, top).map((points) => (
           <polyline key={points} points={points} />
         ))}
       </svg>
@@ -58,10 +77,11 @@ export function Use({ of: { kind, namespace, name, uid } }: { of: ObjectLink }) 
   const request = { kind, namespace, name, range: range.value };
   const view = useTopic('use', request, `${uid} ${range.value}`).value.value;
   if (view === undefined || view.cpuMillis.length === 0) return null;
+  const start = view.isHistory ? `1 ${range.value} ago` : 'page opened';
   return (
     <section class="use" aria-label="Use of CPU and memory">
-      <Curve title="CPU" values={view.cpuMillis} text={cpuText} />
-      <Curve title="Memory" values={view.memoryBytes} text={memoryText} />
+      <Curve title="CPU" values={view.cpuMillis} text={cpuText} unit={10} start={start} />
+      <Curve title="Memory" values={view.memoryBytes} text={memoryText} unit={2 ** 20} start={start} />
       {view.isHistory ? (
         <p class="ranges">
           {(['hour', 'day'] as const).map((each) => (

@@ -5,7 +5,7 @@ import type { Cell, TableColumn, TableRow, TableWindow } from '../../model/table
 import { levelOfWord } from '../../model/state-words.ts';
 import { kindNamed, plural } from '../kinds.ts';
 import { Age } from '../parts/age.tsx';
-import { Mark } from '../parts/mark.tsx';
+import { Mark, isDone } from '../parts/mark.tsx';
 import { Notice } from '../parts/notice.tsx';
 import { changeQuery, moment, namespace, objectHref, route } from '../route.ts';
 import { useTopic } from '../use-topic.ts';
@@ -16,15 +16,18 @@ const filterPauseMs = 120;
 
 const stateColumns = new Set(['Status', 'Ready', 'Phase', 'State', 'Condition']);
 
-function CellText({ column, cell }: { column: TableColumn; cell: Cell }) {
+function CellText({ column, cell, status }: { column: TableColumn; cell: Cell; status: string }) {
   if (cell === null || cell === '') return <>–</>;
   if (column.type === 'time') return <Age since={String(cell)} />;
-  const level = stateColumns.has(column.name) ? levelOfWord(column.name, String(cell)) : 'good';
-  return level === 'good' ? (
+  // `0/1` of a pod that has failed or completed is no wait
+  const isTold = column.name === 'Ready' && (isDone(status) || levelOfWord('Status', status) !== 'good');
+  const isState = stateColumns.has(column.name) && !isTold;
+  const level = isState ? levelOfWord(column.name, String(cell)) : 'good';
+  return level === 'good' && !(isState && isDone(String(cell))) ? (
     <>{String(cell)}</>
   ) : (
     <span class={`state ${level}`}>
-      <Mark level={level} />
+      <Mark level={level} state={String(cell)} />
       {String(cell)}
     </span>
   );
@@ -35,9 +38,11 @@ interface Shown {
   readonly index: number;
 }
 
-/** All columns but the wide ones, and those if there is room. */
-function shownColumns(columns: readonly TableColumn[], width: number): readonly Shown[] {
-  const all = columns.map((column, index) => ({ column, index }));
+/** All columns that have a value; the wide ones only if there is room. */
+function shownColumns(table: TableWindow | undefined, width: number): readonly Shown[] {
+  const all = (table?.columns ?? [])
+    .map((column, index) => ({ column, index }))
+    .filter(({ index }) => !table?.emptyColumns.includes(index));
   const roomForWide = width > 1100;
   return all.filter(({ column }) => !column.isWide || roomForWide);
 }
@@ -93,6 +98,7 @@ interface RowProps {
 function Row({ row, columns, withNamespace, kind, index }: RowProps) {
   const address = objectHref(kind, row.namespace, row.name);
   const [first, ...others] = columns;
+  const status = String(row.cells[columns.find(({ column }) => column.name === 'Status')?.index ?? -1] ?? '');
   return (
     <tr aria-rowindex={index + 2} data-uid={row.uid}>
       <th scope="row">
@@ -101,7 +107,7 @@ function Row({ row, columns, withNamespace, kind, index }: RowProps) {
       {withNamespace && <td class="namespace">{row.namespace}</td>}
       {others.map(({ column, index: at }) => (
         <td key={at} class={column.type} data-column={column.name}>
-          <CellText column={column} cell={row.cells[at] ?? null} />
+          <CellText column={column} cell={row.cells[at] ?? null} status={status} />
         </td>
       ))}
     </tr>
@@ -192,7 +198,7 @@ export function ListView({ kind }: { kind: string }) {
     scroller.current?.scrollTo(0, 0);
   }, [kind, filter, inNamespace, sortBy, isDescending]);
   if (failure.value !== undefined) return <Notice title={`${kind} cannot be shown`} text={failure.value.message} />;
-  const columns = shownColumns(table?.columns ?? [], view.widthPx);
+  const columns = shownColumns(table, view.widthPx);
   const withNamespace = info?.isNamespaced !== false && inNamespace === '';
   const space = (rows: number) => <tr class="space" aria-hidden="true" style={{ height: `${rows * view.rowPx}px` }} />;
   return (

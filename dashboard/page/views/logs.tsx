@@ -1,8 +1,10 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { countText } from '../../model/count-text.ts';
+import { plainText } from '../../model/log-colors.ts';
 import type { LogLine } from '../../model/log-lines.ts';
 import { subscribe } from '../live.ts';
+import { LogText } from '../parts/log-text.tsx';
 
 /** Older lines leave the page. */
 const linesMax = 4000;
@@ -38,7 +40,8 @@ export function LogsView({ kind, namespace, name }: { kind: string; namespace: s
   const box = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   const words = filter.value.toLowerCase();
-  const shown = words === '' ? lines.value : lines.value.filter(({ text }) => text.toLowerCase().includes(words));
+  const shown =
+    words === '' ? lines.value : lines.value.filter(({ text }) => plainText(text).toLowerCase().includes(words));
   const pods = new Set(lines.value.map(({ pod }) => pod));
   const hasContainers = new Set(lines.value.map(({ container }) => container)).size > 1;
   useLayoutEffect(() => {
@@ -86,7 +89,9 @@ export function LogsView({ kind, namespace, name }: { kind: string; namespace: s
               </b>
             )}
             {hasContainers && <i>{line.container}</i>}
-            <span>{line.text}</span>
+            <span>
+              <LogText text={line.text} />
+            </span>
           </div>
         ))}
       </div>

@@ -1,13 +1,15 @@
 import { countText } from '../../model/count-text.ts';
 import type { ObjectRequest, ObjectView as View } from '../../model/object-view.ts';
+import { levelOfWord } from '../../model/state-words.ts';
 import { kindNamed } from '../kinds.ts';
 import { later } from '../later.tsx';
 import { welcome } from '../live.ts';
 import { Actions } from '../parts/actions.tsx';
 import { Age } from '../parts/age.tsx';
 import { EventList } from '../parts/event-list.tsx';
-import { Mark } from '../parts/mark.tsx';
+import { Mark, isDone } from '../parts/mark.tsx';
 import { Notice } from '../parts/notice.tsx';
+import { Related } from '../parts/related.tsx';
 import { Relatives } from '../parts/relatives.tsx';
 import { Use } from '../parts/use.tsx';
 import { YamlLines } from '../parts/yaml-lines.tsx';
@@ -40,11 +42,14 @@ const Conditions = ({ view: { conditions } }: { view: View }) => (
 const Containers = ({ view: { containers } }: { view: View }) => (
   <table class="rows">
     <tbody>
-      {containers.map(({ name, image, state, isReady, restarts, isInit }) => (
+      {containers.map(({ name, image, state, isReady, restarts }) => (
         <tr key={name}>
           <th scope="row">
             <span class="state">
-              <Mark level={isReady || (isInit && state === 'Completed') ? 'good' : 'wait'} />
+              <Mark
+                level={isReady || isDone(state) ? 'good' : levelOfWord('', state) === 'bad' ? 'bad' : 'wait'}
+                state={state}
+              />
               {name}
             </span>
           </th>
@@ -90,6 +95,9 @@ function Overview({ view }: { view: View }) {
       {own.length > 0 && <ProblemEntries problems={own} />}
       {link !== undefined && moment.value === '' && (view.hasLogs || link.kind === 'nodes') && <Use of={link} />}
       <Facts view={view} />
+      {view.tables.map((table) => (
+        <Related key={table.title} table={table} />
+      ))}
       {containers.length > 0 && (
         <section>
           <h2>Containers</h2>
@@ -191,7 +199,7 @@ export function ObjectView({ kind, namespace, name }: { kind: string; namespace:
         <Path view={view} kind={kind} />
         <h1>{name}</h1>
         <p class={`state ${view.brief.level}`}>
-          <Mark level={view.brief.level} />
+          <Mark level={view.brief.level} state={view.brief.text} />
           {view.brief.text}
         </p>
         <p class="count">

@@ -1,10 +1,12 @@
 import { countText } from '../../model/count-text.ts';
 import type { ProblemList } from '../../model/problem-list.ts';
+import { isFault } from '../../model/problems.ts';
 import { ProblemEntries } from '../parts/problem-entries.tsx';
 import { problems } from '../problems.ts';
 
 /** Returns the text beside the title. It calls nothing well before the proxy has checked it. */
-const summary = ({ problems, isReady, pods, objects }: ProblemList): string => {
+const summary = ({ problems: all, isReady, pods, objects }: ProblemList): string => {
+  const problems = all.filter(isFault);
   if (isReady && problems.length === 0) {
     return objects === 1 ? 'The only object is well' : `All ${countText(objects)} objects are well`;
   }
@@ -18,7 +20,8 @@ const summary = ({ problems, isReady, pods, objects }: ProblemList): string => {
 /** The first page: each problem is a sentence, and a click shows its cause. */
 export function ProblemsView() {
   const list = problems.value;
-  const isWell = list?.isReady === true && list.problems.length === 0;
+  const isWell = list?.isReady === true && !list.problems.some(isFault);
+  const notes = list?.problems.filter((problem) => !isFault(problem)) ?? [];
   return (
     <section class="problems">
       <header class="title">
@@ -30,7 +33,13 @@ export function ProblemsView() {
       {list?.onlyNamespace !== undefined && (
         <p class="quiet edge">You may only see the pods of the namespace {list.onlyNamespace}.</p>
       )}
-      {list && <ProblemEntries problems={list.problems} />}
+      {list && <ProblemEntries problems={list.problems.filter(isFault)} />}
+      {notes.length > 0 && (
+        <>
+          <p class="quiet edge">Probably intended</p>
+          <ProblemEntries problems={notes} />
+        </>
+      )}
       {list !== undefined && list.more > 0 && <p class="quiet edge">and {list.more} more</p>}
     </section>
   );

@@ -1,7 +1,10 @@
+import { deepEqual } from '../../../api/meta/deep-equal.ts';
+import type { Labels } from '../../../api/meta/labels.ts';
 import { systemClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { briefOf } from '../../model/brief.ts';
 import type { Brief } from '../../model/brief.ts';
+import { needsCheck } from '../../model/causes/object-causes.ts';
 import { isIntended } from '../../model/changes.ts';
 import { differencesOf } from '../../model/differences.ts';
 import type { AnyObject, ObjectLink } from '../../model/object.ts';
@@ -35,10 +38,15 @@ export interface Change {
 /** An object of the cluster, or one that was deleted within the last hour. */
 export interface Recorded {
   readonly link: ObjectLink;
+  /** such as `Deployment` */
+  readonly kindName: string;
   readonly owners: readonly string[];
   readonly createdMs: number;
   version: string;
   brief: Brief;
+  needsCheck: boolean;
+  /** only of pods, so that selectors need not unpack them */
+  labels: Labels | undefined;
   /** the newest version, or the last one before the deletion */
   newest: Packed | PackedTogether;
   lastChange: Change | undefined;
@@ -79,6 +87,8 @@ export class ClusterRecord {
   readonly #objects = new Map<string, Recorded>();
   readonly #byKind = new Map<string, Map<string, Recorded>>();
   readonly #owned = new Map<string, Set<Recorded>>();
+  readonly #versions = new Map<string, number>();
+  #lastLabels: Labels | undefined;
   readonly #listeners = new Set<() => void>();
   /** the oldest first */
   #changes: Change[] = [];
@@ -126,16 +136,25 @@ export class ClusterRecord {
     return [...(this.#owned.get(uid) ?? [])];
   }
 
-  /** Returns the object at the top of the owners that this record knows. */
-  rootOf(object: Recorded): Recorded {
-    let root = object;
-    for (let steps = 0; steps < 10; steps++) {
-      const above = root.owners.map((uid) => this.#objects.get(uid)).find((owner) => owner !== undefined);
+  /** Returns the object's owner, the owner of that, and so on, as far as this record knows them. */
+  ownersOf(object: Recorded): Recorded[] {
+    const owners: Recorded[] = [];
+    while (owners.length < 10) {
+      const above = (owners.at(-1) ?? object).owners.map((uid) => this.#objects.get(uid)).find(Boolean);
       // nodes own their static pods
       if (above === undefined || above.link.kind === 'nodes') break;
-      root = above;
+      owners.push(above);
     }
-    return root;
+    return owners;
+  }
+
+  rootOf(object: Recorded): Recorded {
+    return this.ownersOf(object).at(-1) ?? object;
+  }
+
+  /** Returns a number that grows with each change of an object of the kind. */
+  versionOf(kind: string): number {
+    return this.#versions.get(kind) ?? 0;
   }
 
   /** Returns the object as it was; undefined if it did not exist. */
@@ -206,6 +225,7 @@ export class ClusterRecord {
     const object = this.#objects.get(uid);
     if (object === undefined || object.isDeleted) return;
     object.isDeleted = true;
+    this.#versions.set(object.link.kind, this.versionOf(object.link.kind) + 1);
     this.#note(object, 'deleted', undefined, object.owners.length === 0, atMs);
     this.tell();
   }
@@ -226,16 +246,25 @@ export class ClusterRecord {
     const { uid = '', name = '', namespace = '', resourceVersion = '', creationTimestamp = '' } = metadata ?? {};
     const recorded: Recorded = {
       link: { kind, namespace, name, uid },
+      kindName: object.kind ?? kind,
       owners: (metadata?.ownerReferences ?? []).map((owner) => owner.uid),
       createdMs: Date.parse(creationTimestamp) || 0,
       version: resourceVersion,
-      brief: briefOf(object),
+      ...this.#summaryOf(kind, object),
       newest,
       lastChange: undefined,
       isDeleted: false,
     };
     this.#register(recorded);
     return recorded;
+  }
+
+  #summaryOf(kind: string, object: AnyObject): Pick<Recorded, 'brief' | 'needsCheck' | 'labels'> {
+    this.#versions.set(kind, this.versionOf(kind) + 1);
+    const labels = kind === 'pods' ? object.metadata?.labels : undefined;
+    // pods of one workload are listed together, and share their labels
+    if (!deepEqual(labels, this.#lastLabels)) this.#lastLabels = labels;
+    return { brief: briefOf(object), needsCheck: needsCheck(object), labels: this.#lastLabels };
   }
 
   #register(recorded: Recorded): void {
@@ -273,8 +302,9 @@ export class ClusterRecord {
     const old = unpack(known.newest);
     known.version = object.metadata?.resourceVersion ?? '';
     known.newest = pack(text);
-    known.brief = briefOf(object);
-    const differences = differencesOf(JSON.parse(old) as AnyObject, object);
+    Object.assign(known, this.#summaryOf(known.link.kind, object));
+    // only the paths matter here
+    const differences = differencesOf(JSON.parse(old) as AnyObject, object, () => '');
     if (differences.length > 0) {
       this.#note(known, 'changed', packBeside(old, text), isIntended(differences), atMs);
       return;

@@ -55,6 +55,11 @@ export class EventNotes {
     return (notes && this.#versions.get(notes)) ?? 0;
   }
 
+  warnsAbout(uid: string): boolean {
+    for (const { isWarning } of this.#byObject.get(uid)?.values() ?? []) if (isWarning) return true;
+    return false;
+  }
+
   about(uid: string, atMs = Infinity): EventNote[] {
     const notes = [...(this.#byObject.get(uid)?.values() ?? [])];
     const known = atMs === Infinity ? notes : notes.filter(({ lastAt }) => Date.parse(lastAt) <= atMs);

@@ -3,6 +3,7 @@ import { isForbidden } from '../../../client/api-errors.ts';
 import type { Follower } from '../../../client/list-watch.ts';
 import { ApiError } from '../../../client/types.ts';
 import type { KubeList } from '../../../client/types.ts';
+import { sliceKind } from '../../model/causes/service-causes.ts';
 import type { KindInfo } from '../../model/kinds.ts';
 import type { AnyObject } from '../../model/object.ts';
 import type { ApiAccess } from '../api-access.ts';
@@ -12,12 +13,12 @@ import { followList } from '../follow-list.ts';
 import type { ClusterRecord } from './cluster-record.ts';
 import { oldestVersion } from './oldest-version.ts';
 import { changedMs, readPast } from './read-past.ts';
+import type { Knows } from './record-view.ts';
 
 /** Kinds that only repeat others, or change all the time. */
 const leftOut = new Set([
   'leases.coordination.k8s.io',
   'endpoints',
-  'endpointslices.discovery.k8s.io',
   'componentstatuses',
   'events.events.k8s.io',
   'pods.metrics.k8s.io',
@@ -32,8 +33,17 @@ const discoveryPauseMs = 1500;
 const sliceObjects = 25;
 /** Until another try, if the server fails to answer. */
 const retryMs = 5000;
+/** An extension API server that hangs must not keep the page waiting. */
+const slowKindMs = 10_000;
 
-const isFollowed = ({ id, verbs }: KindInfo): boolean => verbs.includes('watch') && !leftOut.has(id);
+export const isFollowed = ({ id, verbs }: Pick<KindInfo, 'id' | 'verbs'>): boolean =>
+  verbs.includes('watch') && !leftOut.has(id);
+
+/** The EndpointSlices of a Service with a selector only repeat its pods. */
+export const selectorOf = (kind: string): { readonly labelSelector?: string } =>
+  kind === sliceKind
+    ? { labelSelector: 'endpointslice.kubernetes.io/managed-by!=endpointslice-controller.k8s.io' }
+    : {};
 
 /** Takes the objects of one kind over into the record. */
 class KindFeed implements Follower<AnyObject> {
@@ -47,7 +57,7 @@ class KindFeed implements Follower<AnyObject> {
   readonly #pause: () => Promise<void>;
   #seen = new Set<string>();
   #events = 0;
-  #isFirst = true;
+  isListed = false;
 
   constructor(kind: KindInfo, record: ClusterRecord, pause: () => Promise<void>) {
     this.#pause = pause;
@@ -61,7 +71,7 @@ class KindFeed implements Follower<AnyObject> {
   }
 
   async page({ items, metadata }: KubeList<AnyObject>): Promise<boolean> {
-    if (this.#isFirst) this.total = this.#seen.size + items.length + (metadata.remainingItemCount ?? 0);
+    if (!this.isListed) this.total = this.#seen.size + items.length + (metadata.remainingItemCount ?? 0);
     this.version ||= metadata.resourceVersion ?? '';
     for (let from = 0; from < items.length; from += sliceObjects) {
       const slice = items.slice(from, from + sliceObjects);
@@ -73,7 +83,7 @@ class KindFeed implements Follower<AnyObject> {
   }
 
   complete(): void {
-    this.#isFirst = false;
+    this.isListed = true;
     for (const { link } of this.#record.ofKind(this.#kind.id))
       if (!this.#seen.has(link.uid)) this.#record.remove(link.uid);
     this.#seen = new Set();
@@ -91,7 +101,7 @@ class KindFeed implements Follower<AnyObject> {
 
   #takeOver(objects: readonly AnyObject[]): void {
     if (this.#kind.id === 'events') for (const event of objects) this.#record.putEvent(event);
-    else if (this.#isFirst) this.#record.putListed(this.#kind.id, objects);
+    else if (!this.isListed) this.#record.putListed(this.#kind.id, objects);
     // in a later list, only the object itself tells when it changed
     else for (const object of objects) this.#record.put(this.#kind.id, object, changedMs(object) || undefined);
   }
@@ -102,8 +112,9 @@ export interface FeedState {
   /** kinds that the user may see only in the kubeconfig's namespace */
   readonly inNamespace: ReadonlySet<string>;
   readonly namespace: string;
-  /** false until the urgent kinds are there */
+  /** false until all kinds are there, or have had their time */
   readonly isReady: boolean;
+  readonly knows: Knows;
   /** false until the history before the start is there, or unknown */
   readonly hasPast: boolean;
   /** how many pods there are; 0 before the first answer */
@@ -143,6 +154,9 @@ export class RecordFeed implements FeedState {
     return this.#feeds.get('pods')?.total ?? 0;
   }
 
+  readonly knows: Knows = (kind, namespace) =>
+    this.#feeds.get(kind)?.isListed === true && (!this.inNamespace.has(kind) || namespace === this.namespace);
+
   /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     signal.addEventListener('abort', () => {
@@ -154,9 +168,11 @@ export class RecordFeed implements FeedState {
       const kinds = (await this.#api.kinds().catch(() => [])).filter(isFollowed);
       const first = kinds.filter(({ id }) => urgent.has(id));
       await Promise.all(first.map((kind) => this.#follow(kind)));
+      const all = Promise.all(kinds.map((kind) => this.#follow(kind)));
+      await Promise.race([all, sleep(slowKindMs, systemClock, signal).catch(() => {})]);
       this.#isReady ||= first.length > 0 && first.every(({ id }) => this.#running.has(id) || this.#refused.has(id));
       this.#record.tell();
-      await Promise.all(kinds.map((kind) => this.#follow(kind)));
+      await all;
       if (!this.#hasPast && kinds.length > 0) await this.#readPast(kinds, signal);
       const ids = new Set(kinds.map(({ id }) => id));
       if (ids.size > 0) for (const [id, controller] of this.#running) if (!ids.has(id)) controller.abort();
@@ -170,7 +186,7 @@ export class RecordFeed implements FeedState {
     const { transport } = this.#api;
     const read = async ({ id: kind }: KindInfo): Promise<void> => {
       const feed = this.#feeds.get(kind);
-      if (feed === undefined || kind === 'events') return;
+      if (feed === undefined || kind === 'events' || kind === sliceKind) return;
       const path = await this.#api.pathOf(kind, this.inNamespace.has(kind) ? this.namespace : '');
       const until = Number(feed.version);
       const versions = [...this.#record.ofKind(kind)].map(({ version }) => Number(version));
@@ -220,7 +236,12 @@ export class RecordFeed implements FeedState {
       },
     };
     const follow = async (namespace: string): Promise<void> =>
-      followList(this.#api.client.resource(await this.#api.ref(kind.id)), { namespace }, follower, signal);
+      followList(
+        this.#api.client.resource(await this.#api.ref(kind.id)),
+        { namespace, ...selectorOf(kind.id) },
+        follower,
+        signal,
+      );
     try {
       await follow('');
     } catch (error) {

@@ -1,0 +1,128 @@
+import { systemClock } from '../../base/clock.ts';
+import { counted } from '../../base/counted.ts';
+import { didYouMean } from '../../base/suggest.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import type { KubeClient } from '../../client/types.ts';
+import { someOf } from '../../dashboard/model/causes/cluster-view.ts';
+import { kindId } from '../../dashboard/model/kinds.ts';
+import type { ObjectLink } from '../../dashboard/model/object.ts';
+import { replicaProblems } from '../../dashboard/model/replica-problems.ts';
+import { diagnose } from '../../dashboard/why/diagnosis.ts';
+import type { Diagnosis, Scope } from '../../dashboard/why/diagnosis.ts';
+import { findingText } from '../../dashboard/why/finding-text.ts';
+import { readCluster } from '../../dashboard/why/read-cluster.ts';
+import type { Reading } from '../../dashboard/why/read-cluster.ts';
+import { ResourceNames } from '../../library/testkit/find-target.ts';
+import { folderCluster } from '../choice/folder-cluster.ts';
+import { clusterOf } from '../choice/kube-access.ts';
+import type { KubeAccess } from '../choice/kube-access.ts';
+import { colors } from '../colors.ts';
+import { clusterReplicas } from '../dashboard/cluster-replicas.ts';
+
+export interface WhyFlags extends KubeAccess {
+  readonly namespace?: string;
+  readonly output?: string;
+}
+
+/** 1 means that there are problems. */
+const failureCode = 2;
+const paints = { broken: colors.red, warning: colors.yellow, note: colors.dim } as const;
+
+/** Finds `deployment/web` in the namespace. Without `-n`, a name that only one other namespace has is found there. */
+async function targetOf(
+  client: KubeClient,
+  { record, unread }: Reading,
+  text: string,
+  namespace: string,
+  isNamed: boolean,
+): Promise<ObjectLink> {
+  const { ref, name, namespace: place } = await new ResourceNames(client).target(text, namespace);
+  const kind = kindId(ref.resource, ref.group);
+  const links = [...record.ofKind(kind)].map(({ link }) => link);
+  const same = links.filter((link) => link.name === name);
+  const found = same.find((link) => link.namespace === place) ?? (same.length === 1 && !isNamed ? same[0] : undefined);
+  if (found !== undefined) return found;
+  const refusal = unread.find((each) => each.kind === kind)?.reason;
+  const hint =
+    same.length > 0
+      ? `; there is one in ${someOf(same.map((link) => link.namespace))}: choose with -n`
+      : didYouMean(
+          name,
+          links.map((link) => link.name),
+        );
+  throw new UserError(refusal ?? `found no ${ref.kind} ${name}${place && ` in the namespace ${place}`}${hint}`);
+}
+
+function summary(
+  { problems, objects, otherProblems }: Diagnosis,
+  { namespace }: Scope,
+  target: string | undefined,
+): string {
+  const place = namespace && ` in the namespace ${namespace}`;
+  if (target === undefined)
+    return problems.length > 0
+      ? `${counted(problems.length, 'problem')}${place}.`
+      : `Nothing is wrong with the ${counted(objects, 'object')}${place}.`;
+  const others =
+    otherProblems === 0
+      ? ''
+      : ` \`kuorum why${namespace && ` -n ${namespace}`}\` shows ${counted(otherProblems, 'other problem')}.`;
+  return `${problems.length > 0 ? counted(problems.length, 'problem') : 'Nothing is wrong'} with ${target}.${others}`;
+}
+
+/** Returns the problems of the replicas, if `kuorum up` runs the cluster on this machine. */
+async function ownProblems(flags: WhyFlags, server: string | undefined): Promise<Scope['more']> {
+  const own = folderCluster(flags);
+  return own !== undefined && own.frontUrl === server
+    ? replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas)
+    : [];
+}
+
+async function report(target: string | undefined, flags: WhyFlags): Promise<number> {
+  if (flags.output !== undefined && flags.output !== 'json')
+    throw new UserError(`-o ${flags.output} is unknown; use -o json`);
+  const { config, namespace: usual } = clusterOf(flags);
+  const namespace = flags.namespace ?? usual;
+  const client = createKubeClient(config);
+  try {
+    const more = await ownProblems(flags, config.servers[0]);
+    const reading = await readCluster(client, namespace).catch((error: unknown) => {
+      const hints = (more ?? []).map(({ subject, cause }) => `\n${subject.name} ${cause.what}. ${cause.advice}`);
+      throw new UserError(`cannot read the cluster: ${messageOf(error)}${hints.join('')}`);
+    });
+    const { knows, unread } = reading;
+    if (!knows('pods', namespace))
+      throw new UserError(unread.find(({ kind }) => kind === 'pods')?.reason ?? 'the cluster has no pods API');
+    if (flags.namespace !== undefined && knows('namespaces', ''))
+      await targetOf(client, reading, `namespace/${namespace}`, '', true);
+    const link =
+      target === undefined
+        ? undefined
+        : await targetOf(client, reading, target, namespace, flags.namespace !== undefined);
+    const scope: Scope =
+      link === undefined
+        ? { namespace: flags.namespace ?? (knows('pods', '') ? '' : namespace), more }
+        : link.kind === 'namespaces'
+          ? { namespace: link.name }
+          : { namespace: link.namespace, uid: link.uid };
+    const nowMs = systemClock.nowMs();
+    const diagnosis = await diagnose(client, reading, scope, nowMs);
+    const texts = [...diagnosis.problems, ...diagnosis.notes].map((finding) =>
+      findingText(finding, nowMs, paints[finding.severity]),
+    );
+    const gaps = unread.length === 0 ? '' : ` Could not check ${someOf(unread.map(({ kind }) => kind))}.`;
+    const text = [...texts, summary(diagnosis, scope, target) + gaps].join('\n\n');
+    process.stdout.write(`${flags.output === 'json' ? JSON.stringify({ ...diagnosis, unread }, null, 2) : text}\n`);
+    return diagnosis.problems.length > 0 ? 1 : 0;
+  } finally {
+    await client.close();
+  }
+}
+
+/** Prints what is wrong in a cluster, or with one object. `words` are `deployment/web`, `deployment web`, or none. */
+export async function why(words: readonly string[], flags: WhyFlags): Promise<void> {
+  process.exitCode = await report(words.length === 0 ? undefined : words.join('/'), flags).catch((error: unknown) => {
+    throw new UserError(messageOf(error), failureCode, { cause: error });
+  });
+}

@@ -1,0 +1,109 @@
+/** Causes of the objects that configure a cluster: nodes, admission, extension API servers and RBAC. */
+import type {
+  ValidatingAdmissionPolicyBinding,
+  ValidatingWebhookConfiguration,
+} from '../../../api/types/admissionregistration-v1.ts';
+import type { APIService } from '../../../api/types/apiregistration-v1.ts';
+import type { RoleBinding } from '../../../api/types/rbac-v1.ts';
+import { conditionOf } from '../object.ts';
+import type { AnyObject } from '../object.ts';
+import { bad, note } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { firstCause, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { backendCause } from './service-causes.ts';
+
+const nodeFaults: Readonly<Record<string, readonly [what: string, advice: string]>> = {
+  MemoryPressure: ['runs out of memory', 'It may evict pods. Set memory limits, or add a node.'],
+  DiskPressure: ['runs out of disk space', 'It may evict pods. Remove unused images and files.'],
+  PIDPressure: ['runs out of process ids', 'It may evict pods. Find the pod that starts so many processes.'],
+  NetworkUnavailable: ['has no network for pods', 'Check the network plugin.'],
+};
+
+export function nodeCause(node: AnyObject): Cause | undefined {
+  const ready = conditionOf(node, 'Ready');
+  if (ready?.status === 'Unknown') {
+    return bad(
+      'does not answer',
+      'The cluster has not heard from this node for a while. Its pods start on other nodes after five minutes.',
+      `Check whether the machine runs, and its network. In Kuorum, run \`kuorum start ${nameOf(node)}\`.`,
+    );
+  }
+  if (ready?.status !== 'True')
+    return bad(
+      'is not ready',
+      ready?.message ?? 'It has not reported its state yet.',
+      'Check the kubelet on this node.',
+    );
+  const fault = firstCause(node.status?.conditions, ({ type, status, message = '' }) => {
+    const words = status === 'True' ? nodeFaults[type] : undefined;
+    return words && bad(words[0], message, words[1]);
+  });
+  if (fault !== undefined || node.spec?.['unschedulable'] !== true) return fault;
+  return note('is cordoned', 'It gets no new pods.', `Run \`kubectl uncordon ${nameOf(node)}\`.`, {
+    field: 'spec.unschedulable',
+  });
+}
+
+export const webhookCause = ({ webhooks }: ValidatingWebhookConfiguration, cluster: ClusterView): Cause | undefined =>
+  firstCause(webhooks, ({ clientConfig: { service }, failurePolicy }, i) => {
+    const isIgnored = failurePolicy === 'Ignore';
+    const cause =
+      service &&
+      backendCause(
+        isIgnored ? 'is skipped' : 'fails the requests that it should check',
+        { ...service, port: service.port, field: `webhooks.${i}.clientConfig.service` },
+        cluster,
+      );
+    // API servers are no pods, so policies may not apply to them
+    if (cause === undefined || cause.what.includes('NetworkPolicy')) return undefined;
+    return {
+      ...cause,
+      level: isIgnored ? 'wait' : 'bad',
+      advice: `${cause.advice} If the webhook was uninstalled, delete this configuration.`,
+    };
+  });
+
+export function apiServiceCause(object: APIService, cluster: ClusterView): Cause | undefined {
+  const { namespace = '', name = '', port } = object.spec?.service ?? {};
+  if (conditionOf(object as AnyObject, 'Available')?.status !== 'False') return undefined;
+  const cause = backendCause('is not available', { namespace, name, port, field: 'spec.service' }, cluster);
+  return (
+    cause && {
+      ...cause,
+      advice: `${cause.advice} If its server was uninstalled, delete the APIService: it blocks the deletion of namespaces.`,
+    }
+  );
+}
+
+export const policyBindingCause = (
+  { spec }: ValidatingAdmissionPolicyBinding,
+  cluster: ClusterView,
+): Cause | undefined =>
+  missingCause(
+    'has no effect',
+    { kind: 'ValidatingAdmissionPolicy', namespace: '', name: spec?.policyName ?? '', field: 'spec.policyName' },
+    cluster,
+  );
+
+/** For RoleBindings and ClusterRoleBindings. */
+export function roleBindingCause(binding: RoleBinding, cluster: ClusterView): Cause | undefined {
+  // Kubernetes and its distributions bind accounts that they create only when needed
+  if (/^(system|kubeadm|eks):/.test(nameOf(binding))) return undefined;
+  const own = namespaceOf(binding);
+  const { kind, name } = binding.roleRef;
+  const role =
+    kind === 'Role' ? ({ kind, namespace: own } as const) : ({ kind: 'ClusterRole', namespace: '' } as const);
+  const cause =
+    missingCause('grants nothing', { ...role, name, field: 'roleRef' }, cluster) ??
+    firstCause(binding.subjects, ({ kind: subject, namespace = own, name: account }, i) =>
+      subject === 'ServiceAccount' && namespace !== 'kube-system'
+        ? missingCause(
+            'grants its role to nobody',
+            { kind: subject, namespace, name: account, field: `subjects.${i}` },
+            cluster,
+          )
+        : undefined,
+    );
+  return cause && { ...cause, level: 'wait' };
+}

@@ -1,0 +1,123 @@
+import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
+import { closest } from '../../../base/suggest.ts';
+import type { AnyObject, ObjectLink } from '../object.ts';
+import { bad } from './cause.ts';
+import type { Cause, EventNote } from './cause.ts';
+
+export interface WithMetadata {
+  readonly metadata?: ObjectMeta;
+}
+
+/** A cluster at one moment. Kinds are ids such as `deployments.apps`; the namespace '' means all, or none. */
+export interface ClusterView {
+  readonly nowMs: number;
+  /** False if the objects could not be read. Then the absence of one proves nothing. */
+  knows(kind: string, namespace: string): boolean;
+  links(kind: string, namespace: string): readonly ObjectLink[];
+  // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type
+  get<T = AnyObject>(kind: string, namespace: string, name: string): T | undefined;
+  /** Returns the selected pods that have not ended. Of pods with the same owner and state, it returns only one. */
+  pods(namespace: string, selector: LabelMatcher): readonly Pod[];
+  /** Returns the top owner of an object, or the object itself. */
+  rootOf(object: WithMetadata): ObjectLink;
+  /** the oldest first */
+  events(object: WithMetadata): readonly EventNote[];
+}
+
+export const namespaceOf = ({ metadata }: WithMetadata): string => metadata?.namespace ?? '';
+export const nameOf = ({ metadata }: WithMetadata): string => metadata?.name ?? '';
+export const uidOf = ({ metadata }: WithMetadata): string => metadata?.uid ?? '';
+
+/** Returns the time since a timestamp; 0 without one. */
+export const msSince = (time: string | null | undefined, { nowMs }: ClusterView): number =>
+  Math.max(0, nowMs - Date.parse(time ?? '')) || 0;
+
+export const listOf = <T = AnyObject>(cluster: ClusterView, kind: string, namespace = ''): T[] =>
+  cluster.links(kind, namespace).flatMap((link) => cluster.get<T>(kind, link.namespace, link.name) ?? []);
+
+const namedMax = 5;
+
+/** `a, b and 3 more` */
+export function someOf(all: Iterable<string>): string {
+  const names = [...new Set(all)];
+  const more = names.length - namedMax;
+  return names.slice(0, namedMax).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+/** Returns the first cause that `causeOf` finds. */
+export function firstCause<T>(
+  items: readonly T[] | undefined,
+  causeOf: (item: T, index: number) => Cause | undefined,
+): Cause | undefined {
+  for (const [index, item] of (items ?? []).entries()) {
+    const cause = causeOf(item, index);
+    if (cause !== undefined) return cause;
+  }
+  return undefined;
+}
+
+/** The kinds that objects refer to by name. */
+export const kindIds = {
+  ClusterRole: 'clusterroles.rbac.authorization.k8s.io',
+  ConfigMap: 'configmaps',
+  Deployment: 'deployments.apps',
+  Gateway: 'gateways.gateway.networking.k8s.io',
+  GatewayClass: 'gatewayclasses.gateway.networking.k8s.io',
+  IngressClass: 'ingressclasses.networking.k8s.io',
+  Node: 'nodes',
+  PersistentVolume: 'persistentvolumes',
+  PersistentVolumeClaim: 'persistentvolumeclaims',
+  ReplicaSet: 'replicasets.apps',
+  ReplicationController: 'replicationcontrollers',
+  ResourceClaim: 'resourceclaims.resource.k8s.io',
+  ResourceClaimTemplate: 'resourceclaimtemplates.resource.k8s.io',
+  Role: 'roles.rbac.authorization.k8s.io',
+  Secret: 'secrets',
+  Service: 'services',
+  ServiceAccount: 'serviceaccounts',
+  StatefulSet: 'statefulsets.apps',
+  StorageClass: 'storageclasses.storage.k8s.io',
+  ValidatingAdmissionPolicy: 'validatingadmissionpolicies.admissionregistration.k8s.io',
+} as const;
+
+export interface Reference {
+  readonly kind: keyof typeof kindIds;
+  /** '' for kinds without namespaces */
+  readonly namespace: string;
+  readonly name: string;
+  /** where the name stands */
+  readonly field?: string;
+}
+
+/** Says what exists instead: a similar name, the same name in another namespace, or the other names of a kind without namespaces. */
+function alternativeTo({ kind, namespace, name }: Reference, cluster: ClusterView): string {
+  const all = cluster.links(kindIds[kind], '');
+  const here = all.filter((link) => link.namespace === namespace).map((link) => link.name);
+  const elsewhere = all.find((link) => link.name === name && link.namespace !== namespace);
+  const similar = closest(name, here);
+  if (elsewhere !== undefined) return ` There is one in the namespace ${elsewhere.namespace}.`;
+  if (similar !== undefined && similar !== name) return ` Did you mean ${similar}?`;
+  return namespace === '' && here.length > 0 && here.length <= namedMax ? ` It has ${here.join(', ')}.` : '';
+}
+
+/** The cause for a reference to an object that is known to be absent. `effect` is such as `cannot start`. */
+export function absenceCause(effect: string, reference: Reference, cluster: ClusterView): Cause {
+  const { kind, namespace, name, field } = reference;
+  const place = namespace === '' ? 'The cluster' : `The namespace ${namespace}`;
+  return bad(
+    `${effect}: the ${kind} ${name} does not exist`,
+    `${place} has no ${kind} ${name}.${alternativeTo(reference, cluster)}`,
+    `Create the ${kind}${namespace === '' ? '' : ` in ${namespace}`}, or correct its name.`,
+    { field },
+  );
+}
+
+/** Returns a cause if the reference names an object that does not exist. */
+export function missingCause(effect: string, reference: Reference, cluster: ClusterView): Cause | undefined {
+  const { kind, namespace, name } = reference;
+  const id = kindIds[kind];
+  const isMissing = name !== '' && cluster.knows(id, namespace) && cluster.get(id, namespace, name) === undefined;
+  return isMissing ? absenceCause(effect, reference, cluster) : undefined;
+}

@@ -1,0 +1,83 @@
+import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
+import { ageText } from '../age.ts';
+import type { AnyObject } from '../object.ts';
+import { bad, warning } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { msSince, nameOf, someOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { nodeDownCause } from './pod-causes.ts';
+import { usersOf } from './volume-causes.ts';
+
+/** A deletion may take this long. A pod's time begins after its grace period. */
+export const deletionMsMax = 10_000;
+/** A longer grace period is worth a word. */
+const graceMsMax = 120_000;
+const effect = 'cannot be deleted';
+
+function podCause(pod: Pod, lateMs: number, cluster: ClusterView): Cause {
+  return (
+    nodeDownCause(pod, cluster) ??
+    bad('does not end', `It should have ended ${ageText(lateMs)} ago.`, `Check the kubelet on ${pod.spec?.nodeName}.`)
+  );
+}
+
+function finalizerCause(object: AnyObject, finalizers: readonly string[], cluster: ClusterView): Cause {
+  const more = { field: 'metadata.finalizers' };
+  if (finalizers.includes('kubernetes.io/pvc-protection')) {
+    return warning(
+      `${effect}: pods still use it`,
+      `It stays while pods mount it: ${someOf(usersOf(object as PersistentVolumeClaim, cluster)) || 'pods that have ended count too'}.`,
+      'Delete those pods, or their workload.',
+      more,
+    );
+  }
+  if (finalizers.includes('kubernetes.io/pv-protection'))
+    return warning(
+      `${effect}: a claim still uses it`,
+      'It stays while it is bound.',
+      'Delete its PersistentVolumeClaim.',
+      more,
+    );
+  if (finalizers.includes('foregroundDeletion'))
+    return warning(
+      'waits for the deletion of the objects that it owns',
+      'It was deleted in the foreground.',
+      'Look at those objects.',
+      { ...more, follows: [] },
+    );
+  const patch = `kubectl patch ${object.kind?.toLowerCase()} ${nameOf(object)} --type merge -p '{"metadata":{"finalizers":null}}'`;
+  return bad(
+    `${effect}: the finalizer ${someOf(finalizers)} keeps it`,
+    'It was deleted, but the controller of the finalizer has not removed it.',
+    `Check that controller. If it is gone, skip its clean-up: \`${patch}\`.`,
+    more,
+  );
+}
+
+/** Returns why a deleted object is still there; undefined while that is normal. */
+export function deletionCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0, finalizers = [] } = object.metadata ?? {};
+  const lateMs = msSince(deletionTimestamp, cluster);
+  const leftMs = Date.parse(deletionTimestamp ?? '') - cluster.nowMs;
+  if (leftMs > graceMsMax && deletionGracePeriodSeconds * 1000 - leftMs > deletionMsMax) {
+    return warning(
+      'takes long to end',
+      `It has not stopped yet, and may take another ${ageText(leftMs)}.`,
+      'Make the program end on SIGTERM, shorten its preStop hook, or lower terminationGracePeriodSeconds.',
+      { field: 'spec.terminationGracePeriodSeconds' },
+    );
+  }
+  if (lateMs < deletionMsMax) return undefined;
+  if (finalizers.length > 0) return finalizerCause(object, finalizers, cluster);
+  if (object.kind === 'Pod') return podCause(object as Pod, lateMs, cluster);
+  const reasons = (object.status?.conditions ?? []).filter(
+    ({ status, type }) => status === 'True' && type.startsWith('Namespace'),
+  );
+  const why = reasons.map(({ message }) => `${message}.`).join(' ') || `It was deleted ${ageText(lateMs)} ago.`;
+  return bad(
+    `${effect}: something in it remains`,
+    why,
+    'Remove the objects or the finalizers that remain, or repair the API that does not answer.',
+    { level: lateMs < graceMsMax ? 'wait' : 'bad' },
+  );
+}

@@ -1,0 +1,94 @@
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { isOfSimulatedRuntime } from '../../../base/simulated-runtime.ts';
+import { bad, causeByRules, lastEvent, warning } from './cause.ts';
+import type { Cause, Rule } from './cause.ts';
+import { firstCause, missingCause, namespaceOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+
+const loadAdvice = 'In Kuorum, `kuorum image load` adds an image from this machine.';
+
+const pullRules: readonly Rule[] = [
+  [
+    /InvalidImageName/,
+    'the name of its image is invalid',
+    'Correct the name. It has the form registry/name:tag, in small letters.',
+  ],
+  [
+    /ErrImageNeverPull/,
+    'its image is not on the node, and its pull policy is Never',
+    `Correct the name, or change imagePullPolicy. ${loadAdvice}`,
+  ],
+  [
+    /toomanyrequests|rate limit|\b429\b/i,
+    'the registry limits how often its image is pulled',
+    'Log in with imagePullSecrets, use a mirror, or wait.',
+  ],
+  [
+    /no match(ing manifest)? for|no image for/i,
+    "its image is not built for the node's platform",
+    'Build the image for this architecture.',
+  ],
+  [
+    /x509|certificate|HTTP response to HTTPS|wrong version number/i,
+    'the node does not trust the registry of its image',
+    "Give the nodes the registry's CA, or configure the registry as insecure.",
+  ],
+  [
+    /unauthori[sz]ed|denied|authentication|forbidden|\b40[13]\b/i,
+    'the registry refuses access to its image',
+    'Check the name, and name a Secret with the login in imagePullSecrets.',
+  ],
+  [
+    /no such host|timeout|timed out|refused|unreachable|offline|dial|ENOTFOUND|EAI_AGAIN|ENETUNREACH/i,
+    'its image is not on the node, and its registry does not answer',
+    `Check the image's name and tag, and whether nodes reach the registry. ${loadAdvice}`,
+  ],
+  [
+    /not found|manifest unknown|does not exist|\b404\b/i,
+    'its image does not exist',
+    'Correct the name or the tag, or push the image.',
+  ],
+  [/no space left/i, 'the node has no disk space for its image', 'Free disk space on the node.'],
+];
+
+export const imageReasons: ReadonlySet<string> = new Set([
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'InvalidImageName',
+  'ErrImageNeverPull',
+  'ImageInspectError',
+  'RegistryUnavailable',
+]);
+
+/** Returns why an image is not pulled. `status` is the reason and the message of the waiting container. */
+export function imageCause(pod: Pod, image: string, field: string, status: string, cluster: ClusterView): Cause {
+  const pull = cluster.events(pod).findLast(({ message }) => message.startsWith(`Failed to pull image "${image}"`));
+  const why = pull?.message ?? status;
+  // words in the image's name say nothing about the failure
+  const said = `${status} ${why}`.replaceAll(image, '');
+  const cause =
+    causeByRules(pullRules, 'cannot start: ', said) ??
+    bad('cannot start: its image cannot be pulled', why, `Check the name of the image. ${loadAdvice}`);
+  const login = firstCause(pod.spec?.imagePullSecrets, ({ name = '' }, i) =>
+    missingCause(
+      'cannot pull its image',
+      { kind: 'Secret', namespace: namespaceOf(pod), name, field: `spec.imagePullSecrets.${i}` },
+      cluster,
+    ),
+  );
+  if (login !== undefined && !/Invalid|Never/.test(status)) return { ...login, why: `${login.why} ${why}` };
+  return { ...cause, id: `image ${image}`, why, field };
+}
+
+/** Kuorum simulates pods with missing images until a registry has answered. They look ready, but their programs do not run. */
+export function simulationCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const event = lastEvent(cluster.events(pod), 'Simulated');
+  if (event === undefined || !isOfSimulatedRuntime(pod.status?.containerStatuses?.[0]?.containerID ?? ''))
+    return undefined;
+  return warning(
+    'is only simulated: its image is not on the node, and no registry answers',
+    event.message,
+    `Check the image's name and tag. ${loadAdvice}`,
+    { field: 'spec.containers' },
+  );
+}

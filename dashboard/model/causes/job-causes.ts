@@ -1,0 +1,100 @@
+import { nextTimeMs } from '../../../api/cron/next-time.ts';
+import { parseCronSchedule } from '../../../api/cron/schedule.ts';
+import { isTimeZone } from '../../../api/cron/time-zone.ts';
+import type { CronJob, Job } from '../../../api/types/batch-v1.ts';
+import { conditionOf } from '../object.ts';
+import type { AnyObject } from '../object.ts';
+import { bad, lastEvent, note, warning } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { namespaceOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { refusalCause, templateCause } from './workload-causes.ts';
+
+const suspended = note('is suspended', 'It starts no pods.', 'Set spec.suspend to false.', { field: 'spec.suspend' });
+const repeatAdvice = 'Delete the Job and create it again to repeat it.';
+
+/** True for a failed Job, or a failed pod of a Job, after which another try has succeeded. */
+export function isSuperseded(object: AnyObject, cluster: ClusterView): boolean {
+  const { kind, name = '' } = object.metadata?.ownerReferences?.[0] ?? {};
+  if (object.kind === 'Pod' && kind === 'Job') {
+    const job = cluster.get('jobs.batch', namespaceOf(object), name);
+    return job !== undefined && (conditionOf(job, 'Complete')?.status === 'True' || isSuperseded(job, cluster));
+  }
+  if (object.kind !== 'Job' || kind !== 'CronJob') return false;
+  const failed = conditionOf(object, 'Failed');
+  const success = cluster.get<CronJob>('cronjobs.batch', namespaceOf(object), name)?.status?.lastSuccessfulTime ?? '';
+  return failed?.status === 'True' && success > (object.metadata?.creationTimestamp ?? '');
+}
+
+export function jobCause(job: Job, cluster: ClusterView): Cause | undefined {
+  const object = job as AnyObject;
+  const { spec } = job;
+  const failed = conditionOf(object, 'Failed');
+  if (conditionOf(object, 'Complete')?.status === 'True') return undefined;
+  if (failed?.status === 'True' && failed.reason === 'DeadlineExceeded') {
+    return bad(
+      `has failed: it took longer than ${spec?.activeDeadlineSeconds} s`,
+      failed.message ?? '',
+      `Raise activeDeadlineSeconds, or find out why it is slow. ${repeatAdvice}`,
+      { field: 'spec.activeDeadlineSeconds' },
+    );
+  }
+  if (failed?.status === 'True') {
+    const advice = `With restartPolicy: Never, its failed pods and their logs stay. ${repeatAdvice}`;
+    return bad('has failed, because its pods kept failing', failed.message ?? '', advice, {
+      field: 'spec.backoffLimit',
+      follows: [],
+    });
+  }
+  if (spec?.suspend === true) return suspended;
+  if (spec?.parallelism === 0)
+    return warning('starts no pods: its parallelism is 0', 'The Job is paused.', 'Raise spec.parallelism.', {
+      field: 'spec.parallelism',
+    });
+  if (spec?.managedBy && spec.managedBy !== 'kubernetes.io/job-controller' && !job.status?.startTime) {
+    return warning(
+      `waits for the controller ${spec.managedBy}`,
+      'Kubernetes leaves this Job to that controller.',
+      'Install the controller, or create the Job without managedBy.',
+      { field: 'spec.managedBy' },
+    );
+  }
+  return refusalCause(object, cluster);
+}
+
+export function cronJobCause(cronJob: CronJob, cluster: ClusterView): Cause | undefined {
+  const { schedule = '', suspend, jobTemplate } = cronJob.spec ?? {};
+  const template = 'spec.jobTemplate.spec.template';
+  if (suspend === true) return suspended;
+  const parsed = parseCronSchedule(schedule, isTimeZone);
+  if (typeof parsed === 'string' || nextTimeMs(parsed, cluster.nowMs, 'UTC') === undefined) {
+    return bad(
+      'never runs: its schedule names no real date',
+      `"${schedule}" is never due.`,
+      'Correct the schedule: minute, hour, day of the month, month, weekday.',
+      { field: 'spec.schedule' },
+    );
+  }
+  const last = lastEvent(
+    cluster.events(cronJob),
+    'JobAlreadyActive',
+    'MissSchedule',
+    'UnknownTimeZone',
+    'SuccessfulCreate',
+    'SawCompletedJob',
+  );
+  if (last?.reason === 'JobAlreadyActive') {
+    return warning(
+      'skips runs, because its last Job has not ended',
+      last.message,
+      'Find out why the Job does not end, or limit it with activeDeadlineSeconds.',
+      { field: 'spec.concurrencyPolicy', follows: [] },
+    );
+  }
+  if (last?.isWarning === true)
+    return warning('misses its runs', last.message, 'Check startingDeadlineSeconds and timeZone.', { field: 'spec' });
+  return (
+    refusalCause(cronJob as AnyObject, cluster, template) ??
+    templateCause(cronJob, jobTemplate?.spec?.template.spec, template, cluster)
+  );
+}

@@ -1,0 +1,110 @@
+import { everything, matcherOfSelector } from '../../../api/meta/labels.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
+import { note, warning } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { firstCause, listOf, nameOf, namespaceOf, someOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+
+export const policyKind = 'networkpolicies.networking.k8s.io';
+
+/** A port of a pod. */
+export interface PodPort {
+  readonly number: number;
+  readonly name: string | undefined;
+  readonly protocol: string;
+}
+
+/** Returns the policies that restrict a pod's traffic in one direction. */
+export const policiesOf = (pod: Pod, direction: 'Ingress' | 'Egress', cluster: ClusterView): NetworkPolicy[] =>
+  listOf<NetworkPolicy>(cluster, policyKind, namespaceOf(pod)).filter(
+    ({ spec }) =>
+      spec?.policyTypes?.includes(direction) && matcherOfSelector(spec.podSelector ?? {}).matches(pod.metadata?.labels),
+  );
+
+const allows = (ports: readonly NetworkPolicyPort[] = [], { number, name, protocol }: PodPort): boolean =>
+  ports.length === 0 ||
+  ports.some(({ port, endPort, protocol: allowed = 'TCP' }) => {
+    if (allowed !== protocol) return false;
+    return typeof port === 'number'
+      ? port <= number && number <= (endPort ?? port)
+      : port === undefined || port === name;
+  });
+
+/** False if the peer certainly selects no pod. */
+function mayExist(
+  { ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer,
+  own: string,
+  cluster: ClusterView,
+): boolean {
+  if (ipBlock !== undefined || !cluster.knows('pods', '') || !cluster.knows('namespaces', '')) return true;
+  const inNamespace = matcherOfSelector(namespaceSelector);
+  const namespaces = namespaceSelector
+    ? listOf(cluster, 'namespaces')
+        .filter(({ metadata }) => inNamespace.matches(metadata?.labels))
+        .map(nameOf)
+    : [own];
+  const selector = podSelector ? matcherOfSelector(podSelector) : everything;
+  return namespaces.some((namespace) => selector.empty || cluster.pods(namespace, selector).length > 0);
+}
+
+/** Returns why policies let no client reach a port of a pod. */
+export function blockedCause(pod: Pod, port: PodPort, cluster: ClusterView): Cause | undefined {
+  const policies = policiesOf(pod, 'Ingress', cluster);
+  if (policies.length === 0) return undefined;
+  const rules = policies.flatMap(({ spec }) => spec?.ingress ?? []);
+  const open = rules.filter(({ ports }) => allows(ports, port));
+  if (open.some(({ from = [] }) => from.length === 0 || from.some((peer) => mayExist(peer, namespaceOf(pod), cluster))))
+    return undefined;
+  const what = `is blocked by the NetworkPolicy ${someOf(policies.map(nameOf))}`;
+  if (rules.length === 0)
+    return warning(
+      what,
+      'The policy selects its pods and allows no traffic to them.',
+      'Add an ingress rule for the clients.',
+    );
+  if (open.length === 0)
+    return warning(
+      what,
+      `No rule allows port ${port.number} of its pods.`,
+      "Allow the pods' port in the policy. Policies do not see the port of the Service.",
+    );
+  return warning(
+    what,
+    'The rules allow only clients that do not exist: their selectors match no pod.',
+    'Correct the labels in `from`. Clients in other namespaces need a namespaceSelector.',
+  );
+}
+
+const dnsPort: PodPort = { number: 53, name: 'dns', protocol: 'UDP' };
+
+function dnsCause(pod: Pod, policy: NetworkPolicy, cluster: ClusterView): Cause | undefined {
+  const policies = policiesOf(pod, 'Egress', cluster);
+  // the first one speaks for all
+  if (nameOf(policies[0] ?? {}) !== nameOf(policy) || pod.spec?.hostNetwork === true) return undefined;
+  const rules = policies.flatMap(({ spec }) => spec?.egress ?? []);
+  const leavesNamespace = ({ ipBlock, namespaceSelector }: NetworkPolicyPeer): boolean =>
+    Boolean(ipBlock ?? namespaceSelector) || namespaceOf(pod) === 'kube-system';
+  if (rules.some(({ ports, to = [] }) => allows(ports, dnsPort) && (to.length === 0 || to.some(leavesNamespace))))
+    return undefined;
+  const why =
+    rules.length === 0
+      ? 'It allows these pods no outgoing traffic at all.'
+      : 'No egress rule allows UDP port 53, so these pods cannot resolve names.';
+  return warning(
+    `blocks DNS for ${cluster.rootOf(pod).name}`,
+    why,
+    'Add an egress rule for port 53, UDP and TCP, to the namespace kube-system.',
+    { field: 'spec.egress' },
+  );
+}
+
+export function policyCause(policy: NetworkPolicy, cluster: ClusterView): Cause | undefined {
+  const selector = matcherOfSelector(policy.spec?.podSelector ?? {});
+  const pods = cluster.pods(namespaceOf(policy), selector);
+  if (pods.length > 0 || selector.empty || !cluster.knows('pods', namespaceOf(policy)))
+    return firstCause(pods, (pod) => dnsCause(pod, policy, cluster));
+  return note('applies to no pod', `No pod in its namespace has ${selector.toString()}.`, 'Correct the podSelector.', {
+    field: 'spec.podSelector',
+  });
+}

@@ -1,0 +1,207 @@
+import t from 'tap';
+import { ago, eventOf, objectOf, ownedBy, problemsIn } from '../../testing/problems-in.ts';
+import type { AnyObject } from '../object.ts';
+import { logHint } from './log-hint.ts';
+
+const condition = (type: string, status: string, more = {}) => ({ conditions: [{ type, status, ...more }] });
+const labels = { app: 'web' };
+const main = { name: 'main', ports: [{ containerPort: 8080, protocol: 'TCP' }] };
+const ready = {
+  phase: 'Running',
+  containerStatuses: [{ name: 'main', ready: true, restartCount: 0, state: { running: {} } }],
+};
+const pod = (name = 'web', container = {}, metadata = {}) =>
+  objectOf('v1/Pod', name, {
+    metadata: { labels, ...metadata },
+    spec: { containers: [{ ...main, ...container }] },
+    status: ready,
+  });
+const service = (port = {}, spec = {}) =>
+  objectOf('v1/Service', 'web', {
+    spec: { selector: labels, ports: [{ port: 80, targetPort: 8080, protocol: 'TCP', ...port }], ...spec },
+  });
+const policy = (spec: object) =>
+  objectOf('networking.k8s.io/v1/NetworkPolicy', 'fence', { spec: { podSelector: {}, ...spec } });
+const ingress = (spec: object) => objectOf('networking.k8s.io/v1/Ingress', 'web', { spec });
+const node = (spec = {}, status = 'True') =>
+  objectOf('v1/Node', 'node-1', { spec, status: condition('Ready', status) });
+const pending = (message: string) =>
+  objectOf('v1/Pod', 'web', {
+    spec: { containers: [main] },
+    status: { phase: 'Pending', ...condition('PodScheduled', 'False', { message }) },
+  });
+const claim = (metadata = {}) =>
+  objectOf('v1/PersistentVolumeClaim', 'data', {
+    metadata,
+    spec: { storageClassName: 'slow' },
+    status: { phase: 'Pending' },
+  });
+const storageClass = (volumeBindingMode: string) =>
+  objectOf('storage.k8s.io/v1/StorageClass', 'slow', { provisioner: 'disks.example.com', volumeBindingMode });
+const deployment = (spec: object, podSpec = {}) =>
+  objectOf('apps/v1/Deployment', 'web', {
+    spec: { template: { metadata: { labels }, spec: { containers: [main], ...podSpec } }, ...spec },
+    status: { readyReplicas: 1, updatedReplicas: 1 },
+  });
+const cronJob = (spec: object, status = {}) =>
+  objectOf('batch/v1/CronJob', 'backup', { spec: { schedule: '0 3 * * *', ...spec }, status });
+const failedJob = objectOf('batch/v1/Job', 'backup-1', {
+  metadata: ownedBy('CronJob', 'backup'),
+  status: condition('Failed', 'True'),
+});
+
+/** The objects, and the problems as `level subject what`. */
+const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]]>> = {
+  'a Service with a ready pod': [[service(), pod()]],
+  'a target port that only the arguments name': [
+    [service({ targetPort: 9090 }), pod('web', { args: ['--listen=:9090'] })],
+  ],
+  'a target port of a pod that declares none': [[service({ targetPort: 9090 }), pod('web', { ports: [] })]],
+  'another protocol': [
+    [service({ protocol: 'UDP' }), pod()],
+    'wait web sends to port 8080/UDP, which its pods do not declare',
+  ],
+  'a selector that is too wide': [
+    [service(), pod(), pod('db', { ports: [{ containerPort: 5432 }] })],
+    'wait web also selects the pods of db, which lack its port',
+  ],
+  'a Service of a Deployment without replicas': [
+    [service(), deployment({ replicas: 0 })],
+    'wait web has no endpoints: the Deployment web is scaled to 0',
+  ],
+  'a Service without a selector': [
+    [service({}, { selector: undefined })],
+    'wait web has no endpoints: it has no selector',
+  ],
+  'an ExternalName in the cluster': [
+    [service({}, { externalName: 'db.data.svc.cluster.local' })],
+    'bad web does not resolve: the Service db does not exist',
+  ],
+  'a LoadBalancer without an address': [
+    [service({}, { type: 'LoadBalancer' }), pod()],
+    'wait web has no external address',
+  ],
+  "a policy with the pods' port": [
+    [service(), pod(), policy({ policyTypes: ['Ingress'], ingress: [{ ports: [{ port: 8080 }] }] })],
+  ],
+  "a policy with the Service's port": [
+    [service(), pod(), policy({ policyTypes: ['Ingress'], ingress: [{ ports: [{ port: 80 }] }] })],
+    'wait web is blocked by the NetworkPolicy fence',
+  ],
+  'a policy for clients that do not exist': [
+    [
+      service(),
+      pod(),
+      policy({ policyTypes: ['Ingress'], ingress: [{ from: [{ podSelector: { matchLabels: { app: 'x' } } }] }] }),
+    ],
+    'wait web is blocked by the NetworkPolicy fence',
+  ],
+  'egress without DNS': [
+    [pod(), policy({ policyTypes: ['Egress'], egress: [{ ports: [{ port: 53 }] }] })],
+    'wait fence blocks DNS for web',
+  ],
+  'egress with DNS': [
+    [
+      pod(),
+      policy({
+        policyTypes: ['Egress'],
+        egress: [{ to: [{ namespaceSelector: {} }], ports: [{ port: 53, protocol: 'UDP' }] }],
+      }),
+    ],
+  ],
+  'an Ingress to the port of the pods': [
+    [service(), pod(), ingress({ defaultBackend: { service: { name: 'web', port: { number: 8080 } } } })],
+    'bad web cannot route requests: the Service web has no port 8080',
+  ],
+  'an Ingress of another class': [
+    [ingress({ ingressClassName: 'nginx' }), objectOf('networking.k8s.io/v1/IngressClass', 'traefik')],
+    'bad web has no controller: the IngressClass nginx does not exist',
+  ],
+  'a route without its Gateway': [
+    [objectOf('gateway.networking.k8s.io/v1/HTTPRoute', 'web', { spec: { parentRefs: [{ name: 'edge' }] } })],
+    'bad web cannot route requests: the Gateway edge does not exist',
+  ],
+  'a taint': [
+    [node({ taints: [{ key: 'gpu', effect: 'NoSchedule' }] }), pending('1 node(s) had untolerated taint(s)')],
+    'bad web cannot start: it does not tolerate the taint gpu:NoSchedule',
+  ],
+  'a node that is down, with a pod that waits for it': [
+    [
+      node({ taints: [{ key: 'node.kubernetes.io/unreachable', effect: 'NoSchedule' }] }, 'Unknown'),
+      pending('1 node(s) had untolerated taint(s)'),
+    ],
+    'bad node-1 does not answer',
+  ],
+  'a host port': [
+    [node(), pending("1 node(s) didn't have free ports for the requested pod ports")],
+    'bad web cannot start: its host port is in use on each node',
+  ],
+  'a cordoned node': [[node({ unschedulable: true })], 'good node-1 is cordoned'],
+  'a claim that waits for its first pod': [[claim(), storageClass('WaitForFirstConsumer')]],
+  'a provisioner that is not installed': [
+    [claim(), storageClass('Immediate')],
+    'bad data gets no volume: it waits for the provisioner disks.example.com',
+  ],
+  'a deleted claim in use': [
+    [claim({ deletionTimestamp: ago(60), finalizers: ['kubernetes.io/pvc-protection'] })],
+    'wait data cannot be deleted: pods still use it',
+  ],
+  'a pod within its grace period': [[pod('web', {}, { deletionTimestamp: ago(-20), deletionGracePeriodSeconds: 30 })]],
+  'a Secret that was deleted under running pods': [
+    [deployment({}, { volumes: [{ secret: { secretName: 'keys' } }] })],
+    'wait web cannot start its next pod: the Secret keys does not exist',
+  ],
+  'an optional Secret': [[deployment({}, { volumes: [{ secret: { secretName: 'keys', optional: true } }] })]],
+  'a schedule without a date': [
+    [cronJob({ schedule: '0 0 30 2 *' })],
+    'bad backup never runs: its schedule names no real date',
+  ],
+  'a suspended CronJob': [[cronJob({ suspend: true })], 'good backup is suspended'],
+  'a failed last run': [[cronJob({}), failedJob], 'bad backup has failed, because its pods kept failing'],
+  'a failed run before a successful one': [[cronJob({}, { lastSuccessfulTime: ago(60) }), failedJob]],
+  'a run that blocks the next': [
+    [cronJob({}), eventOf('CronJob/backup', 'JobAlreadyActive', '', 'Normal')],
+    'wait backup skips runs, because its last Job has not ended',
+  ],
+  'a binding without its Role': [
+    [objectOf('rbac.authorization.k8s.io/v1/RoleBinding', 'read', { roleRef: { kind: 'Role', name: 'reader' } })],
+    'wait read grants nothing: the Role reader does not exist',
+  ],
+  'an APIService without its server': [
+    [
+      objectOf('apiregistration.k8s.io/v1/APIService', 'v1.x', {
+        spec: { service: { namespace: 'shop', name: 'x' } },
+        status: condition('Available', 'False'),
+      }),
+    ],
+    'bad v1.x is not available: the Service x does not exist',
+  ],
+  'a custom resource that reports a failure': [
+    [
+      objectOf('example.com/v1/Shop', 'one', {
+        status: condition('Degraded', 'True', { reason: 'NoLicense', message: 'expired' }),
+      }),
+    ],
+    'bad one reports a failure: NoLicense',
+  ],
+  'a custom resource with an odd status': [
+    [objectOf('example.com/v1/Shop', 'one', { status: { conditions: [null, 'x'] } })],
+  ],
+};
+
+void t.test('causeOf names what is wrong between objects, and nothing else', async (t) => {
+  for (const [name, [objects, ...wanted]] of Object.entries(cases)) {
+    t.strictSame(
+      (await problemsIn(objects)).map(({ cause, subject }) => `${cause.level} ${subject.name} ${cause.what}`),
+      wanted,
+      name,
+    );
+  }
+});
+
+void t.test('logHint explains the last line that names a common failure', (t) => {
+  const denied = 'pods is forbidden: User "system:serviceaccount:shop:web" cannot list resource "pods"';
+  t.match(logHint(['connection refused', denied, 'bye']), /The ServiceAccount web may not list pods\./);
+  t.equal(logHint(['listening on 8080']), undefined);
+  t.end();
+});

@@ -1,0 +1,57 @@
+import type { Container } from '../../../api/types/core-v1.ts';
+import { bad } from './cause.ts';
+import type { Cause, EventNote } from './cause.ts';
+
+export type ProbeKind = 'liveness' | 'readiness' | 'startup';
+
+const effects: Readonly<Record<ProbeKind, string>> = {
+  liveness: 'is restarted again and again, because it fails its liveness probe',
+  readiness: 'runs, but is not ready, because it fails its readiness probe',
+  startup: 'does not finish its start, because it fails its startup probe',
+};
+
+const slowAdvice: Readonly<Record<ProbeKind, string>> = {
+  liveness: 'If the program only starts slowly, add a startupProbe.',
+  readiness: 'It gets no requests until the probe succeeds.',
+  startup: 'If the program only starts slowly, raise failureThreshold.',
+};
+
+function adviceFor(container: Container, kind: ProbeKind, message: string): string {
+  const { httpGet, tcpSocket, grpc, exec, timeoutSeconds = 1 } = container[`${kind}Probe`] ?? {};
+  const port = (httpGet ?? tcpSocket ?? grpc)?.port;
+  const ports = container.ports ?? [];
+  const isDeclared = ports.some(({ name, containerPort }) => port === name || port === containerPort);
+  const status = Number(/statuscode: (\d+)/.exec(message)?.[1]);
+  if (status === 404) return `The program does not serve ${httpGet?.path ?? '/'}. Correct the probe's path.`;
+  if (status === 401 || status === 403) return 'The path needs a login. Probe a path that is open.';
+  if (status > 0) return `The program answers ${status}. Its log may say why.`;
+  if (/HTTP response to HTTPS|wrong version number|malformed HTTP/i.test(message))
+    return "Correct the probe's scheme: HTTP or HTTPS.";
+  if (/timeout|timed out|deadline exceeded/i.test(message))
+    return `The probe gets no answer within ${timeoutSeconds} s. Raise timeoutSeconds, or find out why the program is slow.`;
+  if (exec !== undefined)
+    return `Run \`${exec.command?.join(' ')}\` in the container to see why it fails, or correct the command.`;
+  if (!isDeclared && typeof port === 'string')
+    return `The container has no port named ${port}. Correct the probe's port.`;
+  if (!isDeclared && ports.length > 0)
+    return `The probe asks port ${port}, but the container declares ${ports.map((each) => each.containerPort).join(', ')}. Correct the probe's port.`;
+  return `Check that the program listens on port ${port}, and not only on 127.0.0.1.`;
+}
+
+/** Returns a cause if the container has such a probe, and an event says that it has failed. */
+export function probeCause(
+  container: Container,
+  path: string,
+  kind: ProbeKind,
+  events: readonly EventNote[],
+): Cause | undefined {
+  const event = events.findLast(
+    ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
+  );
+  if (event === undefined || container[`${kind}Probe`] === undefined) return undefined;
+  return bad(effects[kind], event.message, `${adviceFor(container, kind, event.message)} ${slowAdvice[kind]}`, {
+    id: `${kind} ${container.name}`,
+    field: `${path}.${kind}Probe`,
+    log: { container: container.name, previous: false },
+  });
+}

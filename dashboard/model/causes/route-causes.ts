@@ -1,0 +1,149 @@
+import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.ts';
+import type { AnyObject, Condition } from '../object.ts';
+import { bad, warning } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { backendCause } from './service-causes.ts';
+
+const effect = 'cannot route requests';
+
+export interface IngressRoute {
+  /** `shop.example.com/cart`; `*` stands for all hosts */
+  readonly address: string;
+  readonly backend: IngressBackend;
+  readonly field: string;
+}
+
+export const routesOf = ({ spec }: Ingress): IngressRoute[] => [
+  ...(spec?.rules ?? []).flatMap(({ host = '*', http }, i) =>
+    (http?.paths ?? []).map(({ path = '/', backend }, k) => ({
+      address: host + path,
+      backend,
+      field: `spec.rules.${i}.http.paths.${k}.backend`,
+    })),
+  ),
+  ...(spec?.defaultBackend
+    ? [{ address: 'other requests', backend: spec.defaultBackend, field: 'spec.defaultBackend' }]
+    : []),
+];
+
+/** Prefers a fault of the object itself to a symptom. */
+const worstOf = (causes: readonly (Cause | undefined)[]): Cause | undefined =>
+  causes.find((cause) => cause !== undefined && cause.follows === undefined && cause.level !== 'good') ??
+  causes.find((cause) => cause !== undefined);
+
+function rivalCause(ingress: Ingress, cluster: ClusterView): Cause | undefined {
+  const isCanary = ({ metadata }: Ingress): boolean =>
+    Object.keys(metadata?.annotations ?? {}).some((key) => key.endsWith('/canary'));
+  const older = listOf<Ingress>(cluster, 'ingresses.networking.k8s.io', namespaceOf(ingress)).filter((other) => {
+    const order = (each: Ingress): string => `${each.metadata?.creationTimestamp} ${nameOf(each)}`;
+    return (
+      order(other) < order(ingress) &&
+      other.spec?.ingressClassName === ingress.spec?.ingressClassName &&
+      !isCanary(other) &&
+      !isCanary(ingress)
+    );
+  });
+  return firstCause(routesOf(ingress), ({ address, field }) => {
+    // rules for all hosts are often meant as a fallback
+    const rival = older.find(
+      (other) => /^\w.*\//.test(address) && routesOf(other).some((route) => route.address === address),
+    );
+    return (
+      rival &&
+      warning(
+        `shares ${address} with the Ingress ${nameOf(rival)}`,
+        'Only one of them gets the requests.',
+        'Change the host or the path of one.',
+        { field },
+      )
+    );
+  });
+}
+
+export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | undefined {
+  const namespace = namespaceOf(ingress);
+  const { ingressClassName = '', tls = [] } = ingress.spec ?? {};
+  const backends = routesOf(ingress).map(({ backend: { service }, field }) =>
+    // AWS's controller names its own actions like this
+    service && service.port?.name !== 'use-annotation'
+      ? backendCause(
+          effect,
+          { namespace, name: service.name, port: service.port?.number ?? service.port?.name, field },
+          cluster,
+        )
+      : undefined,
+  );
+  const secrets = tls.map(({ secretName: name = '' }, i) =>
+    missingCause('has no TLS certificate', { kind: 'Secret', namespace, name, field: `spec.tls.${i}` }, cluster),
+  );
+  const noClass = missingCause(
+    'has no controller',
+    { kind: 'IngressClass', namespace: '', name: ingressClassName, field: 'spec.ingressClassName' },
+    cluster,
+  );
+  // Kuorum serves Ingresses without any controller
+  const mayWork =
+    cluster.links(kindIds.IngressClass, '').length === 0 || Boolean(ingress.status?.loadBalancer?.ingress?.length);
+  return worstOf([
+    ...backends,
+    ...secrets,
+    rivalCause(ingress, cluster),
+    noClass && mayWork ? { ...noClass, level: 'good' } : noClass,
+  ]);
+}
+
+interface GatewayRef {
+  readonly kind?: string;
+  readonly namespace?: string;
+  readonly name: string;
+  readonly port?: number;
+}
+
+/** The fields of Gateways and of routes that matter here. */
+interface GatewayObject {
+  readonly spec?: {
+    readonly gatewayClassName?: string;
+    readonly parentRefs?: readonly GatewayRef[];
+    readonly rules?: readonly { readonly backendRefs?: readonly GatewayRef[] }[];
+  };
+  readonly status?: Partial<Record<'parents' | 'listeners', readonly { readonly conditions?: readonly Condition[] }[]>>;
+}
+
+/** For the kinds of the Gateway API. */
+export function gatewayCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
+  const { spec = {}, status = {} } = object as GatewayObject;
+  const own = namespaceOf(object);
+  const parents = (spec.parentRefs ?? []).map(({ kind = 'Gateway', namespace = own, name }, i) =>
+    kind === 'Gateway'
+      ? missingCause(effect, { kind, namespace, name, field: `spec.parentRefs.${i}` }, cluster)
+      : undefined,
+  );
+  const backends = (spec.rules ?? []).flatMap(({ backendRefs = [] }, i) =>
+    backendRefs.map(({ kind = 'Service', namespace = own, name, port }, k) =>
+      kind === 'Service'
+        ? backendCause(effect, { namespace, name, port, field: `spec.rules.${i}.backendRefs.${k}` }, cluster)
+        : undefined,
+    ),
+  );
+  const noClass = missingCause(
+    'has no controller',
+    { kind: 'GatewayClass', namespace: '', name: spec.gatewayClassName ?? '', field: 'spec.gatewayClassName' },
+    cluster,
+  );
+  const refusal = (status.parents ?? status.listeners ?? [])
+    .flatMap(({ conditions = [] }) => conditions)
+    .find(({ type, status: value }) => /^(Accepted|ResolvedRefs)$/.test(type) && value === 'False');
+  return worstOf([
+    noClass,
+    ...parents,
+    ...backends,
+    refusal &&
+      bad(
+        `is refused by its controller (${refusal.reason})`,
+        refusal.message ?? '',
+        "Correct what the message names. A reference to another namespace needs a ReferenceGrant, or the Gateway's allowedRoutes.",
+      ),
+  ]);
+}

@@ -1,0 +1,134 @@
+import { matcherOfSelector } from '../../../api/meta/labels.ts';
+import type { Deployment } from '../../../api/types/apps-v1.ts';
+import type { HorizontalPodAutoscaler } from '../../../api/types/autoscaling-v2.ts';
+import type { PodDisruptionBudget } from '../../../api/types/policy-v1.ts';
+import { briefOf } from '../brief.ts';
+import { conditionOf } from '../object.ts';
+import type { AnyObject } from '../object.ts';
+import { bad, causeByRules, note, warning } from './cause.ts';
+import type { Cause, Rule } from './cause.ts';
+import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { nearMiss, workloadsOf } from './service-causes.ts';
+
+const effect = 'cannot scale';
+const scalableKinds = ['Deployment', 'StatefulSet', 'ReplicaSet', 'ReplicationController'] as const;
+
+/** For `reason: message` of a condition. */
+const scalingRules: readonly Rule[] = [
+  [
+    /^FailedGetScale/,
+    'it cannot read its target',
+    'Correct the apiVersion, kind and name in scaleTargetRef. DaemonSets and Jobs cannot be scaled.',
+    'spec.scaleTargetRef',
+  ],
+  [
+    /^AmbiguousSelector/,
+    'another autoscaler controls the same pods',
+    'Keep one autoscaler, with all the metrics.',
+    'spec.scaleTargetRef',
+  ],
+  [
+    /^FailedGet(Container)?ResourceMetric/,
+    'it gets no metrics of its pods',
+    'New pods need a minute. Otherwise check `kubectl top pods` and the metrics server.',
+    'spec.metrics',
+  ],
+  [
+    /^FailedGet\w+Metric/,
+    'it does not get its custom or external metric',
+    "Install an adapter that serves the metric, or correct the metric's name.",
+    'spec.metrics',
+  ],
+];
+
+function requestCause({ spec }: HorizontalPodAutoscaler, target: Deployment | undefined): Cause | undefined {
+  const pod = target?.spec?.template?.spec;
+  return firstCause(spec?.metrics, ({ resource }) => {
+    if (resource?.target.type !== 'Utilization' || pod?.resources !== undefined) return undefined;
+    const lacking = pod?.containers.find(
+      ({ resources }) => (resources?.requests?.[resource.name] ?? resources?.limits?.[resource.name]) === undefined,
+    );
+    return (
+      lacking &&
+      bad(
+        `${effect}: the container ${lacking.name} has no ${resource.name} request`,
+        'Utilization is a percentage of the request.',
+        `Set resources.requests.${resource.name} in each container of ${spec?.scaleTargetRef.name}.`,
+        { field: 'spec.metrics' },
+      )
+    );
+  });
+}
+
+export function autoscalerCause(autoscaler: HorizontalPodAutoscaler, cluster: ClusterView): Cause | undefined {
+  const { scaleTargetRef, maxReplicas } = autoscaler.spec ?? {};
+  const [namespace, name] = [namespaceOf(autoscaler), scaleTargetRef?.name ?? ''];
+  const kind = scalableKinds.find((each) => each === scaleTargetRef?.kind && !scaleTargetRef.apiVersion?.includes('.'));
+  const missing = kind && missingCause(effect, { kind, namespace, name, field: 'spec.scaleTargetRef' }, cluster);
+  if (missing) return missing;
+  const target = kind && cluster.get(kindIds[kind], namespace, name);
+  const [able, active, limited] = ['AbleToScale', 'ScalingActive', 'ScalingLimited'].map((type) =>
+    conditionOf(autoscaler as AnyObject, type),
+  );
+  if (active?.reason === 'ScalingDisabled')
+    return note('is off, because its target is scaled to 0', active.message ?? '', `Scale ${name} up.`);
+  // a LimitRange may give the pods the requests that their template lacks
+  const noRequest = active?.status === 'False' ? requestCause(autoscaler, target as Deployment | undefined) : undefined;
+  const failed = [able, active].find((condition) => condition?.status === 'False');
+  if (failed !== undefined) {
+    const cause = noRequest ?? causeByRules(scalingRules, `${effect}: `, `${failed.reason}: ${failed.message}`);
+    return cause?.what.includes('no metrics') && target ? { ...cause, level: 'wait', follows: [uidOf(target)] } : cause;
+  }
+  if (limited?.status !== 'True' || limited.reason !== 'TooManyReplicas') return undefined;
+  return warning(
+    `wants more than its maximum of ${maxReplicas} pods`,
+    limited.message ?? '',
+    'Raise maxReplicas, or find out why the load is high.',
+    { field: 'spec.maxReplicas' },
+  );
+}
+
+export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): Cause | undefined {
+  const { spec, status } = budget;
+  const namespace = namespaceOf(budget);
+  if (!cluster.knows('pods', namespace)) return undefined;
+  const selector = matcherOfSelector(spec?.selector);
+  const pods = cluster.pods(namespace, selector);
+  if (pods.length === 0) {
+    if (workloadsOf(selector, namespace, cluster).length > 0) return undefined;
+    return warning(
+      'protects nothing: its selector matches no pod',
+      nearMiss(selector, namespace, cluster),
+      'Correct the selector.',
+      { field: 'spec.selector' },
+    );
+  }
+  const rival = listOf<PodDisruptionBudget>(cluster, 'poddisruptionbudgets.policy', namespace).find(
+    (other) =>
+      nameOf(other) < nameOf(budget) &&
+      pods.some(({ metadata }) => matcherOfSelector(other.spec?.selector).matches(metadata?.labels)),
+  );
+  if (rival !== undefined)
+    return warning(
+      `blocks node drains: the budget ${nameOf(rival)} selects the same pods`,
+      'A pod with two budgets cannot be evicted.',
+      'Keep one budget for these pods.',
+      { field: 'spec.selector' },
+    );
+  if (status?.disruptionsAllowed !== 0 || status.observedGeneration === undefined) return undefined;
+  const { currentHealthy = 0, desiredHealthy = 0, expectedPods = 0 } = status;
+  const field = spec?.minAvailable === undefined ? 'maxUnavailable' : 'minAvailable';
+  const failure = conditionOf(budget as AnyObject, 'DisruptionAllowed');
+  const why =
+    failure?.reason === 'SyncFailed'
+      ? (failure.message ?? '')
+      : `It demands ${desiredHealthy} healthy pods, and ${currentHealthy} of ${expectedPods} are healthy.`;
+  const unwell = pods.filter((pod) => briefOf(pod as AnyObject).level !== 'good').map(uidOf);
+  return warning(
+    'blocks node drains: it allows no eviction',
+    why,
+    `${field === 'minAvailable' ? 'Lower' : 'Raise'} ${field}, or run more replicas.`,
+    { field: `spec.${field}`, ...(desiredHealthy < expectedPods && { follows: unwell }) },
+  );
+}

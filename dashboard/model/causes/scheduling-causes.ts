@@ -1,0 +1,231 @@
+import { nodeSelectionOf } from '../../../api/pods/node-selection.ts';
+import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
+import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
+import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import { conditionOf } from '../object.ts';
+import type { AnyObject } from '../object.ts';
+import { bad, causeByRules, warning } from './cause.ts';
+import type { Cause, Rule } from './cause.ts';
+import { listOf, missingCause, msSince, nameOf, someOf, uidOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+
+/** A scheduler that runs answers within this time. */
+const answerMsMax = 10_000;
+const effect = 'cannot start: ';
+
+/** `2 Insufficient cpu` → `2 have too little free cpu`. Unknown reasons stay in Kubernetes' words. */
+const refusalWords: readonly (readonly [RegExp, string])[] = [
+  [/^Insufficient (.+)$/, 'too little free $1'],
+  [/^Too many pods$/, 'no place for another pod'],
+  [/^node\(s\) had untolerated taint\(?s?\)?:? ?(.*)$/, 'a taint that the pod does not tolerate $1'],
+  [/^node\(s\) didn't match Pod's node affinity\/selector$/, 'not the labels that the pod wants'],
+  [/^node\(s\) were unschedulable$/, 'been closed for new pods (cordoned)'],
+  [/^node\(s\) didn't have free ports for the requested pod ports$/, 'the wanted port in use'],
+  [/^node\(s\) didn't match pod anti-affinity rules$/, 'a pod that this one avoids'],
+  [/^node\(s\) didn't match pod affinity rules$/, 'no pod that this one wants to be near'],
+  [/^node\(s\) didn't match pod topology spread constraints.*$/, 'more of these pods than others'],
+];
+
+export function refusalText(reason: string): string {
+  for (const [pattern, text] of refusalWords) {
+    if (pattern.test(reason)) return reason.replace(pattern, text).trim();
+  }
+  return reason;
+}
+
+/** The scheduler's last filters come first: a node that fails one of them has passed the others, so it is the closest to fitting. */
+const lateRules: readonly Rule[] = [
+  [
+    /cannot allocate all claims|resourceclaim|device class/i,
+    'no node has the devices that it claims',
+    'Check its ResourceClaim, the DeviceClass, and that the driver publishes ResourceSlices.',
+    'spec.resourceClaims',
+  ],
+  [
+    /existing pods anti-affinity/,
+    'other pods do not allow it on their nodes',
+    'Relax the podAntiAffinity of those pods, or add a node.',
+  ],
+  [
+    /pod anti-affinity/,
+    'each node has a pod that its anti-affinity avoids',
+    'Make the podAntiAffinity preferred, run fewer replicas, or add a node. A rollout needs a spare node, or maxUnavailable: 1.',
+    'spec.affinity.podAntiAffinity',
+  ],
+  [
+    /pod affinity/,
+    'no node has a pod that its affinity requires',
+    'Start that pod, or correct the labels and the topologyKey of the podAffinity.',
+    'spec.affinity.podAffinity',
+  ],
+  [
+    /missing required label/,
+    'the nodes lack the label by which it spreads',
+    'Correct the topologyKey, or label the nodes.',
+    'spec.topologySpreadConstraints',
+  ],
+  [
+    /topology spread/,
+    'it cannot be spread as evenly as it demands',
+    'Raise maxSkew, lower minDomains, use ScheduleAnyway, or make room in the other zones.',
+    'spec.topologySpreadConstraints',
+  ],
+  [
+    /PersistentVolume's node affinity|volume node affinity|volume zone/,
+    'its volume is on a node that it cannot use',
+    "Make the volume's node available to the pod, or correct the nodeAffinity of the PersistentVolume.",
+    'spec.volumes',
+  ],
+  [
+    /available persistent volumes to bind|enough free storage/,
+    'no PersistentVolume suits its claim',
+    "Create a volume with the claim's class, size and access mode, or use a class with a provisioner.",
+    'spec.volumes',
+  ],
+  [
+    /ReadWriteOncePod|no available disk/,
+    'another pod uses its volume, which allows only one',
+    'Give each pod a claim of its own, or run one replica with the strategy Recreate.',
+    'spec.volumes',
+  ],
+  [/max volume count/, 'the nodes cannot attach more volumes', 'Add a node, or use fewer volumes.', 'spec.volumes'],
+  [/Too many pods/, 'the nodes have as many pods as they may', 'Remove pods, or add a node.'],
+];
+const portRule: Rule = [
+  /free ports/,
+  'its host port is in use on each node',
+  'Remove hostPort and use a Service, or run at most one such pod for each node.',
+  'spec.containers',
+];
+
+const amountText = (resource: string, amount: number): string => {
+  if (resource === 'cpu') return `${amount / 1000} cpu`;
+  return /memory|storage|hugepages/.test(resource)
+    ? `${Math.round(amount / 2 ** 20)}Mi of ${resource}`
+    : `${amount} ${resource}`;
+};
+
+function resourceCause(pod: Pod, resource: string, nodes: readonly Node[]): Cause {
+  const wanted = podRequests(pod)[resource] ?? 0;
+  const most = Math.max(0, ...nodes.map(({ status }) => amountOf(resource, status?.allocatable?.[resource] ?? '0')));
+  const why = `It requests ${amountText(resource, wanted)}.`;
+  const index = pod.spec?.containers.findIndex(({ resources }) => resources?.requests?.[resource] !== undefined) ?? -1;
+  const more = { field: index < 0 ? 'spec' : `spec.containers.${index}.resources` };
+  if (nodes.length === 0 || wanted <= most)
+    return bad(
+      `${effect}no node has enough free ${resource}`,
+      why,
+      'Lower its request or those of other pods, or add a node.',
+      more,
+    );
+  if (most === 0)
+    return bad(
+      `${effect}no node offers ${resource}`,
+      why,
+      'Correct the name of the resource, or install its device plugin.',
+      more,
+    );
+  return bad(
+    `${effect}it requests more ${resource} than any node has`,
+    `${why} The largest node has ${amountText(resource, most)}.`,
+    'Lower the request and check its unit, or add a larger node.',
+    more,
+  );
+}
+
+/** Returns why a pod's nodeSelector and node affinity select no node; undefined if they select one. */
+export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefined {
+  if (nodes.some(nodeSelectionOf(pod))) return undefined;
+  const valuesOf = (key: string): string[] => nodes.flatMap(({ metadata }) => metadata?.labels?.[key] ?? []);
+  const [key, value] = Object.entries(pod.spec?.nodeSelector ?? {}).find(([k, v]) => !valuesOf(k).includes(v)) ?? [];
+  if (key !== undefined) {
+    const why =
+      valuesOf(key).length === 0 ? `No node has ${key} at all.` : `Nodes have ${key}=${someOf(valuesOf(key))}.`;
+    return bad(
+      `${effect}no node has the label ${key}=${value}`,
+      why,
+      `Correct the nodeSelector, or run \`kubectl label node NAME ${key}=${value}\`.`,
+      { field: 'spec.nodeSelector' },
+    );
+  }
+  const terms = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  const wanted = terms?.map(({ matchExpressions = [] }) =>
+    matchExpressions.map((each) => [each.key, each.operator, each.values?.join()].join(' ').trim()).join(' and '),
+  );
+  const [part, field] = wanted
+    ? ['node affinity', 'spec.affinity.nodeAffinity']
+    : ['nodeSelector', 'spec.nodeSelector'];
+  return bad(
+    `${effect}no node matches its ${part}`,
+    wanted ? `It requires ${wanted.join(', or ')}.` : 'No node has all of its labels.',
+    `Correct the ${part}, or label a node.`,
+    { field },
+  );
+}
+
+/** Returns why the nodes that a pod selects are closed to it. */
+export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined {
+  const selected = nodes.filter(nodeSelectionOf(pod));
+  const tainted = selected.flatMap((node) => {
+    const taint = untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoSchedule', 'NoExecute']);
+    return taint === undefined ? [] : [{ node, taint }];
+  });
+  const { node, taint } = tainted.find((each) => !each.taint.key.startsWith('node.kubernetes.io/')) ?? tainted[0] ?? {};
+  if (node === undefined || taint === undefined) return undefined;
+  const text = `${taint.key}${taint.value ? `=${taint.value}` : ''}:${taint.effect}`;
+  const why = `${nameOf(node)} has the taint ${text}.`;
+  if (taint.key === 'node.kubernetes.io/unschedulable')
+    return bad(`${effect}the nodes that suit it are cordoned`, why, `Run \`kubectl uncordon ${nameOf(node)}\`.`);
+  if (taint.key.startsWith('node.kubernetes.io/'))
+    return bad(`${effect}the nodes that suit it do not work`, why, 'Repair the node.', { follows: [uidOf(node)] });
+  return bad(
+    `${effect}it does not tolerate the taint ${text}`,
+    why,
+    'Add a toleration for it, or remove the taint from the node.',
+    { field: 'spec.tolerations' },
+  );
+}
+
+function refusalCause(pod: Pod, message: string, cluster: ClusterView): Cause {
+  if (/no nodes available|^0\/0 nodes/.test(message))
+    return bad(`${effect}the cluster has no nodes`, message, 'Add a node.');
+  const nodes = listOf<Node>(cluster, 'nodes');
+  const lacking = /Insufficient ([\w./-]*\w)/.exec(message)?.[1];
+  const ruled = causeByRules(lacking === undefined ? [...lateRules, portRule] : lateRules, effect, message);
+  if (ruled !== undefined) return { ...ruled, wantsNode: true };
+  const cause =
+    (lacking === undefined ? undefined : resourceCause(pod, lacking, nodes)) ??
+    (nodes.length === 0 ? undefined : (selectionCause(pod, nodes) ?? taintCause(pod, nodes))) ??
+    bad(`${effect}no node suits it`, '', "Change the pod or the nodes as the scheduler's message says.");
+  return { ...cause, why: `${cause.why} ${message}`.trim(), wantsNode: true };
+}
+
+/** Returns why a pod has no node. */
+export function schedulingCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const { nodeName, schedulerName = 'default-scheduler', schedulingGates = [] } = pod.spec ?? {};
+  if (nodeName)
+    return missingCause('cannot run', { kind: 'Node', namespace: '', name: nodeName, field: 'spec.nodeName' }, cluster);
+  if (schedulingGates.length > 0) {
+    return warning(
+      `waits for the scheduling gate ${someOf(schedulingGates.map(({ name }) => name))}`,
+      'The pod gets no node while it has a gate.',
+      'Check the program that should remove the gate, or remove it yourself.',
+      { field: 'spec.schedulingGates' },
+    );
+  }
+  const scheduled = conditionOf(pod as AnyObject, 'PodScheduled');
+  if (scheduled?.status === 'False')
+    return refusalCause(
+      pod,
+      (scheduled.message ?? '').replace(/\s*(no new claims to deallocate, )?preemption:.*$/s, ''),
+      cluster,
+    );
+  const isLate = msSince(pod.metadata?.creationTimestamp, cluster) > answerMsMax;
+  const why = 'No scheduler has answered for this pod.';
+  if (schedulerName === 'default-scheduler')
+    return isLate ? bad('waits for the scheduler', why, 'Check that the scheduler runs.') : undefined;
+  return bad(`waits for the scheduler ${schedulerName}`, why, 'Install that scheduler, or remove schedulerName.', {
+    level: isLate ? 'bad' : 'wait',
+    field: 'spec.schedulerName',
+  });
+}

@@ -1,0 +1,233 @@
+import { everything, matcherOfSet } from '../../../api/meta/labels.ts';
+import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import type { Deployment } from '../../../api/types/apps-v1.ts';
+import type { CronJob } from '../../../api/types/batch-v1.ts';
+import type { Pod, Service, ServicePort } from '../../../api/types/core-v1.ts';
+import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
+import { closest } from '../../../base/suggest.ts';
+import { briefOf } from '../brief.ts';
+import type { AnyObject } from '../object.ts';
+import { bad, lastEvent, warning } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { firstCause, listOf, missingCause, nameOf, namespaceOf, someOf, uidOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { blockedCause } from './network-policies.ts';
+import type { PodPort } from './network-policies.ts';
+import { containersIn, servicesIn, settingsOf } from './spec-references.ts';
+
+export const sliceKind = 'endpointslices.discovery.k8s.io';
+const workloadKinds = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps', 'jobs.batch', 'cronjobs.batch'];
+
+/** Says which labels the pods have that a selector was probably meant for. */
+export function nearMiss(selector: LabelMatcher, namespace: string, cluster: ClusterView): string {
+  const start = `No pod in ${namespace} has ${selector.toString()}.`;
+  const [elsewhere] = cluster.pods('', selector);
+  const pods = cluster.pods(namespace, everything);
+  const pairsOf = (pod: Pod): string[] =>
+    Object.entries(pod.metadata?.labels ?? {})
+      .filter(([key]) => !/hash|pod-name|pod-index|uid/.test(key))
+      .map((pair) => pair.join('='));
+  const wanted = selector.requirements.map(({ key, values }) => `${key}=${values[0]}`);
+  const near = wanted.map((pair) => closest(pair, pods.flatMap(pairsOf)));
+  const shared = (pod: Pod): number => pairsOf(pod).filter((pair) => near.includes(pair)).length;
+  const best = pods.toSorted((a, b) => shared(b) - shared(a))[0];
+  if (best !== undefined && shared(best) > 0)
+    return `${start} The pods of ${cluster.rootOf(best).name} have ${pairsOf(best).join(',')}.`;
+  return elsewhere === undefined
+    ? start
+    : `${start} Such pods run in ${namespaceOf(elsewhere)}, but a selector stays in its namespace.`;
+}
+
+/** Returns the workloads whose pods would match. */
+export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] =>
+  workloadKinds
+    .flatMap((kind) => listOf(cluster, kind, namespace))
+    .filter((workload) => {
+      const { spec } = (workload as CronJob).spec?.jobTemplate ?? (workload as Deployment);
+      return selector.matches(spec?.template?.metadata?.labels);
+    });
+
+function emptyCause(service: Service, selector: LabelMatcher, cluster: ClusterView): Cause | undefined {
+  const [workload] = workloadsOf(selector, namespaceOf(service), cluster);
+  if (workload === undefined) {
+    return bad(
+      'has no endpoints: its selector matches no pod',
+      nearMiss(selector, namespaceOf(service), cluster),
+      "Correct the selector, or the labels in the pods' template.",
+      { field: 'spec.selector' },
+    );
+  }
+  if (workload.kind?.endsWith('Job')) return undefined;
+  const name = `the ${workload.kind} ${nameOf(workload)}`;
+  if (workload.spec?.['replicas'] === 0)
+    return warning(`has no endpoints: ${name} is scaled to 0`, 'Connections to it fail.', `Scale ${name} up.`, {
+      explains: uidOf(workload),
+    });
+  return warning(`has no endpoints: ${name} has no pods`, 'Connections to it fail.', `Look at ${name}.`, {
+    follows: [uidOf(workload)],
+  });
+}
+
+const portsOf = ({ spec }: Pod): PodPort[] =>
+  containersIn(spec).flatMap(([{ ports = [] }]) =>
+    ports.map(({ containerPort, name, protocol = 'TCP' }) => ({ number: containerPort, name, protocol })),
+  );
+
+/** Returns the port of a pod to which a Service sends; undefined for a name that the pod lacks. */
+function targetIn(pod: Pod, { port, targetPort = port, protocol = 'TCP' }: ServicePort): PodPort | undefined {
+  const declared = portsOf(pod).find(
+    (own) => own.protocol === protocol && (own.name === targetPort || own.number === targetPort),
+  );
+  return declared ?? (typeof targetPort === 'number' ? { number: targetPort, name: undefined, protocol } : undefined);
+}
+
+/** Declaring a port is optional, so probes and settings count too. A pod that names no port may listen on any. */
+function mayListen(pod: Pod, port: ServicePort): boolean {
+  const target = targetIn(pod, port);
+  if (target === undefined) return false;
+  const containers = containersIn(pod.spec).map(([container]) => container);
+  const probed = containers
+    .flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
+    .map((probe) => (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port);
+  const same = portsOf(pod).filter(({ number }) => number === target.number);
+  if (same.length > 0) return same.some(({ protocol }) => protocol === target.protocol);
+  const mentioned = new RegExp(`\\b${target.number}\\b`);
+  return (
+    portsOf(pod).length === 0 ||
+    probed.includes(target.number) ||
+    containers.some((each) => mentioned.test(settingsOf(each)))
+  );
+}
+
+function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster: ClusterView): Cause | undefined {
+  const stranger = pods.find((pod) => !ports.some((port) => mayListen(pod, port)));
+  const wrong = ports.findIndex((port) => !pods.some((pod) => mayListen(pod, port)));
+  const { port, targetPort = port, protocol } = ports[wrong] ?? {};
+  const declaredBy = (some: readonly Pod[]): string =>
+    someOf(some.flatMap(portsOf).map((own) => `${own.number}/${own.protocol}${own.name ? ` (${own.name})` : ''}`)) ||
+    'no port';
+  if (targetPort !== undefined) {
+    const isNamed = typeof targetPort === 'string';
+    // charts often list a port for a feature that is off
+    const level = stranger === undefined ? 'good' : isNamed ? 'bad' : 'wait';
+    const what = isNamed
+      ? `sends to the port "${targetPort}", which its pods do not have`
+      : `sends to port ${targetPort}/${protocol}, which its pods do not declare`;
+    return bad(
+      what,
+      `The pods declare ${declaredBy(pods)}.`,
+      "Correct targetPort and protocol, or declare the port in the pods' container.",
+      { level, field: `spec.ports.${wrong}` },
+    );
+  }
+  // pods without a named port get no traffic
+  if (stranger === undefined || !ports.some((each) => targetIn(stranger, each))) return undefined;
+  return warning(
+    `also selects the pods of ${cluster.rootOf(stranger).name}, which lack its port`,
+    `They declare ${declaredBy([stranger])}, so some connections fail.`,
+    'Add a label to the selector that only the right pods have.',
+    { field: 'spec.selector' },
+  );
+}
+
+function selectorCause(service: Service, selector: LabelMatcher, cluster: ClusterView): Cause | undefined {
+  const { ports = [], publishNotReadyAddresses, clusterIP } = service.spec ?? {};
+  const pods = cluster.pods(namespaceOf(service), selector);
+  if (pods.length === 0) return emptyCause(service, selector, cluster);
+  // clients of a headless Service connect to the pods' own ports
+  const wrongPort = clusterIP === 'None' ? undefined : portCause(ports, pods, cluster);
+  if (wrongPort !== undefined && wrongPort.level !== 'good') return wrongPort;
+  if (publishNotReadyAddresses !== true && pods.every((pod) => briefOf(pod as AnyObject).level !== 'good')) {
+    return warning('has no ready pod', 'Connections to it fail.', 'Look at its pods.', { follows: pods.map(uidOf) });
+  }
+  const blocked = pods.flatMap((pod) =>
+    ports.map((port) => {
+      const target = targetIn(pod, port);
+      return target && blockedCause(pod, target, cluster);
+    }),
+  );
+  return (blocked.every(Boolean) ? blocked[0] : undefined) ?? wrongPort;
+}
+
+function manualCause(service: Service, cluster: ClusterView): Cause | undefined {
+  // the control plane decides about their endpoints, and simulated nodes need no nameserver
+  if (/^(default\/kubernetes|kube-system\/kube-dns)$/.test(`${namespaceOf(service)}/${nameOf(service)}`))
+    return undefined;
+  const isOwn = ({ metadata, endpoints }: EndpointSlice): boolean =>
+    metadata?.labels?.['kubernetes.io/service-name'] === nameOf(service) && Boolean(endpoints?.length);
+  if (
+    !cluster.knows(sliceKind, namespaceOf(service)) ||
+    listOf<EndpointSlice>(cluster, sliceKind, namespaceOf(service)).some(isOwn)
+  )
+    return undefined;
+  return warning(
+    'has no endpoints: it has no selector',
+    'No EndpointSlice lists addresses for it either.',
+    'Add a selector, or create an EndpointSlice for it.',
+    { field: 'spec' },
+  );
+}
+
+function balancerCause(service: Service, cluster: ClusterView): Cause | undefined {
+  if (service.spec?.type !== 'LoadBalancer' || service.status?.loadBalancer?.ingress?.length) return undefined;
+  const failure = cluster.events(service).findLast(({ isWarning }) => isWarning);
+  const { loadBalancerClass } = service.spec;
+  const why =
+    failure?.message ??
+    `No controller has created a load balancer${loadBalancerClass ? ` of the class ${loadBalancerClass}` : ''} for it.`;
+  const advice = loadBalancerClass
+    ? 'Install the controller of that class, or create the Service without loadBalancerClass.'
+    : "Check the cluster's load balancer controller, or use the type NodePort.";
+  return warning('has no external address', why, advice, {
+    level: lastEvent(cluster.events(service), 'SyncLoadBalancerFailed') ? 'bad' : 'wait',
+    field: 'spec.type',
+  });
+}
+
+export function serviceCause(service: Service, cluster: ClusterView): Cause | undefined {
+  const { selector = {}, externalName } = service.spec ?? {};
+  if (externalName)
+    return firstCause(servicesIn(externalName), (each) =>
+      missingCause('does not resolve', { ...each, field: 'spec.externalName' }, cluster),
+    );
+  if (!cluster.knows('pods', namespaceOf(service))) return undefined;
+  const cause =
+    Object.keys(selector).length === 0
+      ? manualCause(service, cluster)
+      : selectorCause(service, matcherOfSet(selector), cluster);
+  return cause !== undefined && cause.level !== 'good' ? cause : (balancerCause(service, cluster) ?? cause);
+}
+
+export interface Backend {
+  readonly namespace: string;
+  readonly name: string;
+  /** a number or a name; undefined: any */
+  readonly port: number | string | undefined;
+  readonly field: string;
+}
+
+/** Returns why requests to a port of a Service fail. `effect` is such as `cannot route`. */
+export function backendCause(effect: string, backend: Backend, cluster: ClusterView): Cause | undefined {
+  const { namespace, name, port, field } = backend;
+  const service = cluster.get<Service>('services', namespace, name);
+  if (service === undefined) return missingCause(effect, { kind: 'Service', namespace, name, field }, cluster);
+  const { ports = [], externalName } = service.spec ?? {};
+  if (port !== undefined && !externalName && !ports.some((own) => own.port === port || own.name === port)) {
+    const why = `The Service has ${someOf(ports.map((own) => `${own.port}${own.name ? ` (${own.name})` : ''}`))}.`;
+    return bad(
+      `${effect}: the Service ${name} has no port ${port}`,
+      why,
+      'Name a port of the Service, not one of its pods.',
+      { field },
+    );
+  }
+  const cause = serviceCause(service, cluster);
+  if (cause === undefined || cause.level === 'good' || cause.field === 'spec.type') return undefined;
+  return {
+    ...cause,
+    what: `${effect}: the Service ${name} ${cause.what}`,
+    field,
+    follows: [uidOf(service)],
+    explains: undefined,
+  };
+}

@@ -1,0 +1,200 @@
+import { everything } from '../../../api/meta/labels.ts';
+import { claimNamesOf } from '../../../api/pods/pod-references.ts';
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
+import type { StorageClass } from '../../../api/types/storage-v1.ts';
+import { bad, causeByRules, lastEvent, warning } from './cause.ts';
+import type { Cause, Rule } from './cause.ts';
+import {
+  firstCause,
+  kindIds,
+  listOf,
+  missingCause,
+  msSince,
+  nameOf,
+  namespaceOf,
+  someOf,
+  uidOf,
+} from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+
+/** A provisioner that runs usually answers within this time. */
+const provisionMsMax = 15_000;
+const effect = 'gets no volume';
+
+const classOf = ({ spec }: PersistentVolumeClaim, cluster: ClusterView): StorageClass | undefined =>
+  cluster.get(kindIds.StorageClass, '', spec?.storageClassName ?? '');
+
+/** True for a claim that gets its volume only when a pod uses it, and that no pod with a node uses. */
+export function waitsForPod(claim: PersistentVolumeClaim, cluster: ClusterView): boolean {
+  if (claim.status?.phase !== 'Pending' || claim.spec?.volumeName) return false;
+  const isChosen = claim.metadata?.annotations?.['volume.kubernetes.io/selected-node'] !== undefined;
+  if (isChosen || lastEvent(cluster.events(claim), 'ProvisioningFailed') !== undefined) return false;
+  return (
+    classOf(claim, cluster)?.volumeBindingMode === 'WaitForFirstConsumer' ||
+    cluster.events(claim).at(-1)?.reason === 'WaitForFirstConsumer'
+  );
+}
+
+const volumeText = ({ metadata, spec, status }: PersistentVolume): string =>
+  `${metadata?.name} (${status?.phase}, ${spec?.capacity?.['storage']}, ${spec?.accessModes?.join(' ')}, class "${spec?.storageClassName ?? ''}")`;
+
+function unmatchedCause({ spec }: PersistentVolumeClaim, volumes: readonly PersistentVolume[]): Cause {
+  const wanted = `${spec?.resources?.requests?.['storage']}, ${spec?.accessModes?.join(' ')}, class "${spec?.storageClassName ?? ''}"`;
+  const found = volumes.length === 0 ? 'No volume is free.' : `There is ${someOf(volumes.map(volumeText))}.`;
+  const advice = volumes.some(({ status }) => status?.phase === 'Released')
+    ? 'A Released volume is free again when you remove its spec.claimRef. Or create another volume.'
+    : "Make the claim's size, access mode, class and selector fit a volume, or name a StorageClass that creates volumes.";
+  return bad(`${effect}: no PersistentVolume suits it`, `It asks for ${wanted}. ${found}`, advice, { field: 'spec' });
+}
+
+function pendingCause(claim: PersistentVolumeClaim, cluster: ClusterView): Cause | undefined {
+  const { storageClassName = '', volumeName = '', dataSource } = claim.spec ?? {};
+  const free = listOf<PersistentVolume>(cluster, kindIds.PersistentVolume).filter((volume) =>
+    volumeName === '' ? volume.status?.phase !== 'Bound' : nameOf(volume) === volumeName,
+  );
+  const hasOwn = free.some(({ spec }) => spec?.storageClassName === storageClassName);
+  const missing =
+    volumeName === ''
+      ? missingCause(
+          effect,
+          { kind: 'StorageClass', namespace: '', name: hasOwn ? '' : storageClassName, field: 'spec.storageClassName' },
+          cluster,
+        )
+      : missingCause(
+          effect,
+          { kind: 'PersistentVolume', namespace: '', name: volumeName, field: 'spec.volumeName' },
+          cluster,
+        );
+  if (missing !== undefined) return missing;
+  const source = dataSource?.kind === 'PersistentVolumeClaim' ? dataSource.name : '';
+  const noSource = missingCause(
+    effect,
+    { kind: 'PersistentVolumeClaim', namespace: namespaceOf(claim), name: source, field: 'spec.dataSource' },
+    cluster,
+  );
+  if (noSource !== undefined) return noSource;
+  const provisioner = volumeName === '' ? classOf(claim, cluster)?.provisioner : undefined;
+  const failure = lastEvent(cluster.events(claim), 'ProvisioningFailed', 'FailedBinding', 'VolumeMismatch');
+  if (provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner')
+    return failure && unmatchedCause(claim, free);
+  if (failure !== undefined)
+    return bad(
+      `${effect}: its provisioner refuses it`,
+      failure.message,
+      'Change the claim as the message says, or use another StorageClass.',
+      { field: 'spec' },
+    );
+  const level = msSince(claim.metadata?.creationTimestamp, cluster) > provisionMsMax ? 'bad' : 'wait';
+  return bad(
+    `${effect}: it waits for the provisioner ${provisioner}`,
+    `The StorageClass ${storageClassName} names this provisioner, which has not answered.`,
+    'Check that the provisioner is installed and runs, or use another StorageClass.',
+    { level, field: 'spec.storageClassName' },
+  );
+}
+
+export function claimCause(claim: PersistentVolumeClaim, cluster: ClusterView): Cause | undefined {
+  const { phase, capacity } = claim.status ?? {};
+  if (phase === 'Lost')
+    return bad(
+      'has lost its volume',
+      `The PersistentVolume ${claim.spec?.volumeName} is gone, or belongs to another claim.`,
+      'Restore the volume from a backup.',
+    );
+  if (phase !== 'Bound') return waitsForPod(claim, cluster) ? undefined : pendingCause(claim, cluster);
+  const resize = lastEvent(
+    cluster.events(claim),
+    'VolumeResizeFailed',
+    'ExternalExpanding',
+    'VolumeResizeSuccessful',
+    'FileSystemResizeSuccessful',
+  );
+  if (
+    resize === undefined ||
+    resize.reason.endsWith('Successful') ||
+    capacity?.['storage'] === claim.spec?.resources?.requests?.['storage']
+  )
+    return undefined;
+  return warning(
+    'has not grown to the size that it requests',
+    resize.message,
+    "Check that the volume's driver can expand volumes.",
+    { field: 'spec.resources' },
+  );
+}
+
+/** Returns why a claim keeps a pod from starting. */
+export const podClaimCause = (pod: Pod, cluster: ClusterView): Cause | undefined =>
+  firstCause(claimNamesOf(pod), (name) => {
+    const claim = cluster.get<PersistentVolumeClaim>(kindIds.PersistentVolumeClaim, namespaceOf(pod), name);
+    if (claim === undefined) return undefined;
+    const cause = claim.metadata?.deletionTimestamp
+      ? bad(
+          'is being deleted',
+          'New pods cannot use a deleted claim.',
+          'Stop the pods that still use the claim, and create it again.',
+        )
+      : claim.status?.phase === 'Bound'
+        ? undefined
+        : claimCause(claim, cluster);
+    return (
+      cause && {
+        ...cause,
+        id: `claim ${cause.id}`,
+        what: `cannot start: its claim ${name} ${cause.what}`,
+        field: 'spec.volumes',
+        explains: uidOf(claim),
+      }
+    );
+  });
+
+/** Returns the names of the workloads whose pods use a claim. */
+export const usersOf = (claim: PersistentVolumeClaim, cluster: ClusterView): string[] =>
+  cluster
+    .pods(namespaceOf(claim), everything)
+    .filter((pod) => claimNamesOf(pod).includes(nameOf(claim)))
+    .map((pod) => cluster.rootOf(pod).name);
+
+const mountRules: readonly Rule[] = [
+  [
+    /(configmap|secret) "([^"]+)" not found/i,
+    'the $1 $2 does not exist',
+    'Create it in this namespace, or correct its name.',
+  ],
+  [
+    /non-existent (?:config|secret) key: (\S+)/,
+    'its volume names the key $1, which does not exist',
+    'Add the key to the ConfigMap or Secret, or correct the items of the volume.',
+  ],
+  [
+    /hostPath type check failed: (.*)/,
+    'on its node, $1',
+    'Create the path on the node, correct it, or use the type DirectoryOrCreate.',
+  ],
+  [/driver name (\S+) not found/, 'the CSI driver $1 is not on its node', 'Install the driver, or correct its name.'],
+  [
+    /Multi-Attach/,
+    'its volume is attached to another node',
+    'Stop the pod that uses the volume there. A Deployment with such a volume needs the strategy Recreate.',
+  ],
+  [
+    /volumeMode/,
+    'it uses a block volume as a file system, or the reverse',
+    'Use volumeDevices for a claim with volumeMode Block, and volumeMounts otherwise.',
+  ],
+];
+
+export function mountCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const event = lastEvent(cluster.events(pod), 'FailedMount', 'FailedAttachVolume', 'FailedMapVolume', 'Started');
+  if (event === undefined || event.reason === 'Started') return undefined;
+  const volume = /volume "([^"]+)"/.exec(event.message)?.[1];
+  const index = pod.spec?.volumes?.findIndex(({ name }) => name === volume) ?? -1;
+  const cause =
+    causeByRules(mountRules, 'cannot start: ', event.message) ??
+    bad(
+      `cannot start: its volume ${volume === undefined ? '' : `${volume} `}cannot be mounted`,
+      event.message,
+      'Check the source of the volume that the message names.',
+    );
+  return { ...cause, field: index >= 0 ? `spec.volumes.${index}` : 'spec.volumes' };
+}

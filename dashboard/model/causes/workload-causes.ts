@@ -1,0 +1,223 @@
+import type { DaemonSet, Deployment, StatefulSet } from '../../../api/types/apps-v1.ts';
+import type { Node, PodSpec, Service } from '../../../api/types/core-v1.ts';
+import { briefOf } from '../brief.ts';
+import { conditionOf } from '../object.ts';
+import type { AnyObject } from '../object.ts';
+import { bad, causeByRules, lastEvent, note } from './cause.ts';
+import type { Cause, Rule } from './cause.ts';
+import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
+import type { ClusterView, Reference, WithMetadata } from './cluster-view.ts';
+import { selectionCause, taintCause } from './scheduling-causes.ts';
+import { containersIn, requiredBy, servicesIn, settingsOf } from './spec-references.ts';
+
+/** Rollouts do not replace one pod this often. */
+const replacementsMax = 10;
+
+/** For messages with which the API server refuses an object. Fields are paths in the pod. */
+const refusalRules: readonly Rule[] = [
+  [
+    /exceeded quota: ([^,]+)/,
+    'the ResourceQuota $1 is used up',
+    'Raise the quota, or ask for less. A rollout needs room for one more pod.',
+  ],
+  [
+    /failed quota: ([^:]+): must specify/,
+    'the ResourceQuota $1 demands requests or limits',
+    'Set the resources that the message names in each container, or add a LimitRange with defaults.',
+    'spec.containers',
+  ],
+  [
+    /violates PodSecurity "([^":]+)/,
+    'they violate the Pod Security level "$1" of the namespace',
+    "Change the pod template as the message says, or the namespace's label pod-security.kubernetes.io/enforce.",
+    'spec',
+  ],
+  [
+    /serviceaccount "([^"]+)" not found/,
+    'the ServiceAccount $1 does not exist',
+    'Run `kubectl create serviceaccount $1` in this namespace, or correct serviceAccountName.',
+    'spec.serviceAccountName',
+  ],
+  [
+    /failed calling webhook "([^"]+)"/,
+    'the admission webhook $1 does not answer',
+    "Repair the webhook's Service and pods, or delete its configuration.",
+  ],
+  [
+    /admission webhook "([^"]+)" denied/,
+    'the admission webhook $1 denies them',
+    'Change the pod template as the message says.',
+    'spec',
+  ],
+  [
+    /ValidatingAdmissionPolicy '([^']+)'/,
+    'the ValidatingAdmissionPolicy $1 denies them',
+    'Change the pod template as the message says, or the policy.',
+    'spec',
+  ],
+  [
+    /no PriorityClass with name (\S+)/,
+    'the PriorityClass $1 does not exist',
+    'Create it, or correct priorityClassName.',
+    'spec.priorityClassName',
+  ],
+  [
+    /RuntimeClass "([^"]+)" not found/,
+    'the RuntimeClass $1 does not exist',
+    'Create it, or correct runtimeClassName.',
+    'spec.runtimeClassName',
+  ],
+  [
+    /(usage|ratio) per (Container|Pod|PersistentVolumeClaim)/,
+    'their resources are outside the LimitRange of the namespace',
+    'Change the requests and limits as the message says, or the LimitRange.',
+    'spec.containers',
+  ],
+  [
+    /must be less than or equal to (\S+) limit/,
+    'their $1 request is above the default limit of a LimitRange',
+    'Set a limit in the container, or lower the request.',
+    'spec.containers',
+  ],
+  [/being terminated/, 'the namespace is being deleted', 'Wait until it is gone, and create it again.'],
+  [/already exists/, 'an object with the same name exists', 'Delete or rename the object that the message names.'],
+  [/ is invalid/, 'they are invalid', 'Correct the field that the message names.', 'spec'],
+  [/^/, 'the API server refuses them', 'Correct what the message names.', 'spec'],
+];
+
+/** Returns why the API server refuses the pods, or Jobs, of an object that lacks some. `template` is the path of its pod template. */
+export function refusalCause(object: AnyObject, cluster: ClusterView, template = 'spec.template'): Cause | undefined {
+  const failure = conditionOf(object, 'ReplicaFailure');
+  const event = lastEvent(
+    cluster.events(object),
+    'FailedCreate',
+    'ReplicaSetCreateError',
+    'SuccessfulCreate',
+    'ScalingReplicaSet',
+  );
+  const message = failure?.status === 'True' ? failure.message : event?.isWarning ? event.message : undefined;
+  const cause =
+    message === undefined
+      ? undefined
+      : causeByRules(refusalRules, `cannot create ${object.kind === 'CronJob' ? 'Jobs' : 'pods'}: `, message);
+  return cause && { ...cause, field: cause.field && `${template}.${cause.field}` };
+}
+
+/** Returns what the next pods of a template will lack, although the present ones may run. */
+export function templateCause(
+  owner: WithMetadata,
+  spec: PodSpec | undefined,
+  path: string,
+  cluster: ClusterView,
+): Cause | undefined {
+  const namespace = namespaceOf(owner);
+  const account: Reference = {
+    kind: 'ServiceAccount',
+    namespace,
+    name: spec?.serviceAccountName ?? '',
+    field: 'spec.serviceAccountName',
+  };
+  const missing = firstCause([account, ...requiredBy(spec, namespace)], (each) =>
+    missingCause('cannot start its next pod', each, cluster),
+  );
+  if (missing !== undefined) return { ...missing, level: 'wait', field: `${path}.${missing.field}`, follows: [] };
+  const callee = firstCause(containersIn(spec), ([container, field]) =>
+    firstCause(servicesIn(settingsOf(container)), (each) =>
+      missingCause('names an address that does not resolve', { ...each, field: `${path}.${field}` }, cluster),
+    ),
+  );
+  return callee && { ...callee, level: 'good' };
+}
+
+function deploymentCause(deployment: Deployment): Cause | undefined {
+  const { spec, status } = deployment;
+  if (spec?.paused === true) {
+    const level = (status?.updatedReplicas ?? 0) < (spec.replicas ?? 1) ? 'wait' : 'good';
+    return note(
+      'is paused',
+      'Changes of its template are not rolled out.',
+      `Run \`kubectl rollout resume deployment/${nameOf(deployment)}\`.`,
+      { level, field: 'spec.paused' },
+    );
+  }
+  const progress = conditionOf(deployment as AnyObject, 'Progressing');
+  if (progress?.status !== 'False') return undefined;
+  return bad(
+    'does not finish its rollout',
+    progress.message ?? '',
+    'Look at its newest pods, or go back with `kubectl rollout undo`.',
+    { follows: [] },
+  );
+}
+
+function statefulSetCause(set: StatefulSet, cluster: ClusterView): Cause | undefined {
+  const { serviceName: name = '', updateStrategy, replicas = 1 } = set.spec ?? {};
+  const [namespace, field] = [namespaceOf(set), 'spec.serviceName'];
+  const missing = missingCause('gives its pods no DNS names', { kind: 'Service', namespace, name, field }, cluster);
+  if (missing !== undefined) return { ...missing, level: 'wait', follows: [] };
+  const partition = updateStrategy?.rollingUpdate?.partition ?? 0;
+  const isHeld = updateStrategy?.type === 'OnDelete' || partition > 0;
+  if (isHeld && (set.status?.updatedReplicas ?? 0) < replicas) {
+    const [why, advice] =
+      partition > 0
+        ? [`Its partition is ${partition}.`, 'Lower the partition.']
+        : ['Its strategy is OnDelete.', 'Delete the pods to update them.'];
+    return note('keeps pods with an older template', why, advice, { field: 'spec.updateStrategy' });
+  }
+  const service = cluster.get<Service>(kindIds.Service, namespace, name);
+  if (service === undefined || service.spec?.clusterIP === 'None') return undefined;
+  return note(
+    `has the Service ${name}, which is not headless`,
+    'Pods get DNS names of their own from a headless Service.',
+    'Create the Service with clusterIP: None.',
+    { field },
+  );
+}
+
+function daemonSetCause(set: DaemonSet, cluster: ClusterView): Cause | undefined {
+  if (set.status?.desiredNumberScheduled !== 0) return undefined;
+  const nodes = listOf<Node>(cluster, kindIds.Node);
+  const pod = { metadata: { uid: uidOf(set) }, spec: set.spec?.template.spec };
+  const cause = nodes.length === 0 ? undefined : (selectionCause(pod, nodes) ?? taintCause(pod, nodes));
+  return (
+    cause && {
+      ...cause,
+      level: 'wait',
+      what: cause.what.replace('cannot start', 'has no pods'),
+      field: cause.field && `spec.template.${cause.field}`,
+    }
+  );
+}
+
+function ownCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
+  if (object.kind === 'Deployment') return deploymentCause(object as Deployment);
+  if (object.kind === 'StatefulSet') return statefulSetCause(object as StatefulSet, cluster);
+  return object.kind === 'DaemonSet' ? daemonSetCause(object as DaemonSet, cluster) : undefined;
+}
+
+/** For Deployments, ReplicaSets, ReplicationControllers, StatefulSets and DaemonSets. */
+export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
+  const isWell = briefOf(object).level === 'good';
+  const refusal = isWell ? undefined : refusalCause(object, cluster);
+  if (refusal !== undefined) return refusal;
+  const replaced = lastEvent(cluster.events(object), 'SuccessfulDelete', 'FailedDaemonPod');
+  if (
+    !isWell &&
+    replaced !== undefined &&
+    replaced.count >= replacementsMax &&
+    /StatefulSet|DaemonSet/.test(object.kind ?? '')
+  ) {
+    return bad(
+      'replaces its pods again and again, because they fail',
+      replaced.message,
+      'Their node refuses or evicts them. `kubectl events --types Warning` says why.',
+    );
+  }
+  // a Deployment speaks for its ReplicaSets
+  if (object.kind === 'ReplicaSet' && object.metadata?.ownerReferences !== undefined) return undefined;
+  if (object.spec?.['replicas'] === 0)
+    return note('is scaled to 0', 'It runs no pods.', 'Raise spec.replicas to start it.', { field: 'spec.replicas' });
+  const own = ownCause(object, cluster);
+  if (own !== undefined && own.level !== 'good') return own;
+  return templateCause(object, (object as Deployment).spec?.template.spec, 'spec.template', cluster) ?? own;
+}

@@ -1,0 +1,88 @@
+import { Slices } from '../../base/slices.ts';
+import { brokenSince, causeOf } from '../model/causes/object-causes.ts';
+import { isInNamespace } from '../model/object.ts';
+import { problemsOf } from '../model/problems.ts';
+import type { Broken, Problem } from '../model/problems.ts';
+import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
+import { RecordView } from './record/record-view.ts';
+import type { Knows } from './record/record-view.ts';
+
+/** Some causes begin only because time passes: mostly within two minutes after a change. */
+const youngMs = 120_000;
+const verdictMsMax = { young: 5000, old: 60_000 } as const;
+
+interface Verdict {
+  /** undefined: it works */
+  readonly broken: Broken | undefined;
+  /** the kinds, and the uids with events, on which it depends */
+  readonly read: readonly string[];
+  readonly stamp: string;
+  readonly atMs: number;
+}
+
+export interface Findings {
+  readonly problems: readonly Problem[];
+  /** how many objects there are */
+  readonly objects: number;
+}
+
+/** Finds the objects that do not work. It judges an object again only after something that it depends on has changed, or time has passed. */
+export class ProblemFinder {
+  readonly #record: ClusterRecord;
+  readonly #knows: Knows;
+  readonly #kept = new WeakMap<Recorded, Verdict>();
+
+  constructor(record: ClusterRecord, knows: Knows) {
+    this.#record = record;
+    this.#knows = knows;
+  }
+
+  /** `namespace` is '' for all. For a moment of the past, each object that has changed since has to be read. */
+  async find(namespace: string, nowMs: number, atMs = Infinity): Promise<Findings> {
+    const broken: Broken[] = [];
+    const slices = new Slices();
+    let objects = 0;
+    for (const recorded of this.#record.objects.values()) {
+      const { link, needsCheck, lastChange, isDeleted } = recorded;
+      if (!isDeleted && isInNamespace(link, namespace)) objects++;
+      const hasChanged = (lastChange?.atMs ?? 0) > atMs;
+      if (!hasChanged && (isDeleted || !(needsCheck || this.#record.events.warnsAbout(link.uid)))) continue;
+      const verdict = atMs === Infinity ? this.#now(recorded, nowMs) : this.#judge(recorded, nowMs, atMs);
+      if (verdict.broken !== undefined) broken.push(verdict.broken);
+      if (slices.isOver) await slices.next();
+    }
+    // the cause may be outside of the namespace, such as a node that does not answer
+    const problems = problemsOf(broken).filter((problem) =>
+      problem.broken.some((link) => isInNamespace(link, namespace)),
+    );
+    return { problems, objects };
+  }
+
+  #now(recorded: Recorded, nowMs: number): Verdict {
+    const kept = this.#kept.get(recorded);
+    const isYoung = nowMs - (recorded.lastChange?.atMs ?? recorded.createdMs) < youngMs;
+    const isFresh = kept !== undefined && nowMs - kept.atMs < verdictMsMax[isYoung ? 'young' : 'old'];
+    if (isFresh && kept.stamp === this.#stampOf(recorded, kept.read)) return kept;
+    const verdict = this.#judge(recorded, nowMs, Infinity);
+    this.#kept.set(recorded, verdict);
+    return verdict;
+  }
+
+  #stampOf({ version, link }: Recorded, read: readonly string[]): string {
+    const record = this.#record;
+    const stamps = read.map(
+      (key) => `${record.versionOf(key) + record.events.versionOf(key)} ${this.#knows(key, link.namespace)}`,
+    );
+    return [version, ...stamps].join();
+  }
+
+  #judge(recorded: Recorded, nowMs: number, atMs: number): Verdict {
+    const view = new RecordView(this.#record, this.#knows, nowMs, atMs);
+    const object = this.#record.versionAt(recorded, atMs);
+    const cause = object && causeOf(object, view);
+    const owners = this.#record.ownersOf(recorded).map(({ link }) => link);
+    const read = [...view.read];
+    const broken = object && cause && { link: recorded.link, owners, cause, since: brokenSince(object) };
+    return { broken, read, stamp: this.#stampOf(recorded, read), atMs: nowMs };
+  }
+}

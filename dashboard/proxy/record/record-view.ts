@@ -1,0 +1,83 @@
+import type { LabelMatcher } from '../../../api/meta/labels.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { EventNote } from '../../model/causes/cause.ts';
+import { nameOf, namespaceOf, uidOf } from '../../model/causes/cluster-view.ts';
+import type { ClusterView, WithMetadata } from '../../model/causes/cluster-view.ts';
+import type { ObjectLink } from '../../model/object.ts';
+import type { ClusterRecord, Recorded } from './cluster-record.ts';
+
+/** Says whether a record has all objects of a kind in a namespace; '' means all namespaces. */
+export type Knows = (kind: string, namespace: string) => boolean;
+
+/** The record at one moment, as causes read it. */
+export class RecordView implements ClusterView {
+  /** the kinds that were read through this view, and the uids whose events were */
+  readonly read = new Set<string>();
+  readonly nowMs: number;
+  readonly #record: ClusterRecord;
+  readonly #knows: Knows;
+  readonly #atMs: number;
+
+  /** `atMs` is Infinity for the present. */
+  constructor(record: ClusterRecord, knows: Knows, nowMs: number, atMs = Infinity) {
+    this.#record = record;
+    this.#knows = knows;
+    this.#atMs = atMs;
+    this.nowMs = Math.min(nowMs, atMs);
+  }
+
+  knows(kind: string, namespace: string): boolean {
+    this.read.add(kind);
+    return this.#knows(kind, namespace);
+  }
+
+  links(kind: string, namespace: string): ObjectLink[] {
+    return this.#ofKind(kind, namespace).map(({ link }) => link);
+  }
+
+  // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type
+  get<T>(kind: string, namespace: string, name: string): T | undefined {
+    this.read.add(kind);
+    const recorded = this.#record.named({ kind, namespace, name });
+    return recorded && (this.#record.versionAt(recorded, this.#atMs) as T | undefined);
+  }
+
+  pods(namespace: string, selector: LabelMatcher): Pod[] {
+    const seen = new Set<string>();
+    return this.#ofKind('pods', namespace).flatMap((recorded) => {
+      const { link, owners, brief, labels, lastChange } = recorded;
+      if (!selector.matches(labels)) return [];
+      const isAsNow = (lastChange?.atMs ?? 0) <= this.#atMs;
+      const likeness = isAsNow ? `${owners[0] ?? link.uid} ${brief.text}` : link.uid;
+      if (seen.has(likeness)) return [];
+      seen.add(likeness);
+      const pod = this.#record.versionAt(recorded, this.#atMs) as Pod | undefined;
+      const hasEnded =
+        pod?.metadata?.deletionTimestamp !== undefined || /Succeeded|Failed/.test(pod?.status?.phase ?? '');
+      return pod === undefined || hasEnded ? [] : [pod];
+    });
+  }
+
+  rootOf(object: WithMetadata): ObjectLink {
+    const recorded = this.#record.objects.get(uidOf(object));
+    const unknown = { kind: '', namespace: namespaceOf(object), name: nameOf(object), uid: uidOf(object) };
+    return recorded === undefined ? unknown : this.#record.rootOf(recorded).link;
+  }
+
+  events(object: WithMetadata): EventNote[] {
+    const uid = uidOf(object);
+    this.read.add(uid);
+    return this.#record.events.about(uid, this.#atMs);
+  }
+
+  #ofKind(kind: string, namespace: string): Recorded[] {
+    this.read.add(kind);
+    const found: Recorded[] = [];
+    for (const recorded of this.#record.ofKind(kind)) {
+      const { link, isDeleted, lastChange, createdMs } = recorded;
+      const exists = createdMs <= this.#atMs && !(isDeleted && (lastChange?.atMs ?? 0) <= this.#atMs);
+      if (exists && (namespace === '' || link.namespace === namespace)) found.push(recorded);
+    }
+    return found;
+  }
+}

@@ -1,0 +1,140 @@
+import pLimit from 'p-limit';
+import { timeoutSignal } from '../../base/timeout.ts';
+import { pods, resourcePath } from '../../client/resources.ts';
+import type { KubeClient } from '../../client/types.ts';
+import { unknownId } from '../model/causes/cause.ts';
+import type { Cause, EventNote } from '../model/causes/cause.ts';
+import { logHint } from '../model/causes/log-hint.ts';
+import { fieldInTemplate } from '../model/evidence.ts';
+import type { ObjectLink } from '../model/object.ts';
+import { isFault } from '../model/problems.ts';
+import type { Problem } from '../model/problems.ts';
+import { ProblemFinder } from '../proxy/problem-finder.ts';
+import type { ClusterRecord } from '../proxy/record/cluster-record.ts';
+import type { Reading } from './read-cluster.ts';
+
+const logLinesMax = 10;
+const logBytesMax = 65_536;
+const logsAtOnceMax = 4;
+/** The log of a node that does not answer must not hold up the report. */
+const logTimeoutMs = 5000;
+const severities = { bad: 'broken', wait: 'warning', good: 'note' } as const;
+
+export interface Named {
+  /** such as `Deployment` */
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** A problem with its evidence. `kuorum why -o json` prints these fields. */
+export interface Finding extends Named {
+  readonly severity: (typeof severities)[keyof typeof severities];
+  /** follows the name: `cannot start: its image does not exist` */
+  readonly what: string;
+  readonly why: string;
+  readonly advice: string;
+  /** the field to look at, in this object */
+  readonly field?: string;
+  /** RFC 3339 */
+  readonly since: string;
+  readonly isCauseKnown: boolean;
+  readonly affected: readonly Named[];
+  /** those of the first affected object, the oldest first */
+  readonly events: readonly EventNote[];
+  readonly log?: { readonly pod: string; readonly container: string; readonly lines: readonly string[] };
+}
+
+export interface Diagnosis {
+  readonly problems: readonly Finding[];
+  /** states that are probably intended */
+  readonly notes: readonly Finding[];
+  /** the number of objects in the namespace, or in the cluster */
+  readonly objects: number;
+  /** the number of problems there that do not concern the object in question */
+  readonly otherProblems: number;
+}
+
+export interface Scope {
+  /** '' for all */
+  readonly namespace: string;
+  /** only the problems of this object, and of those that it owns */
+  readonly uid?: string;
+  /** problems that the API does not show, such as those of replicas */
+  readonly more?: readonly Problem[];
+}
+
+/** Returns the last lines of a container's log; none if it cannot be read. */
+export async function lastLines(
+  client: KubeClient,
+  pod: ObjectLink,
+  { container, previous }: NonNullable<Cause['log']>,
+): Promise<string[]> {
+  const query = new URLSearchParams({
+    container,
+    previous: String(previous),
+    tailLines: String(logLinesMax),
+    limitBytes: String(logBytesMax),
+  });
+  const path = `${resourcePath(pods, pod.namespace, pod.name, 'log')}?${query.toString()}`;
+  const text = await client
+    .request<unknown>('GET', path, undefined, timeoutSignal(logTimeoutMs), '*/*')
+    .catch(() => '');
+  return (typeof text === 'string' ? text : JSON.stringify(text ?? '')).split('\n').filter(Boolean);
+}
+
+function named(record: ClusterRecord, { kind, namespace, name, uid }: ObjectLink): Named {
+  return { kind: record.objects.get(uid)?.kindName ?? kind, namespace, name };
+}
+
+async function findingOf(client: KubeClient, record: ClusterRecord, problem: Problem): Promise<Finding> {
+  const { subject, cause, since, broken } = problem;
+  const [first = subject] = broken;
+  const lines = cause.log && (await lastLines(client, first, cause.log));
+  const top = record.objects.get(subject.uid);
+  const isOwn = first.uid === subject.uid;
+  const field = isOwn
+    ? cause.field
+    : first.kind === 'pods'
+      ? fieldInTemplate(top && record.versionAt(top), cause.field)
+      : undefined;
+  return {
+    ...named(record, subject),
+    severity: severities[cause.level],
+    what: cause.what,
+    why: cause.why,
+    advice: [cause.advice, logHint(lines ?? [])].join(' ').trim(),
+    field,
+    since,
+    isCauseKnown: cause.id !== unknownId,
+    affected: broken.map((link) => named(record, link)),
+    events: record.events.about(first.uid),
+    log: cause.log && lines && { pod: first.name, container: cause.log.container, lines },
+  };
+}
+
+/** Returns what the dashboard shows as wrong, with the evidence. */
+export async function diagnose(
+  client: KubeClient,
+  { record, knows }: Reading,
+  scope: Scope,
+  nowMs: number,
+): Promise<Diagnosis> {
+  const { namespace, uid, more = [] } = scope;
+  const { problems, objects } = await new ProblemFinder(record, knows).find(namespace, nowMs);
+  const isOwn = (link: ObjectLink): boolean => {
+    const recorded = record.objects.get(link.uid);
+    return (
+      link.uid === uid || (recorded !== undefined && record.ownersOf(recorded).some((owner) => owner.link.uid === uid))
+    );
+  };
+  const here = [...more, ...problems];
+  const chosen = uid === undefined ? here : here.filter(({ broken }) => broken.some(isOwn));
+  const findings = await pLimit(logsAtOnceMax).map(chosen, (problem) => findingOf(client, record, problem));
+  return {
+    problems: findings.filter(({ severity }) => severity !== 'note'),
+    notes: findings.filter(({ severity }) => severity === 'note'),
+    objects,
+    otherProblems: here.filter(isFault).length - chosen.filter(isFault).length,
+  };
+}

@@ -1,0 +1,58 @@
+import { counted } from '../../base/counted.ts';
+import { printable } from '../../base/readable-log.ts';
+import { ageText } from '../model/age.ts';
+import type { EventNote } from '../model/causes/cause.ts';
+import { someOf } from '../model/causes/cluster-view.ts';
+import { plainText } from '../model/log-colors.ts';
+import type { Finding, Named } from './diagnosis.ts';
+
+const eventsMax = 10;
+const lineMax = 1000;
+const marks = { broken: '✗', warning: '!', note: '·' } as const;
+
+/** Texts of the cluster must not control the terminal. */
+const clean = (line: string): string =>
+  printable(plainText(line.length > lineMax ? `${line.slice(0, lineMax)}…` : line));
+
+/** A heading with indented lines below it; nothing without lines. */
+export const section = (title: string, lines: readonly string[]): string[] =>
+  lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${clean(line)}`)];
+
+/** The latest events, the oldest first: `3s ago  Warning  FailedScheduling  no node fits`. */
+export const eventLines = (events: readonly EventNote[], nowMs: number): string[] =>
+  events
+    .toSorted((a, b) => a.lastAt.localeCompare(b.lastAt))
+    .slice(-eventsMax)
+    .map(({ lastAt, isWarning, reason, message, count }) => {
+      const text = `${message.replaceAll('\n', ' ')}${count > 1 ? ` (${count} times)` : ''}`;
+      return [`${ageText(nowMs - Date.parse(lastAt))} ago`, isWarning ? 'Warning' : 'Normal', reason, text].join('  ');
+    });
+
+const pathOf = ({ kind, name }: Named): string => `${kind.toLowerCase()}/${name}`;
+
+function affectedText(finding: Finding): string {
+  const others = finding.affected.filter((each) => pathOf(each) !== pathOf(finding) && each.kind !== 'ReplicaSet');
+  const pods = others.filter(({ kind }) => kind === 'Pod');
+  const rest = others.filter(({ kind }) => kind !== 'Pod').map(pathOf);
+  return [someOf(rest), pods.length > 1 ? counted(pods.length, 'pod') : pods.map(pathOf).join()]
+    .filter(Boolean)
+    .join(', ');
+}
+
+/** Returns a problem for a terminal. `paint` may colour the first line. */
+export function findingText(finding: Finding, nowMs: number, paint = (line: string): string => line): string {
+  const { severity, namespace, what, why, advice, field, since, isCauseKnown, events, log } = finding;
+  const place = [namespace && `in ${namespace}`, since && `for ${ageText(nowMs - Date.parse(since))}`]
+    .filter(Boolean)
+    .join(', ');
+  const facts = Object.entries({ Why: why, Do: advice, Field: field, Affects: affectedText(finding) });
+  const lines = [
+    ...facts.flatMap(([label, text]) =>
+      text ? `${`${label}:`.padEnd(9)}${clean(text.replaceAll(/\s*\n\s*/g, ' '))}` : [],
+    ),
+    ...section('Events', isCauseKnown ? [] : eventLines(events, nowMs)),
+    ...section(`Log of ${log?.pod}/${log?.container}`, log?.lines ?? []),
+  ];
+  const head = paint(clean(`${marks[severity]} ${pathOf(finding)} ${what}`));
+  return [place === '' ? head : `${head}  (${place})`, ...lines.map((line) => `    ${line}`)].join('\n');
+}

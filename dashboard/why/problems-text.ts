@@ -1,0 +1,18 @@
+import { systemClock } from '../../base/clock.ts';
+import type { KubeClient } from '../../client/types.ts';
+import { diagnose } from './diagnosis.ts';
+import type { Scope } from './diagnosis.ts';
+import { findingText } from './finding-text.ts';
+import type { Reading } from './read-cluster.ts';
+
+const shownMax = 5;
+
+/** Returns the worst problems, for the output of a failed test; '' if there are none. */
+export async function problemsText(client: KubeClient, reading: Reading, scope: Scope): Promise<string> {
+  const nowMs = systemClock.nowMs();
+  const { problems, notes } = await diagnose(client, reading, scope, nowMs);
+  const findings = scope.uid === undefined ? problems : [...problems, ...notes];
+  const more = findings.length - shownMax;
+  const texts = findings.slice(0, shownMax).map((finding) => findingText(finding, nowMs));
+  return [...texts, ...(more > 0 ? [`… and ${more} more`] : [])].join('\n');
+}

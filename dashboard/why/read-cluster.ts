@@ -1,0 +1,72 @@
+import pLimit from 'p-limit';
+import { messageOf } from '../../base/message-of.ts';
+import { isForbidden } from '../../client/api-errors.ts';
+import { discoverResources } from '../../client/discovery.ts';
+import type { DiscoveredResource } from '../../client/discovery.ts';
+import { apiVersionOf } from '../../client/resources.ts';
+import type { KubeClient } from '../../client/types.ts';
+import { kindId } from '../model/kinds.ts';
+import type { AnyObject } from '../model/object.ts';
+import { ClusterRecord } from '../proxy/record/cluster-record.ts';
+import { isFollowed, selectorOf } from '../proxy/record/feed-record.ts';
+import type { Knows } from '../proxy/record/record-view.ts';
+
+const pageItems = 500;
+const listsAtOnceMax = 8;
+/** Causes need only their names and finalizers, so their contents stay in the cluster. */
+const namesOnly = new Set(['secrets', 'configmaps', 'controllerrevisions.apps']);
+
+/** A cluster, read once. */
+export interface Reading {
+  readonly record: ClusterRecord;
+  readonly knows: Knows;
+  /** the kinds that could not be read at all */
+  readonly unread: readonly { readonly kind: string; readonly reason: string }[];
+}
+
+async function readKind(
+  client: KubeClient,
+  ref: DiscoveredResource,
+  namespace: string,
+  record: ClusterRecord,
+): Promise<void> {
+  const id = kindId(ref.resource, ref.group);
+  const resource = client.resource<AnyObject>(ref, { metadataOnly: namesOnly.has(id) });
+  let token: string | undefined;
+  do {
+    const { items, metadata } = await resource.list({
+      namespace,
+      ...selectorOf(id),
+      limit: pageItems,
+      continue: token,
+    });
+    if (id === 'events') for (const event of items) record.putEvent(event);
+    else
+      record.putListed(
+        id,
+        items.map((item) => ({ ...item, apiVersion: apiVersionOf(ref), kind: ref.kind })),
+      );
+    token = metadata.continue;
+  } while (token);
+}
+
+/** Lists the kinds that the dashboard watches. A kind that the user may not list in all namespaces is listed in `namespace`. */
+export async function readCluster(client: KubeClient, namespace: string): Promise<Reading> {
+  const { resources, failures } = await discoverResources(client);
+  const record = new ClusterRecord();
+  const places = new Map<string, string>();
+  const unread = failures.map(({ groupVersion, message }) => ({ kind: groupVersion, reason: message }));
+  await pLimit(listsAtOnceMax).map(resources, async (ref) => {
+    const id = kindId(ref.resource, ref.group);
+    if (!isFollowed({ id, verbs: ref.verbs })) return;
+    const read = (place: string): Promise<unknown> =>
+      readKind(client, ref, place, record).then(() => places.set(id, place));
+    await read('')
+      .catch((error: unknown) =>
+        isForbidden(error) && ref.namespaced ? read(namespace) : Promise.reject(error as Error),
+      )
+      .catch((error: unknown) => unread.push({ kind: id, reason: messageOf(error) }));
+  });
+  unread.sort((a, b) => a.kind.localeCompare(b.kind));
+  return { record, unread, knows: (kind, wanted) => places.get(kind) === '' || places.get(kind) === wanted };
+}
