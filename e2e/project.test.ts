@@ -43,10 +43,8 @@ t.teardown(async () => {
 /** Returns name, label `disk`, user's taints and room for pods of each node. */
 async function nodesOf(project: string): Promise<unknown[]> {
   const client = createKubeClient(loadKubeconfig(at(project, '.kuorum', 'kubeconfig')));
-  const { items } = await client
-    .resource(nodes)
-    .list()
-    .finally(() => client.close());
+  const { items } = await client.resource(nodes).list();
+  await client.close();
   return items.map(({ metadata, spec, status }) => [
     metadata?.name,
     metadata?.labels?.['disk'],
