@@ -1,4 +1,19 @@
+import { questionEnd } from '../boundary/dns-message.ts';
+
 const answersMax = 10_000;
+/** The bytes of a record whose name is a pointer, by the types A and AAAA. */
+const recordBytes: Readonly<Record<number, number>> = { 1: 16, 28: 28 };
+
+/** Moves the first address to the end, because most clients take the first one. CoreDNS shuffles them for the same reason. */
+function rotate(answer: Buffer): void {
+  const count = answer.readUInt16BE(6);
+  const start = count > 1 ? questionEnd(answer) : undefined;
+  const bytes = start && answer[start] === 0xc0 && recordBytes[answer.readUInt16BE(start - 4)];
+  if (!start || !bytes) return;
+  const first = Buffer.from(answer.subarray(start, start + bytes));
+  answer.copyWithin(start, start + bytes, start + count * bytes);
+  first.copy(answer, start + (count - 1) * bytes);
+}
 
 /** Keeps answers for the cluster's names until a Service or an endpoint changes. */
 export class AnswerCache {
@@ -10,6 +25,7 @@ export class AnswerCache {
     if (revision !== this.#revision) return undefined;
     const known = this.#answers.get(query.toString('latin1', 2));
     if (known === undefined) return undefined;
+    rotate(known);
     const answer = Buffer.from(known);
     answer[0] = query[0] ?? 0;
     answer[1] = query[1] ?? 0;
@@ -19,6 +35,6 @@ export class AnswerCache {
   keep(query: Buffer, revision: number, answer: Buffer): void {
     if (revision !== this.#revision || this.#answers.size >= answersMax) this.#answers.clear();
     this.#revision = revision;
-    this.#answers.set(query.toString('latin1', 2), answer);
+    this.#answers.set(query.toString('latin1', 2), Buffer.from(answer));
   }
 }

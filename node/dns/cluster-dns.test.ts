@@ -33,7 +33,7 @@ const slice6 = {
 const source: NameSource = {
   revision: 1,
   service: (namespace, name) => all.find((each) => each.metadata?.name === name && namespace === 'shop'),
-  slicesOf: (_namespace, name) => (name === 'db' ? [slice, slice6] : []),
+  slicesOf: (_namespace, name) => (name === 'db' ? [slice, slice6] : name === 'web' ? [slice, slice] : []),
   hasServicesIn: (namespace) => namespace === 'shop',
   serviceAt: (address) => all.find(({ spec }) => spec?.clusterIP === address),
   slicesAt: (address) => (address === '10.244.1.5' ? [slice] : address === 'fd00:244::6' ? [slice6] : []),
@@ -50,7 +50,7 @@ const dns = clusterDns({
   },
 });
 
-type Type = 'A' | 'AAAA' | 'SRV' | 'PTR' | 'TXT';
+type Type = 'A' | 'AAAA' | 'SRV' | 'PTR' | 'TXT' | 'NS';
 const cases: readonly (readonly [type: Type, name: string, answer: string])[] = [
   ['A', 'web.shop.svc.cluster.local', '10.96.0.7'],
   ['A', 'host.kuorum.internal', '10.95.0.1'],
@@ -69,6 +69,10 @@ const cases: readonly (readonly [type: Type, name: string, answer: string])[] = 
     '_http._tcp.db.shop.svc.cluster.local',
     'db-0.db.shop.svc.cluster.local:8080 10-244-2-6.db.shop.svc.cluster.local:8080 db-6.db.shop.svc.cluster.local:8080',
   ],
+  ['A', 'db-0.web.shop.svc.cluster.local', '10.244.1.5'],
+  ['A', '10-244-2-6.web.shop.svc.cluster.local', '10.244.2.6'],
+  ['A', 'db-2.web.shop.svc.cluster.local', 'NXDOMAIN'],
+  ['NS', 'cluster.local', 'ns.dns.cluster.local'],
   ['A', 'empty.shop.svc.cluster.local', 'NXDOMAIN'],
   ['A', 'docs.shop.svc.cluster.local', 'docs.example 203.0.113.7'],
   ['A', 'alias.shop.svc.cluster.local', 'web.shop.svc.cluster.local 10.96.0.7'],
@@ -100,6 +104,12 @@ async function ask(type: Type, name: string): Promise<string> {
 for (const [type, name, answer] of cases) {
   void t.test(`the cluster's DNS: ${type} ${name}`, async (t) => t.equal(await ask(type, name), answer));
 }
+
+void t.test('the addresses of a headless Service take turns', async (t) => {
+  const name = 'DB.shop.svc.cluster.local';
+  const answers = [await ask('A', name), await ask('A', name), await ask('A', name)];
+  t.strictSame(answers, ['10.244.1.5 10.244.2.6', '10.244.2.6 10.244.1.5', '10.244.1.5 10.244.2.6']);
+});
 
 void t.test('answers with SRV records include the targets’ addresses', async (t) => {
   const name = '_http._tcp.db.shop.svc.cluster.local';

@@ -4,7 +4,7 @@ import { failureOf } from '../boundary/dns-message.ts';
 import { withShortNames } from '../boundary/dns-records.ts';
 import type { AnswerQuery } from '../boundary/dns-server.ts';
 import { AnswerCache } from './answer-cache.ts';
-import { findMachine, findName, targetAddresses } from './cluster-names.ts';
+import { authority, findMachine, findName, targetAddresses } from './cluster-names.ts';
 import type { NameSource } from './cluster-names.ts';
 
 export interface ClusterDnsOptions {
@@ -25,22 +25,6 @@ const ednsBytes = 1232;
 
 /** dns-packet's types lack `ANY`. */
 const isAny = ({ type }: Question): boolean => (type as string) === 'ANY';
-
-/** Tells resolvers not to remember missing names, because they may exist a moment later. */
-const authority = (domain: string): Answer => ({
-  type: 'SOA',
-  name: domain,
-  ttl: 0,
-  data: {
-    mname: `ns.dns.${domain}`,
-    rname: `hostmaster.${domain}`,
-    serial: 1,
-    refresh: 7200,
-    retry: 1800,
-    expire: 86_400,
-    minimum: 0,
-  },
-});
 
 interface Response {
   readonly answers?: readonly Answer[];

@@ -1,9 +1,10 @@
 /** Finds the names of a cluster by Kubernetes' DNS specification 1.1.0, with CoreDNS' names for pods. */
 import { isIPv4, isIPv6 } from 'node:net';
-import type { SrvAnswer, StringAnswer, TxtAnswer } from 'dns-packet';
+import type { SoaAnswer, SrvAnswer, StringAnswer, TxtAnswer } from 'dns-packet';
 import { formatIp } from '../../api/meta/ip.ts';
 import type { Service, ServicePort } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
+import { grouped } from '../../base/grouped.ts';
 
 /** The objects from which names are made. */
 export interface NameSource {
@@ -13,11 +14,11 @@ export interface NameSource {
   slicesOf(namespace: string, service: string): readonly EndpointSlice[];
   hasServicesIn(namespace: string): boolean;
   serviceAt(address: string): Service | undefined;
-  /** slices of headless Services with an endpoint at this address */
+  /** slices with an endpoint at this address */
   slicesAt(address: string): readonly EndpointSlice[];
 }
 
-export type NameRecord = StringAnswer | SrvAnswer | TxtAnswer;
+export type NameRecord = StringAnswer | SoaAnswer | SrvAnswer | TxtAnswer;
 
 /** All records of a name. The list is empty if only names below it have records. `missing` means no such name, and `outside` a name outside the cluster. */
 export type FoundName = readonly NameRecord[] | 'missing' | 'outside';
@@ -26,6 +27,22 @@ const version = '1.1.0';
 /** The time in seconds after which clients see changes. */
 export const ttl = 5;
 
+/** Tells resolvers not to remember missing names, because they may exist a moment later. */
+export const authority = (domain: string, seconds = 0): SoaAnswer => ({
+  type: 'SOA',
+  name: domain,
+  ttl: seconds,
+  data: {
+    mname: `ns.dns.${domain}`,
+    rname: `hostmaster.${domain}`,
+    serial: 1,
+    refresh: 7200,
+    retry: 1800,
+    expire: 86_400,
+    minimum: 0,
+  },
+});
+
 const addressType = (address: string): 'A' | 'AAAA' => (isIPv6(address) ? 'AAAA' : 'A');
 const addressRecord = (name: string, data: string): NameRecord => ({ type: addressType(data), name, ttl, data });
 const isHeadless = ({ spec }: Service): boolean => spec?.clusterIP === 'None';
@@ -33,7 +50,8 @@ export const clusterIps = ({ spec }: Service): string[] =>
   spec?.clusterIPs ?? (spec?.clusterIP ? [spec.clusterIP] : []);
 
 /** Returns the pod's hostname, or a name such as `10-244-1-5` if it has none. */
-const hostOf = ({ hostname }: Endpoint, address: string): string => hostname || address.replace(/[.:]/g, '-');
+const hostOf = ({ hostname }: Endpoint, address: string): string =>
+  hostname || address.replace(/[.:]/g, '-').replace(/-$/, '-0');
 
 interface Place {
   readonly host: string;
@@ -43,15 +61,20 @@ interface Place {
 
 /** publishNotReadyAddresses makes endpoints ready in their slices. */
 function placesOf(slices: readonly EndpointSlice[]): Place[] {
-  const places = slices.flatMap(({ endpoints, ports }) =>
-    (endpoints ?? [])
-      .filter(({ conditions }) => conditions?.ready !== false)
-      .flatMap((endpoint) =>
-        endpoint.addresses.map((address) => ({ host: hostOf(endpoint, address), address, ports })),
-      ),
-  );
-  return [...new Map(places.map((place) => [`${place.host} ${place.address}`, place])).values()];
+  return slices
+    .filter(({ addressType }) => addressType !== 'FQDN')
+    .flatMap(({ endpoints, ports }) =>
+      (endpoints ?? [])
+        .filter(({ conditions }) => conditions?.ready !== false)
+        .flatMap((endpoint) =>
+          endpoint.addresses.map((address) => ({ host: hostOf(endpoint, address), address, ports })),
+        ),
+    );
 }
+
+/** A pod can be in several slices, each with other ports. */
+const addressRecords = (name: string, addresses: readonly string[]): NameRecord[] =>
+  [...new Set(addresses)].map((address) => addressRecord(name, address));
 
 const srv = (name: string, target: string, port: number): SrvAnswer => ({
   type: 'SRV',
@@ -101,11 +124,10 @@ function serviceNames(
     const data = (service.spec.externalName ?? '').replace(/\.$/, '');
     return labels.length === 0 && data !== '' ? [{ type: 'CNAME', name: asked, ttl, data }] : 'missing';
   }
-  const places = isHeadless(service) ? placesOf(source.slicesOf(namespace, name)) : [];
+  const places = isHeadless(service) || labels.length === 1 ? placesOf(source.slicesOf(namespace, name)) : [];
   const addresses = isHeadless(service) ? places.map(({ address }) => address) : clusterIps(service);
   if (labels.length === 0) {
-    const unique = [...new Set(addresses)].map((address) => addressRecord(asked, address));
-    const records = [...unique, ...portRecords(asked, own, service, places, portFilter([]))];
+    const records = [...addressRecords(asked, addresses), ...portRecords(asked, own, service, places, portFilter([]))];
     // as in CoreDNS, a headless Service without endpoints has no name
     return records.length === 0 ? 'missing' : records;
   }
@@ -116,7 +138,12 @@ function serviceNames(
   const [label = ''] = labels;
   if (labels.length === 1 && (label === '_tcp' || label === '_udp')) return [];
   const hosts = labels.length === 1 ? places.filter(({ host }) => host.toLowerCase() === label) : [];
-  return hosts.length === 0 ? 'missing' : hosts.map(({ address }) => addressRecord(asked, address));
+  return hosts.length === 0
+    ? 'missing'
+    : addressRecords(
+        asked,
+        hosts.map(({ address }) => address),
+      );
 }
 
 /** Answers names such as `10-244-1-5.default.pod` with the address in the name, even if no pod has it. */
@@ -145,7 +172,9 @@ function reverseNames(asked: string, address: string, domain: string, source: Na
     const own = nameIn(slice.metadata?.namespace, slice.metadata?.labels?.['kubernetes.io/service-name']);
     return placesOf([slice]).flatMap((place) => (place.address === address ? [`${place.host}.${own}`] : []));
   });
-  return names.length === 0 ? 'outside' : [...new Set(names)].map(pointer);
+  // clients take the first name, so a pod's own host name comes before one made of its address
+  const isMade = (name: string): number => Number(name.startsWith(`${hostOf({ addresses: [] }, address)}.`));
+  return names.length === 0 ? 'outside' : [...new Set(names)].sort((a, b) => isMade(a) - isMade(b)).map(pointer);
 }
 
 /** `name` comes from the query, without the final dot. */
@@ -153,10 +182,12 @@ export function findName(name: string, domain: string, source: NameSource): Foun
   const lower = name.toLowerCase();
   const reversed = reversedAddress(lower);
   if (reversed !== undefined) return reverseNames(lower, reversed, domain, source);
-  if (lower === domain) return [];
+  if (lower === domain) return [authority(domain, ttl), { type: 'NS', name, ttl, data: `ns.dns.${domain}` }];
   if (!lower.endsWith(`.${domain}`)) return 'outside';
   const labels = lower.slice(0, -domain.length - 1).split('.');
   if (labels.join() === 'dns-version') return [{ type: 'TXT', name, ttl, data: version }];
+  if (labels.join() === 'ns,dns')
+    return addressRecords(name, clusterIps(source.service('kube-system', 'kube-dns') ?? {}));
   const [kind, namespace, service, ...more] = labels.toReversed();
   if (kind !== 'svc' && kind !== 'pod') return 'missing';
   if (namespace === undefined) return [];
@@ -189,7 +220,11 @@ export function targetAddresses(records: readonly NameRecord[], domain: string, 
   const service = source.service(namespace, name);
   if (host === undefined) return service === undefined ? [] : clusterIps(service).map((ip) => addressRecord(first, ip));
   const own = first.slice(host.length);
-  return placesOf(source.slicesOf(namespace, name)).flatMap((place) =>
-    targets.has(place.host + own) ? [addressRecord(place.host + own, place.address)] : [],
+  const places = grouped(placesOf(source.slicesOf(namespace, name)), (place) => place.host + own);
+  return [...targets].flatMap((target) =>
+    addressRecords(
+      target,
+      (places.get(target) ?? []).map(({ address }) => address),
+    ),
   );
 }

@@ -9,7 +9,6 @@ import { clusterIps } from './cluster-names.ts';
 import type { NameSource } from './cluster-names.ts';
 
 const serviceLabel = 'kubernetes.io/service-name';
-const headlessLabel = 'service.kubernetes.io/headless';
 const [byService, byAddress] = ['service', 'address'];
 /** Resolvers repeat their query after 5 s. */
 const readyWithinMs = 3000;
@@ -51,9 +50,8 @@ const smallService = ({ metadata, spec = {}, status }: Service): Service => {
 
 const smallSlice = ({ metadata, addressType, ports, endpoints }: EndpointSlice): EndpointSlice => {
   const { name, namespace, uid, resourceVersion, labels = {} } = metadata ?? {};
-  const kept = [serviceLabel, headlessLabel].flatMap((label) => (label in labels ? [[label, labels[label]]] : []));
   return {
-    metadata: { name, namespace, uid, resourceVersion, labels: Object.fromEntries(kept) as Record<string, string> },
+    metadata: { name, namespace, uid, resourceVersion, labels: { [serviceLabel]: labels[serviceLabel] ?? '' } },
     addressType,
     ports: shared(ports),
     endpoints: (endpoints ?? []).map(({ addresses, hostname, conditions }) => ({
@@ -81,7 +79,7 @@ export class KnownNames implements NameSource {
     this.#slices = this.#factory.informer(endpointSlices, { transform: smallSlice });
     this.#slices.addIndex(byService, ({ metadata }) => [`${metadata?.namespace}/${metadata?.labels?.[serviceLabel]}`]);
     this.#slices.addIndex(byAddress, ({ metadata, endpoints }) =>
-      metadata?.labels?.[headlessLabel] === undefined ? [] : (endpoints ?? []).flatMap(({ addresses }) => addresses),
+      metadata?.labels?.[serviceLabel] ? (endpoints ?? []).flatMap(({ addresses }) => addresses) : [],
     );
     const changed = (): void => void this.revision++;
     const handlers = { added: changed, updated: changed, deleted: changed };
