@@ -29,7 +29,12 @@ export async function serviceProxyOf(
     userAgent: `kuorum-proxy/${name}`,
   });
   const families = familiesOf(layout.config.network.podCidr);
-  const policies = new NetworkPolicies({ client, nodeName: name, families, log: own });
+  const podCidrs = familyItems(layout.config.network.podCidr);
+  const nameserver = {
+    addresses: [...layout.apiAddresses, ...layout.dnsServiceAddresses],
+    aliases: [...layout.dnsServiceAddresses, ...podCidrs.map((cidr) => cidr.split('/')[0] ?? '')],
+  };
+  const policies = new NetworkPolicies({ client, nodeName: name, families, nameserver, log: own });
   policies.start();
   if (layout.config.network.proxy === 'external') {
     const stop = async (): Promise<void> => {
@@ -38,7 +43,6 @@ export async function serviceProxyOf(
     };
     return { name: 'NetworkPolicies', stop };
   }
-  const podCidrs = familyItems(layout.config.network.podCidr);
   const machineRange = machineRangeOf(layout);
   // CoreDNS may replace the built-in nameserver, which answers again when CoreDNS has no pod
   const answeredElsewhere = layout.dnsServiceAddresses;

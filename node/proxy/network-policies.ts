@@ -1,3 +1,4 @@
+import { isSidecar } from '../../api/pods/restart-policy.ts';
 import type { Namespace, Pod } from '../../api/types/core-v1.ts';
 import type { NetworkPolicy } from '../../api/types/networking-v1.ts';
 import type { Log } from '../../base/log.ts';
@@ -7,7 +8,7 @@ import type { Informer, KubeClient } from '../../client/types.ts';
 import type { Family } from './endpoint-places.ts';
 import { IptablesTables } from './iptables-tables.ts';
 import { hasNft, runNft, type RunNft } from './nft.ts';
-import type { PolicyView } from './policy-allowances.ts';
+import type { Nameserver, PolicyView } from './policy-allowances.ts';
 import { policyFrame } from './policy-frame.ts';
 import { policiesFrame, policyRulesOfIptables } from './policy-iptables.ts';
 import { policyParts } from './policy-rules.ts';
@@ -21,6 +22,7 @@ export interface NetworkPoliciesOptions {
   readonly nodeName: string;
   /** both by default */
   readonly families?: readonly Family[];
+  readonly nameserver?: Nameserver;
   readonly log: Log;
   /** by default nft, in this process' network namespace */
   readonly run?: RunNft;
@@ -40,7 +42,9 @@ const trimmed = ({ apiVersion, kind, metadata = {}, spec, status }: Pod): Pod =>
   spec: {
     nodeName: spec?.nodeName,
     hostNetwork: spec?.hostNetwork,
-    containers: (spec?.containers ?? []).map(({ name, ports }) => ({ name, ports })),
+    containers: [...(spec?.containers ?? []), ...(spec?.initContainers?.filter(isSidecar) ?? [])].map(
+      ({ name, ports }) => ({ name, ports }),
+    ),
   },
   status: { phase: status?.phase, podIP: status?.podIP, podIPs: status?.podIPs },
 });
@@ -99,6 +103,7 @@ export class NetworkPolicies {
     const policies = this.#policies.lister.list();
     const view = {
       nodeName: this.#options.nodeName,
+      nameserver: this.#options.nameserver,
       pods: this.#others?.pods.lister.list() ?? [],
       namespaces: this.#others?.namespaces.lister.list() ?? [],
     };

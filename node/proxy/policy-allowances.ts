@@ -4,9 +4,23 @@ import { matcherOfSelector } from '../../api/meta/labels.ts';
 import type { Namespace, Pod } from '../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../api/types/networking-v1.ts';
 import { addToGroup } from '../../base/grouped.ts';
+import { IpBlock } from '../../base/ip-block.ts';
 import type { Family } from './endpoint-places.ts';
 
+/** A nameserver that is no pod. Policies treat it like the pods of CoreDNS, which they usually name. */
+export interface Nameserver {
+  /** where it listens */
+  readonly addresses: readonly string[];
+  /** addresses by which a block can name it, such as one in the range of pods */
+  readonly aliases: readonly string[];
+}
+
+const nameserverPod: Pod = { metadata: { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } };
+const dnsPort = 53;
+const dnsPortNames = { UDP: 'dns', TCP: 'dns-tcp' };
+
 export interface PolicyView {
+  readonly nameserver?: Nameserver;
   readonly nodeName: string;
   readonly family: Family;
   readonly pods: readonly Pod[];
@@ -82,6 +96,11 @@ const rulesOf = ({ spec }: NetworkPolicy, direction: Direction): Rule[] =>
 
 const nameOf = ({ metadata }: Pod | NetworkPolicy): string => `${metadata?.namespace}/${metadata?.name}`;
 
+function isInBlock({ ipBlock }: NetworkPolicyPeer, address: string): boolean {
+  const holds = (cidr: string): boolean => IpBlock.parse(cidr)?.offsetOf(address) !== undefined;
+  return ipBlock !== undefined && holds(ipBlock.cidr) && !ipBlock.except?.some(holds);
+}
+
 class PolicyReader {
   readonly #policy: NetworkPolicy;
   readonly #own: readonly Pod[];
@@ -102,7 +121,10 @@ class PolicyReader {
 
   read(): AllowancesOfPolicy {
     const allowances = (direction: Direction): Allowance[] =>
-      rulesOf(this.#policy, direction).map((rule) => this.#allowance(rule, direction));
+      rulesOf(this.#policy, direction).flatMap((rule) => [
+        this.#allowance(rule, direction),
+        ...(direction === 'egress' ? this.#toNameserver(rule) : []),
+      ]);
     const directions = directionsOf(this.#policy).map((direction) => [direction, allowances(direction)] as const);
     return { name: nameOf(this.#policy), directions: new Map(directions) };
   }
@@ -114,6 +136,32 @@ class PolicyReader {
       peers: peers.length === 0 ? undefined : this.#peers(peers, peerPods),
       ports: ports.length === 0 ? undefined : ports.map((port) => this.#port(port, targets)),
     };
+  }
+
+  /** Opens only the nameserver's port, because other servers have the same addresses. */
+  #toNameserver({ peers, ports }: Rule): Allowance[] {
+    const { nameserver, family } = this.#view;
+    if (nameserver === undefined) return [];
+    const [addresses = [], aliases = []] = [nameserver.addresses, nameserver.aliases].map((all) =>
+      all.filter((ip) => ipFamily(ip) === family),
+    );
+    const names = (peer: NetworkPolicyPeer): boolean =>
+      this.#matches(peer, nameserverPod) || aliases.some((ip) => isInBlock(peer, ip));
+    const open = Object.entries(dnsPortNames).filter(
+      ([wanted, name]) =>
+        ports.length === 0 ||
+        ports.some(
+          ({ protocol = 'TCP', port = dnsPort, endPort }) =>
+            protocol === wanted &&
+            (typeof port === 'string' ? port === name : port <= dnsPort && dnsPort <= (endPort ?? port)),
+        ),
+    );
+    if (open.length === 0 || (peers.length > 0 && !peers.some(names))) return [];
+    const allowed = open.map(([protocol]): AllowedPort => ({
+      protocol: protocol.toLowerCase(),
+      range: [dnsPort, dnsPort],
+    }));
+    return [{ peers: { pods: addresses, blocks: [] }, ports: allowed }];
   }
 
   #matches({ podSelector, namespaceSelector, ipBlock }: NetworkPolicyPeer, { metadata }: Pod): boolean {
