@@ -33,7 +33,7 @@ export class ChannelSocket {
       return;
     }
     const message = this.#isText
-      ? `${number}${Buffer.from(data).toString('base64')}`
+      ? `${String.fromCharCode(digitZero + number)}${Buffer.from(data).toString('base64')}`
       : Buffer.concat([Buffer.from([number]), data]);
     this.#socket.send(message, () => sent());
   }

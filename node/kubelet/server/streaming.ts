@@ -100,7 +100,10 @@ const openPortForward: Opener = async ({ options, parts, query }) => {
   if (sandbox === undefined) {
     throw new StreamingError(500, `pod not found (${JSON.stringify(`${metadata?.name}_${metadata?.namespace}`)})`);
   }
-  const port = (query.get('port') ?? '').split(',').filter(Boolean).map(Number);
+  const port = query.getAll('port').flatMap((list) => list.split(',').map(Number));
+  if (!port.every((each) => Number.isInteger(each) && each > 0 && each < 65_536)) {
+    throw new StreamingError(400, 'each port must be a number from 1 to 65535');
+  }
   return (await options.cri.call('PortForward', { podSandboxId: sandbox.id, port })).url;
 };
 

@@ -3,7 +3,7 @@ import { sandboxState } from '../../cri/types.ts';
 import { ExecProcess } from '../container/exec-process.ts';
 import type { OciContainerRuntime } from '../oci-container-runtime.ts';
 import { joinAttach } from './attach.ts';
-import { servePortForward } from './port-forward.ts';
+import { servePortChannels, servePortForward } from './port-forward.ts';
 import { joinExec, statusOf } from './remote-command.ts';
 import type { StreamName, StreamingServer } from './streaming-server.ts';
 
@@ -68,7 +68,7 @@ export function streamingHandlers(runtime: OciContainerRuntime, server: Streamin
       });
       return { url };
     },
-    PortForward: ({ podSandboxId }) => {
+    PortForward: ({ podSandboxId, port: ports }) => {
       const sandbox = sandboxes.get(podSandboxId);
       if (sandbox.state !== sandboxState.ready) throw new Error(`sandbox container "${podSandboxId}" is not running`);
       const networkNamespace = sandboxes.namespacesOf(sandbox).network ?? runtime.network.namespace;
@@ -76,6 +76,8 @@ export function streamingHandlers(runtime: OciContainerRuntime, server: Streamin
       const url = server.open({
         kind: 'portforward',
         serve: (socket, head) => servePortForward(socket, head, { folder, networkNamespace }),
+        ports,
+        serveChannels: (streams) => servePortChannels(streams, ports, { folder, networkNamespace }),
       });
       return { url };
     },

@@ -1,31 +1,73 @@
 import type { Duplex } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { finished } from 'node:stream/promises';
 import { messageOf } from '../../../base/message-of.ts';
+import { startTimeout } from '../../../base/timeout.ts';
 import { NetworkDialer } from '../pod/network-dialer.ts';
 import { serveSpdy } from './spdy-server.ts';
 import type { SpdyStream } from './spdy-server.ts';
 
 const loopback = ['127.0.0.1', '::1'];
 
+/**
+ * kubectl ends its half of the stream when its client has gone, and tells nothing more. So the server gets this long for the rest of its
+ * answer; containerd gives it one second.
+ */
+const lastAnswerMs = 5000;
+
+interface PodNetwork {
+  /** for the dialer's socket */
+  readonly folder: string;
+  readonly networkNamespace: string;
+}
+
 /** Connects one pair of the client's streams with the port, and reports errors on the error stream. */
-async function forward(dialer: NetworkDialer, port: number, data: SpdyStream, error: SpdyStream): Promise<void> {
+async function forward(dialer: NetworkDialer, port: number, data: Duplex, error: Duplex): Promise<void> {
   try {
     const socket = await dialer.dial(port, ...loopback);
+    socket.on('error', () => {}); // 'close' follows
     data.once('close', () => socket.destroy());
-    await Promise.all([pipeline(data, socket), pipeline(socket, data)]).catch(() => {});
+    socket.once('finish', () =>
+      socket.once(
+        'close',
+        startTimeout(lastAnswerMs, () => socket.destroy()),
+      ),
+    );
+    // unread input would block the client's other connections
+    socket.once('close', () => data.unpipe(socket).resume());
+    if (data.destroyed) socket.destroy();
+    data.pipe(socket).pipe(data, { end: false });
+    await finished(socket, { writable: false }).catch(() => {});
   } catch (problem) {
+    data.resume();
     error.write(`error forwarding port ${port} to the pod: ${messageOf(problem)}`);
-    data.end();
   } finally {
+    data.end();
     error.end();
   }
+}
+
+/** Serves a client that has named its ports in the request. It has one connection and two channels for each, which begin with the port. */
+export async function servePortChannels(
+  streams: readonly Duplex[],
+  ports: readonly number[],
+  { folder, networkNamespace }: PodNetwork,
+): Promise<void> {
+  const dialer = await NetworkDialer.start(folder, networkNamespace);
+  const serve = async (port: number, i: number): Promise<void> => {
+    const [data, error] = streams.slice(2 * i) as [Duplex, Duplex];
+    for (const stream of [data, error]) stream.write(Buffer.from([port & 0xff, port >> 8]));
+    await forward(dialer, port, data, error.resume());
+    await Promise.allSettled([data, error].map((stream) => finished(stream, { readable: false })));
+  };
+  await Promise.allSettled(ports.map(serve));
+  await dialer.close();
 }
 
 /** Serves a client of portforward.k8s.io: it opens two streams for each connection, whose headers name the port and the connection. */
 export async function servePortForward(
   socket: Duplex,
   head: Buffer,
-  { folder, networkNamespace }: { folder: string; networkNamespace: string },
+  { folder, networkNamespace }: PodNetwork,
 ): Promise<void> {
   const dialer = await NetworkDialer.start(folder, networkNamespace);
   const waiting = new Map<string, SpdyStream>();
@@ -39,7 +81,7 @@ export async function servePortForward(
     }
     waiting.delete(key);
     const [data, error] = stream.headers.get('streamtype') === 'data' ? [stream, other] : [other, stream];
-    void forward(dialer, Number(port), data, error);
+    void forward(dialer, Number(port), data, error.resume());
   };
   try {
     await serveSpdy(socket, head, onStream);

@@ -12,7 +12,7 @@ import { GrpcError, grpcCode } from '../../../grpc/server.ts';
 import { newId } from '../new-id.ts';
 import { endCommand, failureOf, plainStatus } from './remote-command.ts';
 import type { CommandStreams } from './remote-command.ts';
-import { channelStreams } from './web-socket-streams.ts';
+import { channelStreams, channelsOf } from './web-socket-streams.ts';
 import { serveSpdy } from './spdy-server.ts';
 import type { SpdyStream } from './spdy-server.ts';
 
@@ -32,6 +32,9 @@ export interface RemoteCommand {
 export interface PortForwarding {
   readonly kind: 'portforward';
   readonly serve: (socket: Duplex, head: Buffer) => Promise<void>;
+  /** the ports of the request, which only clients of the older WebSocket protocol name */
+  readonly ports: readonly number[];
+  readonly serveChannels: (streams: readonly Duplex[]) => Promise<void>;
 }
 export type Streaming = RemoteCommand | PortForwarding;
 
@@ -39,11 +42,15 @@ const protocols = { exec: 'v4.channel.k8s.io', attach: 'v4.channel.k8s.io', port
 const newCommandProtocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io'];
 /** '' is for clients that name no protocol */
 const commandProtocols = [...newCommandProtocols, 'channel.k8s.io', 'base64.channel.k8s.io', ''];
-/** the best first; SPDY frames pass through the WebSocket of a port-forward */
+/** SPDY frames pass through the WebSocket */
+const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io';
+/** A byte numbers the channels, and each port has two. */
+const portsMax = 127;
+/** the best first */
 const webSocketProtocols = {
   exec: commandProtocols,
   attach: commandProtocols,
-  portforward: ['SPDY/3.1+portforward.k8s.io'],
+  portforward: [tunnelProtocol, 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', ''],
 };
 
 const asFailure = (error: unknown): object => failureOf(new Error(messageOf(error), { cause: error }));
@@ -163,10 +170,17 @@ export class StreamingServer {
       refuse(socket, 400, `unable to upgrade: this runtime speaks ${known.filter(Boolean).join(', ')} over WebSockets`);
       return;
     }
+    const count = streaming.kind === 'portforward' && protocol !== tunnelProtocol ? streaming.ports.length : undefined;
+    if (count !== undefined && (count === 0 || count > portsMax)) {
+      refuse(socket, 400, `query parameter "port" is required, with at most ${portsMax} ports`);
+      return;
+    }
     take();
     const client = await webSocketOf(request, socket, head, protocol);
     if (streaming.kind === 'portforward') {
-      await streaming.serve(createWebSocketStream(client), Buffer.alloc(0));
+      if (count === undefined) await streaming.serve(createWebSocketStream(client), Buffer.alloc(0));
+      else await streaming.serveChannels(channelsOf(client, protocol, [...Array(2 * count).keys()]));
+      client.close(1000);
       return;
     }
     const streams = channelStreams(client, protocol, streaming.wanted);

@@ -181,6 +181,19 @@ void t.test('clients join processes and ports of containers', { skip, timeout: 2
     t.match(client.heard['error'], /error forwarding port 1 .*ECONNREFUSED/);
   });
 
+  await t.test('port-forward speaks the older WebSocket protocol, with two channels for each port', async (t) => {
+    const { url } = await node.client.call('PortForward', { podSandboxId, port: [1, 8080] });
+    const socket = new WebSocket(url, command);
+    const heard = ['', '', '', ''];
+    socket.on('message', (message: Buffer) => (heard[message[0] ?? 0] += message.toString('latin1', 1)));
+    await once(socket, 'open');
+    socket.send(Buffer.from('\x02GET /group HTTP/1.0\r\n\r\n'));
+    await once(socket, 'close');
+    t.strictSame([heard[0], heard[3]], ['\x01\x00', '\x90\x1f']);
+    t.match(heard[1], /error forwarding port 1 .*ECONNREFUSED/);
+    t.match(heard[2], /^..HTTP.*staff:x:50:app/s);
+  });
+
   await t.test('attach joins the first process, whose input ends with its client', async (t) => {
     const { url } = await node.client.call('Attach', {
       containerId,

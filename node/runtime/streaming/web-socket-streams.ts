@@ -44,25 +44,35 @@ class ChannelStream extends Duplex {
   }
 }
 
+/** Provides channels of the client's WebSocket as streams. */
+export function channelsOf(client: WebSocket, protocol: string, numbers: readonly number[]): Duplex[] {
+  const streams = new Map<number, ChannelStream>();
+  const receive = (number: number, data: Buffer): void => {
+    if (number === channel.close) streams.get(data[0] ?? channel.close)?.endInput();
+    // ignore data on other channels
+    else if (streams.get(number)?.receive(data, () => client.resume()) === false) client.pause();
+  };
+  const socket = new ChannelSocket(client, receive, protocol.includes('base64'));
+  for (const number of numbers) streams.set(number, new ChannelStream(socket, number));
+  client.once('close', () => {
+    for (const stream of streams.values()) stream.destroy();
+  });
+  return [...streams.values()];
+}
+
 /** Provides a command's streams as channels of the client's WebSocket. */
 export function channelStreams(
   client: WebSocket,
   protocol: string,
   wanted: readonly (keyof CommandStreams)[],
 ): CommandStreams {
-  const streams = new Map<number, ChannelStream>();
-  const receive = (number: number, data: Buffer): void => {
-    if (number === channel.close) streams.get(data[0] ?? channel.close)?.endInput();
-    // ignore data on channels that the command does not use
-    else if (streams.get(number)?.receive(data, () => client.resume()) === false) client.pause();
-  };
-  const socket = new ChannelSocket(client, receive, protocol.includes('base64'));
-  for (const name of wanted) streams.set(channel[name], new ChannelStream(socket, channel[name]));
-  client.once('close', () => {
-    for (const stream of streams.values()) stream.destroy();
-  });
-  // clients start to send when they get these empty messages
+  const streams = channelsOf(
+    client,
+    protocol,
+    wanted.map((name) => channel[name]),
+  );
+  // clients start to send when they get this empty message
   const first = names.find((name) => name !== 'stdin' && wanted.includes(name));
-  if (first !== undefined) socket.send(channel[first], Buffer.alloc(0));
-  return Object.fromEntries(wanted.map((name) => [name, streams.get(channel[name])])) as unknown as CommandStreams;
+  if (first !== undefined) streams[wanted.indexOf(first)]?.write(Buffer.alloc(0));
+  return Object.fromEntries(wanted.map((name, i) => [name, streams[i]])) as unknown as CommandStreams;
 }
