@@ -19,6 +19,7 @@ import { diskUsages } from './container/disk-usage.ts';
 import { execSync } from './container/exec-sync.ts';
 import type { StoredImage } from '../images/image-store.ts';
 import type { OciContainerRuntime } from './oci-container-runtime.ts';
+import { runtimeHandlers } from './pod/sandboxes.ts';
 import { metricDescriptors, metricsOf } from './stats/metrics.ts';
 import { RuntimeStats } from './stats/runtime-stats.ts';
 
@@ -39,9 +40,10 @@ function nodeHandlers(runtime: OciContainerRuntime): CriHandlers {
           oci: `${oci.name} ${oci.version}`,
           ...Object.fromEntries([...runtime.shortcomings.all].map(([name, text]) => [`limit.${name}`, text])),
         },
-        runtimeHandlers: [
-          { name: '', features: { recursiveReadOnlyMounts: true, userNamespaces: runtime.hasPodUsers } },
-        ],
+        runtimeHandlers: runtimeHandlers.map((name) => ({
+          name,
+          features: { recursiveReadOnlyMounts: true, userNamespaces: runtime.hasPodUsers },
+        })),
         features: { supplementalGroupsPolicy: true },
       };
     },

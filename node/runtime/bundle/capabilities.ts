@@ -35,13 +35,13 @@ export interface CapabilityRequest {
   readonly available: readonly string[];
 }
 
-/** Throws for an unknown name. A container cannot get capabilities that the runtime lacks. */
+/** Throws if an added name is unknown. A container cannot get capabilities that the runtime lacks. */
 export function capabilitiesFor({ add, drop, isPrivileged, available }: CapabilityRequest): string[] {
   if (isPrivileged) return [...available];
   const [added, dropped] = [add.map(fullName), drop.map(fullName)];
-  const unknown = [...added, ...dropped].find((name) => name !== 'ALL' && !names.includes(name));
+  const unknown = added.find((name) => name !== 'ALL' && !names.includes(name));
   if (unknown !== undefined) throw new Error(`unknown capability "${unknown}"`);
-  const wanted = new Set(added.includes('ALL') ? names : dropped.includes('ALL') ? [] : ordinary);
+  const wanted = new Set(dropped.includes('ALL') ? [] : added.includes('ALL') ? names : ordinary);
   for (const name of added) wanted.add(name);
   for (const name of dropped) wanted.delete(name);
   return names.filter((name) => wanted.has(name) && available.includes(name));

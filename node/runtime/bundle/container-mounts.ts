@@ -96,7 +96,6 @@ export function containerMounts(config: ContainerConfig, files: PodFiles, rights
     options: ['rbind', 'rprivate', isReadOnly ? 'ro' : 'rw'],
   });
   const own = [
-    ...system(security?.privileged === true, rights),
     { ...bind('/dev/shm', files.shm, false), options: ['rbind', 'rprivate', 'rw', 'nosuid', 'nodev', 'noexec'] },
     ...[
       ['/etc/hostname', files.hostname],
@@ -106,9 +105,12 @@ export function containerMounts(config: ContainerConfig, files: PodFiles, rights
   ];
   const asked = (config.mounts ?? []).map(requested);
   const taken = new Set(asked.map(({ destination }) => destination));
+  const isFree = ({ destination }: OciMount): boolean => !taken.has(destination);
+  // a pod that mounts /dev brings its own terminals and queues
+  const isCovered = ({ destination }: OciMount): boolean => taken.has('/dev') && destination.startsWith('/dev/');
   return [
-    ...own.filter(({ destination }) => !taken.has(destination)),
-    ...asked.toSorted((a, b) => depthOf(a) - depthOf(b)),
+    ...system(security?.privileged === true, rights).filter((mount) => isFree(mount) && !isCovered(mount)),
+    ...[...own.filter(isFree), ...asked].sort((a, b) => depthOf(a) - depthOf(b)),
   ];
 }
 

@@ -58,8 +58,8 @@ void t.test('mounts of the pod replace those of the runtime, and outer ones come
   ];
   const { mounts: made, linux } = containerSpec(input({ mounts }));
   t.same(
-    made.slice(-3).map(({ destination }) => destination),
-    ['/data', '/data/inner', '/etc/hosts'],
+    made.slice(-6).map(({ destination }) => destination),
+    ['/data', '/dev/shm', '/etc/hostname', '/etc/resolv.conf', '/data/inner', '/etc/hosts'],
   );
   t.equal(made.filter(({ destination }) => destination === '/etc/hosts').length, 1);
   t.same(made.at(-1)?.options, ['rbind', 'rprivate', 'ro', 'rro']);

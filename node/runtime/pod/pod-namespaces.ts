@@ -1,5 +1,7 @@
 import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ownIds } from '../id-ranges.ts';
+import type { IdRange } from '../id-ranges.ts';
 import { runProgram } from '../run-program.ts';
 import { makeOwnedNamespaces } from './user-namespace.ts';
 import type { PodIds } from '../bundle/pod-ids.ts';
@@ -17,15 +19,28 @@ const ofIpc = /^(kernel\.(shm(all|max|mni|_rmid_forced)|msg(max|mnb|mni)|sem)|fs
 /** Throws if a sysctl would also change the machine. */
 export function checkSysctls(names: readonly string[], own: readonly PodNamespace[]): void {
   for (const name of names) {
-    if (!/^[\w.-]+$/.test(name) || name.includes('..')) throw new Error(`invalid sysctl "${name}"`);
+    if (!/^[\w./-]+$/.test(name) || /[./]{2}/.test(name)) throw new Error(`invalid sysctl "${name}"`);
     const namespace = ofNetwork.test(name) ? 'network' : ofIpc.test(name) ? 'ipc' : undefined;
     if (namespace === undefined) throw new Error(`sysctl "${name}" is not separate for each pod`);
     if (!own.includes(namespace)) throw new Error(`sysctl "${name}" is not allowed with the host's ${namespace}`);
   }
 }
 
+/** Sets the sysctls of its arguments. The kernel's own message would name neither the sysctl nor the value. */
 const prepare = `
-while [ $# -gt 0 ]; do printf %s "$2" >"/proc/sys/$1" || exit; shift 2; done`;
+while [ $# -gt 0 ]; do
+  { printf %s "$2" >"/proc/sys/\${1#[?]}"; } 2>/dev/null || [ "$1" != "\${1#[?]}" ] ||
+    { echo "the kernel refuses to set the sysctl $1 to $2 for a pod of this node" >&2; exit 1; }
+  shift 2
+done`;
+
+/**
+ * Lets all users listen on low ports and open ping sockets, as containerd 2 does. `?` marks settings that may fail.
+ */
+function defaultSysctls(gids: readonly IdRange[]): string[] {
+  const last = Math.min(2 ** 31 - 1, Math.max(...gids.map(({ first, count }) => first + count - 1)));
+  return ['?net/ipv4/ip_unprivileged_port_start', '0', '?net/ipv4/ping_group_range', `0 ${last}`];
+}
 
 export interface NamespaceSettings {
   readonly own: readonly PodNamespace[];
@@ -39,9 +54,14 @@ export async function makeNamespaces(folder: string, settings: NamespaceSettings
   const { own, sysctls, ids } = settings;
   checkSysctls(Object.keys(sysctls), own);
   await mkdir(folder, { recursive: true });
-  const values = Object.entries(sysctls).flatMap(([name, value]) => [name.replaceAll('.', '/'), value]);
+  const values = Object.entries(sysctls).flatMap(([name, value]) => [
+    name.replace(/[./]/g, (mark) => (mark === '.' ? '/' : '.')),
+    value,
+  ]);
+  const gids = ids === undefined ? (await ownIds()).gids : [{ first: 0, count: ids.count }];
+  if (own.includes('network')) values.unshift(...defaultSysctls(gids));
   if (ids !== undefined) {
-    await makeOwnedNamespaces(folder, ids, own, values);
+    await makeOwnedNamespaces(folder, ids, own, prepare, values);
     return;
   }
   for (const name of own) await writeFile(join(folder, name), '', { mode: 0o400 });

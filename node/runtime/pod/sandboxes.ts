@@ -52,6 +52,8 @@ export interface SandboxesOptions {
   readonly log: Log;
 }
 
+/** RuntimeClasses of other clusters name the usual runtimes. All of them lead to the one of this machine. */
+export const runtimeHandlers = ['', 'runc', 'crun'];
 const ownCgroup = '/kuorum';
 const cgroupOf = (id: string, { linux }: PodSandboxConfig): string => linux?.cgroupParent || `${ownCgroup}/${id}`;
 
@@ -95,7 +97,7 @@ export class Sandboxes {
   }
 
   async run(config: PodSandboxConfig, runtimeHandler: string): Promise<SandboxRecord> {
-    if (runtimeHandler !== '') {
+    if (!runtimeHandlers.includes(runtimeHandler)) {
       throw new GrpcError(grpcCode.invalidArgument, `no runtime for "${runtimeHandler}" is configured`);
     }
     const own = ownNamespaces(config);
@@ -108,7 +110,7 @@ export class Sandboxes {
     const folder = join(this.#options.folder, id);
     await mkdir(folder, { mode: 0o711 });
     try {
-      const record = await this.#make(id, config, own, ids);
+      const record = { ...(await this.#make(id, config, own, ids)), runtimeHandler };
       await saveRecord(folder, record);
       this.records.set(id, record);
       return record;

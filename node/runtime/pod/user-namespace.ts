@@ -7,8 +7,8 @@ import type { PodNamespace } from './pod-namespaces.ts';
 /** Makes the user namespace first. It owns the others then, so the pod's root can change them. */
 const script = `
 set -e
-first=$1 count=$2 names=$3
-shift 3
+first=$1 count=$2 names=$3 prepare=$4
+shift 4
 own=$(readlink /proc/self/ns/user)
 unshare --user sleep 100 >/dev/null 2>&1 &
 holder=$!
@@ -18,8 +18,7 @@ echo "0 $first $count" >/proc/$holder/gid_map
 mount --bind /proc/$holder/ns/user user
 kill $holder
 [ -n "$names" ] || exit 0
-nsenter --user=user unshare --net --ipc sh -c '
-while [ $# -gt 0 ]; do printf %s "$2" >"/proc/sys/$1" || exit; shift 2; done
+nsenter --user=user unshare --net --ipc sh -c "$prepare"'
 echo $$
 exec sleep 100 >/dev/null 2>&1' sh "$@" >holder 2>problem &
 while [ ! -s holder ]; do kill -0 $! 2>/dev/null || { cat problem; exit 1; }; sleep 0.01; done
@@ -30,13 +29,16 @@ done
 kill "$(cat holder)"
 rm holder problem`;
 
-/** Makes the pod's namespaces, each held by a file in `folder`, and the user namespace that owns them. */
+/** Makes the pod's namespaces, each held by a file in `folder`, and the user namespace that owns them. The script `prepare` runs in them. */
 export async function makeOwnedNamespaces(
   folder: string,
   { first, count }: PodIds,
   own: readonly PodNamespace[],
+  prepare: string,
   sysctls: readonly string[],
 ): Promise<void> {
   for (const name of ['user', ...own]) await writeFile(join(folder, name), '', { mode: 0o400 });
-  await runProgram(['sh', '-c', script, 'sh', `${first}`, `${count}`, own.join(' '), ...sysctls], { cwd: folder });
+  await runProgram(['sh', '-c', script, 'sh', `${first}`, `${count}`, own.join(' '), prepare, ...sysctls], {
+    cwd: folder,
+  });
 }
