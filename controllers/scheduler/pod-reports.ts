@@ -35,13 +35,19 @@ export class PodReports {
     const { client, clock, log, nominations } = this.#options;
     const before = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
     const nominatedNodeName = nominations.nodeOf(pod) ?? null;
-    const isKnown = before?.status === 'False' && before.reason === reason && before.message === message;
+    const observedGeneration = pod.metadata?.generation;
+    const isKnown =
+      before?.status === 'False' &&
+      before.observedGeneration === observedGeneration &&
+      before.reason === reason &&
+      before.message === message;
     if (isKnown && (pod.status?.nominatedNodeName || null) === nominatedNodeName) return;
     const condition: PodCondition = {
       type: 'PodScheduled',
       status: 'False',
       reason,
       message,
+      observedGeneration,
       lastProbeTime: undefined,
       lastTransitionTime: before?.status === 'False' ? before.lastTransitionTime : rfc3339(clock.nowMs()),
     };

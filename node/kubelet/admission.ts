@@ -13,6 +13,12 @@ export function nodeFailure(pod: Pod, node: Node): Failure | undefined {
   if (!nodeSuitsPod(node, pod)) {
     return { reason: 'NodeAffinity', message: 'Pod was rejected: Predicate NodeAffinity failed' };
   }
+  if (pod.spec?.os !== undefined && pod.spec.os.name !== (node.metadata?.labels?.['kubernetes.io/os'] ?? 'linux')) {
+    return {
+      reason: 'PodOSNotSupported',
+      message: "Pod was rejected: Failed to admit pod as the OS field doesn't match node OS",
+    };
+  }
   if (untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoExecute'])) {
     return { reason: 'TaintToleration', message: 'Pod was rejected: Predicate TaintToleration failed' };
   }

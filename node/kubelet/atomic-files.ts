@@ -90,9 +90,10 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
   await removeOthers(folder, new Set([...tops, '..data', version]));
 }
 
-/** Removes earlier versions and links of files that no longer exist. */
+/** Removes earlier versions and links of files that no longer exist. Other entries are the places of mounts, which would go with them. */
 async function removeOthers(folder: string, kept: ReadonlySet<string>): Promise<void> {
-  for (const name of await readdir(folder)) {
-    if (!kept.has(name)) await rm(join(folder, name), { recursive: true, force: true });
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    const isOurs = entry.isSymbolicLink() || entry.name.startsWith('..');
+    if (isOurs && !kept.has(entry.name)) await rm(join(folder, entry.name), { recursive: true, force: true });
   }
 }

@@ -45,7 +45,13 @@ void t.test('a claim is mounted from its volume’s place', async (t) => {
     claim: (_, name) => Promise.resolve(claims.find(({ metadata }) => metadata?.name === name)),
     volume: (name) => Promise.resolve(volumes.find(({ metadata }) => metadata?.name === name)),
   } as Partial<PodSources> as PodSources;
-  const place = { folder: join(folder, 'mounted'), localVolumes };
+  const place = {
+    folder: join(folder, 'mounted'),
+    localVolumes,
+    standIns: join(folder, 'own'),
+    isReadOnly: false,
+    note: () => {},
+  };
   t.equal(await claimedPath(sources, pod, 'v', 'new', place), made);
   t.equal((await stat(made)).mode & 0o777, 0o777, 'whoever the container runs as may write');
   t.equal(await claimedPath(sources, pod, 'v', 'local', place), folder);

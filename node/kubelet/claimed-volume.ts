@@ -4,7 +4,8 @@ import { amountOf } from '../../api/pods/pod-resources.ts';
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec, Pod } from '../../api/types/core-v1.ts';
 import { isClaimBound, isVolumeFor, provisionedBy } from '../../api/volumes/binding.ts';
 import { localProvisioner } from '../../api/volumes/local-volumes.ts';
-import { checkHostPath } from './host-path.ts';
+import { hostPathOf } from './host-path.ts';
+import type { HostPathPlace } from './host-path.ts';
 import { mountDevice } from './local-device.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { fileAsDevice } from './loop-device.ts';
@@ -18,13 +19,11 @@ const blockFile = 'device';
 /** Mounts a volume of a CSI driver, and resolves with its path. */
 export type MountCsi = (volume: PersistentVolume, claim: PersistentVolumeClaim) => Promise<string>;
 
-export interface MountPlace {
+export interface MountPlace extends HostPathPlace {
   /** a folder of the pod in which to mount a device's file system */
   readonly folder: string;
   readonly mountCsi?: MountCsi;
   readonly localVolumes?: LocalVolumes;
-  /** true if the pod is simulated, so that it needs no device */
-  readonly isSimulated?: boolean;
 }
 
 /** Throws if a container mounts a block volume, or uses a file system as a device. */
@@ -38,16 +37,14 @@ function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: 
 }
 
 /** Returns the path of a folder or device of the node. Its files get the pod's group, unless the root folder already has it. */
-async function localPath(pod: Pod, { spec }: PersistentVolume, folder: string): Promise<string> {
+async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace): Promise<string> {
   const { path, fsType } = spec?.local ?? { path: '' };
+  if (spec?.volumeMode === 'Block') return hostPathOf({ path, type: 'BlockDevice' }, place);
   const isDevice = (await stat(path).catch(() => undefined))?.isBlockDevice() === true;
-  if (spec?.volumeMode === 'Block') {
-    await checkHostPath({ path, type: 'BlockDevice' });
-    return path;
-  }
-  if (!isDevice) await checkHostPath({ path, type: 'Directory' });
-  const found = isDevice ? await mountDevice(path, folder, fsType) : path;
-  await giveToPod(found, pod, 'OnRootMismatch');
+  const found = isDevice
+    ? await mountDevice(path, place.folder, fsType, spec?.mountOptions)
+    : await hostPathOf({ path, type: 'Directory' }, place);
+  if (!place.isReadOnly) await giveToPod(found, pod, 'OnRootMismatch');
   return found;
 }
 
@@ -55,8 +52,9 @@ async function pathOf(
   pod: Pod,
   volume: PersistentVolume,
   claim: PersistentVolumeClaim,
-  { folder, mountCsi, localVolumes, isSimulated }: MountPlace,
+  place: MountPlace,
 ): Promise<string> {
+  const { folder, mountCsi, localVolumes, isSimulated, isReadOnly } = place;
   const { metadata, spec } = volume;
   if (spec?.csi && mountCsi) return mountCsi(volume, claim);
   if (localVolumes && metadata?.annotations?.[provisionedBy] === localProvisioner) {
@@ -65,14 +63,11 @@ async function pathOf(
     if (spec?.volumeMode === 'Block') {
       return fileAsDevice(join(path, blockFile), amountOf('storage', spec.capacity?.['storage'] ?? '0'), folder);
     }
-    await giveToPod(path, pod, 'OnRootMismatch');
+    if (!isReadOnly) await giveToPod(path, pod, 'OnRootMismatch');
     return path;
   }
-  if (spec?.hostPath) {
-    await checkHostPath(spec.hostPath);
-    return spec.hostPath.path;
-  }
-  if (spec?.local) return localPath(pod, volume, folder);
+  if (spec?.hostPath) return hostPathOf(spec.hostPath, place);
+  if (spec?.local) return localPath(pod, volume, place);
   throw new MissingSourceError(
     `persistent volume "${metadata?.name}": only hostPath, local and CSI volumes are supported by this kubelet`,
   );

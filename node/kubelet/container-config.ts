@@ -3,6 +3,7 @@ import { mountPropagation } from '../cri/types.ts';
 import type { ContainerConfig, Device, Mount, UserNamespace } from '../cri/types.ts';
 import { runsToCompletionAnnotation } from '../simulator/simulated-process.ts';
 import { expand } from './environment.ts';
+import { isMadeOfObjects } from './mounted-volumes.ts';
 import { podLabels, specHashAnnotation } from './observed-pod.ts';
 import { runsToCompletion } from './runs-to-completion.ts';
 import { roundAnnotation } from './restart-round.ts';
@@ -33,12 +34,9 @@ export interface ContainerConfigInput {
   readonly targetId?: string;
   readonly userNamespace?: UserNamespace;
   readonly imageUser?: number | string;
+  readonly seccompFolder?: string;
   readonly handler: HandlerFeatures;
 }
-
-/** Returns true for volumes with the content of API objects, which are read-only. */
-const isMadeOfObjects = ({ configMap, secret, downwardAPI, projected }: Volume): boolean =>
-  (configMap ?? secret ?? downwardAPI ?? projected) !== undefined;
 
 /** Returns true if mounts below the volume are read-only, too. Throws if the pod requires that and the runtime cannot do it. */
 function isRecursivelyReadOnly({ name, recursiveReadOnly = 'Disabled' }: VolumeMount, isSupported: boolean): boolean {
@@ -86,7 +84,7 @@ export const logPathOf = (container: string, attempt: number): string => `${cont
 
 export function containerConfigOf(input: ContainerConfigInput): ContainerConfig {
   const { pod, container, attempt, imageRef, environment, hostPaths, userNamespace, handler, targetId } = input;
-  const { imageUser } = input;
+  const { imageUser, seccompFolder } = input;
   const texts = (list: readonly string[] | undefined): string[] =>
     (list ?? []).map((text) => expand(text, environment));
   const volumeOf = (mount: VolumeMount) => pod.spec?.volumes?.find(({ name }) => name === mount.name);
@@ -121,7 +119,7 @@ export function containerConfigOf(input: ContainerConfigInput): ContainerConfig 
     tty: container.tty === true,
     linux: {
       resources: resourcesOf(pod, container, input.machineMemory),
-      securityContext: securityContextOf(pod, container, { targetId, userNamespace, imageUser }),
+      securityContext: securityContextOf(pod, container, { targetId, userNamespace, imageUser, seccompFolder }),
     },
   };
 }

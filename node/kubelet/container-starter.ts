@@ -10,6 +10,8 @@ import { StartError, ensureImage } from './image-puller.ts';
 import type { PullContext } from './image-puller.ts';
 import type { MissingImages } from './missing-images.ts';
 import type { KubeletOptions } from './kubelet-options.ts';
+import { isMadeOfObjects } from './mounted-volumes.ts';
+import { makeMountPoints } from './nested-mounts.ts';
 import type { PodFiles } from './pod-files.ts';
 import { MissingSourceError } from './missing-source.ts';
 import type { PodSources } from './pod-sources.ts';
@@ -145,10 +147,18 @@ export async function startContainer(options: StarterOptions, input: StartInput)
   if (image === undefined || imageVolumes === undefined) return undefined;
   const config = await step('CreateContainerConfigError', async () => {
     refuseRoot(pod, container, isSimulated(sandboxId) ? undefined : image.user);
-    const environment = await environmentOf({ pod, container, sources, node: node(), podIps });
+    const environment = await environmentOf({
+      pod,
+      container,
+      sources,
+      node: node(),
+      podIps,
+      volumes,
+      isSimulated: isSimulated(sandboxId),
+    });
     const extraMounts = await files.containerMounts(pod, container, attempt, podIps);
     const hostPaths = await hostPathsOf(container, volumes, imageVolumes, environment);
-    return containerConfigOf({
+    const made = containerConfigOf({
       pod,
       container,
       attempt,
@@ -164,7 +174,12 @@ export async function startContainer(options: StarterOptions, input: StartInput)
       targetId,
       userNamespace: sandboxConfig.linux?.securityContext?.namespaceOptions?.usernsOptions,
       handler: handlerFeatures(options.features(), pod.spec?.runtimeClassName),
+      seccompFolder: files.seccompFolder,
     });
+    const ofObjects = (pod.spec?.volumes ?? []).filter(isMadeOfObjects).map(({ name }) => name);
+    const paths = hostPaths.filter((_, i) => ofObjects.includes(container.volumeMounts?.[i]?.name ?? ''));
+    await makeMountPoints(made.mounts ?? [], ({ hostPath }) => paths.includes(hostPath));
+    return made;
   });
   if (signal.aborted) return undefined;
   const { containerId } = await step('CreateContainerError', () =>

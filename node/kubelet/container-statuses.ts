@@ -4,7 +4,11 @@ import type {
   ContainerState,
   ContainerStateTerminated,
   ContainerStatus,
+  ContainerUser,
+  LinuxContainerUser,
   Pod,
+  VolumeMount,
+  VolumeMountStatus,
 } from '../../api/types/core-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import { containerState } from '../cri/types.ts';
@@ -28,6 +32,7 @@ export interface StatusInput {
     | 'startHooks'
     | 'replaced'
     | 'resources'
+    | 'podResources'
     | 'resizePending'
     | 'simulatedBecause'
   >;
@@ -112,11 +117,26 @@ function stateOf(
   if (!ending && roundOf(found) < currentRound(input.pod, observed)) {
     return { state: { waiting: { reason: restartingAll, message: restartingAllMessage } }, lastState: ended };
   }
-  const waiting: ContainerState | undefined = failed
-    ? { waiting: { reason: failed.reason, message: failed.message } }
-    : crashLoop(input, container, found);
+  // a container that could not start has ended like any other
+  const hasCrashed = failed === undefined || failed.reason === 'RunContainerError';
+  const why =
+    failed && restartsAfter(input, container, found) ? { reason: failed.reason, message: failed.message } : undefined;
+  const waiting = (hasCrashed ? crashLoop(input, container, found) : undefined) ?? (why && { waiting: why });
   return waiting ? { state: waiting, lastState: ended } : { state: ended, lastState };
 }
+
+function mountStatusOf(mount: VolumeMount, found: ObservedContainer | undefined): VolumeMountStatus {
+  const { name, mountPath, readOnly, recursiveReadOnly } = mount;
+  if (!readOnly) return { name, mountPath };
+  const isRecursive =
+    recursiveReadOnly === 'Enabled' ||
+    found?.mounts?.some((each) => each.containerPath === mountPath && each.recursiveReadOnly) === true;
+  return { name, mountPath, readOnly, recursiveReadOnly: isRecursive ? 'Enabled' : 'Disabled' };
+}
+
+const userOf = ({ uid, gid, supplementalGroups }: LinuxContainerUser): ContainerUser => ({
+  linux: { uid, gid, ...(supplementalGroups?.length && { supplementalGroups }) },
+});
 
 function statusOf(input: StatusInput, container: Container): ContainerStatus {
   const found = newestOf(input.observed, container.name);
@@ -135,7 +155,11 @@ function statusOf(input: StatusInput, container: Container): ContainerStatus {
     image: found?.image.image || (container.image ?? ''),
     imageID: found?.imageRef ?? '',
     ...(found ? { containerID: `${input.runtimeName}://${found.id}` } : {}),
-    started: done ? false : running && probes?.started === true,
+    started: running && probes?.started === true,
+    ...(container.volumeMounts?.length && {
+      volumeMounts: container.volumeMounts.map((mount) => mountStatusOf(mount, found)),
+    }),
+    ...(found?.user?.linux && { user: userOf(found.user.linux) }),
     ...(resources && { resources: { ...resources } }),
     ...(resources?.requests && { allocatedResources: resources.requests }),
   };
@@ -187,7 +211,8 @@ export function containerStatuses(input: StatusInput): ContainerStatuses {
   return {
     initialized,
     init: all(input.pod.spec?.initContainers),
-    containers: all(input.pod.spec?.containers),
+    // Kubernetes sorts them by name, and scripts that take the first one rely on that
+    containers: all(input.pod.spec?.containers).sort((a, b) => (a.name < b.name ? -1 : 1)),
     ephemeral: (input.pod.spec?.ephemeralContainers ?? []).map((container) => ephemeralStatusOf(input, container)),
   };
 }

@@ -1,4 +1,5 @@
-import type { Container, EnvVar, Pod, Service } from '../../api/types/core-v1.ts';
+import type { Container, EnvVar, FileKeySelector, Pod, Service } from '../../api/types/core-v1.ts';
+import { readEnvFile, valueInEnvFile } from './env-file.ts';
 import { fieldValue, resourceValue } from './field-ref.ts';
 import type { NodeFacts } from './field-ref.ts';
 import { MissingSourceError } from './missing-source.ts';
@@ -44,6 +45,10 @@ export interface EnvironmentContext {
   readonly sources: PodSources;
   readonly node: NodeFacts;
   readonly podIps: readonly string[];
+  /** true if no container writes files */
+  readonly isSimulated?: boolean;
+  /** the path on the host for each mounted volume */
+  readonly volumes?: ReadonlyMap<string, string>;
 }
 
 async function sourced(
@@ -56,9 +61,25 @@ async function sourced(
   const data =
     kind === 'secret'
       ? await sources.secret(namespace, name).then((found) => found && secretData(found))
-      : await sources.configMap(namespace, name).then((found) => found && configMapData(found));
+      : await sources.configMap(namespace, name).then((found) => found && configMapData({ data: found.data }));
   if (data === undefined && !optional) throw new MissingSourceError(`${kind} "${name}" not found`);
   return data ?? new Map();
+}
+
+async function fileValue(
+  { volumeName, path, key, optional }: FileKeySelector,
+  volumes: EnvironmentContext['volumes'],
+): Promise<string | undefined> {
+  const volume = volumes?.get(volumeName);
+  if (volume === undefined)
+    throw new MissingSourceError(`cannot find the volume "${volumeName}" referenced by FileKeyRef`);
+  const text = await readEnvFile(volume, path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+    return '';
+  });
+  const value = valueInEnvFile(text, key);
+  if (value !== '' || optional) return value || undefined;
+  throw new MissingSourceError(`environment variable key "${key}" not found in file "${path}"`);
 }
 
 async function valueOf(
@@ -71,6 +92,7 @@ async function valueOf(
   const { pod, container, node, podIps } = context;
   if (from.fieldRef) return fieldValue(from.fieldRef.fieldPath, pod, node, podIps);
   if (from.resourceFieldRef) return resourceValue(from.resourceFieldRef, pod, container, node);
+  if (from.fileKeyRef) return context.isSimulated ? undefined : fileValue(from.fileKeyRef, context.volumes);
   const kind = from.secretKeyRef ? 'secret' : 'configmap';
   const selector = from.secretKeyRef ?? from.configMapKeyRef;
   if (selector === undefined)
@@ -89,9 +111,11 @@ async function valueOf(
 export async function environmentOf(context: EnvironmentContext): Promise<Map<string, string>> {
   const { pod, container, sources } = context;
   const namespace = pod.metadata?.namespace ?? '';
+  // static pods start without an API server
+  if (pod.metadata?.annotations?.['kubernetes.io/config.source'] !== 'file') await sources.servicesKnown?.();
   const master = sources.services('default').filter(({ metadata }) => metadata?.name === 'kubernetes');
   const linked = pod.spec?.enableServiceLinks === false ? [] : sources.services(namespace);
-  const known = serviceVariables([...master, ...linked]);
+  const known = serviceVariables([...linked, ...master]);
   for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
     const reference = configMapRef ?? secretRef;
     const kind = configMapRef ? 'configmap' : 'secret';

@@ -41,7 +41,7 @@ export function fieldValue(fieldPath: string, pod: Pod, node: NodeFacts, podIps:
 
 const divideUp = (a: bigint, b: bigint): bigint => (a + b - 1n) / b;
 
-/** Returns a container's request or limit in units of the divisor, rounded up. Without a limit, it is the node's amount. */
+/** Returns a container's request or limit in units of the divisor, rounded up. Without a limit, it is the pod's or the node's. */
 export function resourceValue(
   selector: ResourceFieldSelector,
   pod: Pod,
@@ -54,8 +54,11 @@ export function resourceValue(
   if (!container || !match) throw new Error(`unsupported container resource: ${selector.resource}`);
   const [, kind, name = ''] = match;
   const resources = container.resources ?? {};
-  const fallback = kind === 'limits' ? (node.allocatable[name] ?? '0') : (resources.limits?.[name] ?? '0');
-  const amount = (kind === 'limits' ? resources.limits : resources.requests)?.[name] ?? fallback;
+  const limits = [resources.limits, pod.spec?.resources?.limits, node.allocatable].map((list) => list?.[name] ?? '0');
+  const amount =
+    kind === 'limits'
+      ? (limits.find((limit) => parseQuantity(limit).nano > 0n) ?? '0')
+      : (resources.requests?.[name] ?? resources.limits?.[name] ?? '0');
   const divisor = selector.divisor && selector.divisor !== '0' ? parseQuantity(selector.divisor).nano : 1_000_000_000n;
   const units = divideUp(parseQuantity(amount).nano, divisor);
   return formatQuantity({ nano: units * 1_000_000_000n, format: 'DecimalSI', text: String(units) });

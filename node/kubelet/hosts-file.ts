@@ -29,8 +29,8 @@ export async function hostsFile(pod: Pod, podIps: readonly string[], domain: str
     return `# Kubernetes-managed hosts file (host network).\n${ofNode}${aliases.join('')}`;
   }
   const name = hostnameOf(pod);
-  const { subdomain } = pod.spec ?? {};
-  const full = subdomain ? `${name}.${subdomain}.${pod.metadata?.namespace}.svc.${domain}\t` : '';
+  const { subdomain, hostnameOverride } = pod.spec ?? {};
+  const full = subdomain && !hostnameOverride ? `${name}.${subdomain}.${pod.metadata?.namespace}.svc.${domain}\t` : '';
   const own = podIps.map((ip) => `${ip}\t${full}${name}`);
   return `${['# Kubernetes-managed hosts file.', ...ofLoopback, ...own, ...aliasLines(pod)].join('\n')}\n`;
 }

@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
+import { metric } from '../../base/metrics-text.ts';
 import type { ClientMetrics } from '../../client/client-metrics.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { KubeletSettings } from './configuration/fields.ts';
@@ -29,6 +30,7 @@ export interface KubeletReportsOptions {
 /** Reports the state of the kubelet, its node and its pods. */
 export class KubeletReports {
   readonly #options: KubeletReportsOptions;
+  #healthChecks = 0;
 
   constructor(options: KubeletReportsOptions) {
     this.#options = options;
@@ -59,6 +61,21 @@ export class KubeletReports {
     const summary = await usage.summary().catch(() => undefined);
     const text = kubeletMetrics({ nodeName, clock, activity, pods: pods(), summary });
     return text + (this.#options.requests?.text() ?? '');
+  }
+
+  countHealthCheck(): void {
+    this.#healthChecks++;
+  }
+
+  /** The only check of /healthz is that the kubelet answers. */
+  healthMetrics(): string {
+    const check = { name: 'ping', type: 'healthz' };
+    return (
+      metric('kubernetes_healthcheck', 'gauge', 'The result of a health check.', [[check, 1]]) +
+      metric('kubernetes_healthchecks_total', 'counter', 'The results of all health checks.', [
+        [{ ...check, status: 'success' }, this.#healthChecks],
+      ])
+    );
   }
 
   probeMetrics(): string {

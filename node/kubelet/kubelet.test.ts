@@ -299,3 +299,15 @@ void t.test('on simulated nodes, unknown programs end if others wait for them', 
   await eventually('the hook is done', () => phase('hook') === 'Succeeded');
   t.equal(phase('bare'), 'Running', 'others run on');
 });
+
+void t.test('a container that cannot start has crashed', async (t) => {
+  const { create, get, phase } = await startNode(t);
+  const annotations = { 'kuorum.dev/simulate': 'start=fail' };
+  create('once', { restartPolicy: 'Never' }, annotations);
+  create('always', {}, annotations);
+  await eventually('the pod fails', () => phase('once') === 'Failed');
+  t.equal(get('once')?.status?.containerStatuses?.[0]?.state?.terminated?.exitCode, 128);
+  const status = () => get('always')?.status?.containerStatuses?.[0];
+  await eventually('the other one backs off', () => status()?.state?.waiting?.reason === 'CrashLoopBackOff');
+  t.equal(status()?.restartCount, 1);
+});

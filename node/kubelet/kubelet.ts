@@ -100,8 +100,7 @@ class NodeKubelet implements Kubelet {
     this.#recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log });
     this.#files = new PodFiles(dataDir, options.clusterDomain ?? clusterDomainDefault);
     this.#probes = this.#makeProbes();
-    const serviceLister = this.#factory.informer(services).lister;
-    const sources = apiPodSources(client, serviceLister, clock);
+    const sources = apiPodSources(client, this.#factory.informer(services), clock);
     this.#missingImages = missingImagesFor(options, { cri: runtime.cri, sources, clock });
     this.#cgroups = podCgroupsOf(surroundings, () => this.#podList());
     const node = (): Node | undefined => this.#agent.node;

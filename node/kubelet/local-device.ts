@@ -17,10 +17,15 @@ const contentOf = async (device: string): Promise<string> => {
 };
 
 /** Mounts a device's file system for a pod, and creates one on an empty device. */
-export async function mountDevice(device: string, folder: string, fsType = 'ext4'): Promise<string> {
+export async function mountDevice(
+  device: string,
+  folder: string,
+  fsType = 'ext4',
+  options: readonly string[] = [],
+): Promise<string> {
   if (await isMounted(folder)) return folder;
   if ((await contentOf(device)) === '') await run(`mkfs.${fsType}`, [device]);
   await mkdir(folder, { recursive: true });
-  await run('mount', [device, folder]);
+  await run('mount', ['-o', ['defaults', ...options].join(), device, folder]);
   return folder;
 }

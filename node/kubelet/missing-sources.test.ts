@@ -59,6 +59,7 @@ void t.test('mountVolumes names each missing source, and skips optional ones', a
     const warnings: string[] = [];
     const paths = await mountVolumes({
       pod: pod({ containers: mounting('v'), volumes: [{ name: 'v', ...volume }] }),
+      standIns: podDir,
       podDir: await mkdtemp(join(podDir, 'pod-')),
       sources,
       node: { name: 'n1', ips: ['192.0.2.1'], allocatable: {} },

@@ -70,6 +70,7 @@ export interface PlanInput {
     | 'startHooks'
     | 'replaced'
     | 'resources'
+    | 'podResources'
     | 'resizePending'
     | 'volumes'
     | 'mountFailure'

@@ -10,7 +10,6 @@ import type { CriClient } from '../cri/client.ts';
 import type { PodSandboxConfig, UserNamespace } from '../cri/types.ts';
 import { simulatedBecauseAnnotation } from '../simulator/simulated-process.ts';
 import { atMost } from './at-most.ts';
-import { pullErrors } from './arrived-images.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
 import type { CsiVolumes } from './csi/csi-volumes.ts';
 import { containerConfigOf } from './container-config.ts';
@@ -30,11 +29,13 @@ import type { ObservedPod } from './observed-pod.ts';
 import type { Action, StopAction } from './plan.ts';
 import { podIpsOf, reportedIps } from './pod-ips.ts';
 import type { PodRecord } from './pod-record.ts';
-import { durationText, nextBackoff } from './restart-backoff.ts';
+import { noteResources } from './resize.ts';
+import { nextBackoff } from './restart-backoff.ts';
 import { handlerFeatures } from './runtime-features.ts';
 import type { RuntimeConnection } from './runtime-connection.ts';
 import { sandboxConfigOf } from './sandbox-config.ts';
 import { resourcesOf } from './security-context.ts';
+import { startFailed } from './start-failure.ts';
 import type { UserNamespaces } from './user-namespaces.ts';
 import { mountVolumes, refreshVolumes } from './volumes.ts';
 
@@ -63,7 +64,6 @@ export interface PodActionsOptions extends StarterOptions {
 type Resize = Extract<Action, { type: 'resize-container' }>;
 type Start = Extract<Action, { type: 'start-container' }>;
 
-const startRetryMs = 2000;
 const mountRetryMsFirst = 500;
 const mountRetryMsMax = 10_000;
 /** A restarted container gets the current ConfigMaps and Secrets if they can be read in this time. */
@@ -144,8 +144,22 @@ export class PodActions {
     const warn = (error: string): void => {
       log.debug({ pod: keyOf(pod), error }, 'could not update a volume');
     };
-    await refreshVolumes({ pod, podDir, sources, node: node(), podIps: reportedIps(pod), csi, warn });
+    await refreshVolumes({
+      pod,
+      podDir,
+      standIns: files.standIns,
+      sources,
+      node: node(),
+      podIps: reportedIps(pod),
+      csi,
+      warn,
+    });
     await this.#options.userNamespaces.giveFiles(pod);
+  }
+
+  refreshInBackground(record: PodRecord, pod: Pod): void {
+    record.isEdited = false;
+    this.#run(() => this.refreshVolumes(pod), record.uid);
   }
 
   /** Unmounts the volumes of a pod that has ended. Rejects if a driver cannot do that yet. */
@@ -201,11 +215,11 @@ export class PodActions {
     const { pod } = record;
     if (pod === undefined) return;
     const event = this.#eventsOf(pod);
-    const warn = (message: string): void => event('Warning', 'FailedMount', message);
+    const warn = (message: string, reason = 'FailedMount'): void => event('Warning', reason, message);
     const podDir = files.podDir(record.uid);
     const isSimulated = simulates(pod);
     const context = { pod, podDir, sources, node: node(), podIps: [], isSimulated, csi, localVolumes, warn };
-    record.volumes = await mountVolumes(context);
+    record.volumes = await mountVolumes({ ...context, standIns: files.standIns });
     if (mountedVolumes(pod).every(({ name }) => record.volumes.has(name))) record.mountFailure = undefined;
     else {
       const delayMs = Math.min(mountRetryMsMax, (record.mountFailure?.delayMs ?? mountRetryMsFirst / 2) * 2);
@@ -258,7 +272,7 @@ export class PodActions {
   }
 
   async #start(record: PodRecord, observed: ObservedPod, action: Start): Promise<void> {
-    const { clock, hostIps } = this.#options;
+    const { clock, hostIps, restartDelayMsMax } = this.#options;
     const { pod } = record;
     const { signal } = record.deletion;
     if (pod === undefined || signal.aborted) return;
@@ -266,6 +280,10 @@ export class PodActions {
     const sandbox = observed.sandboxes.find(({ id }) => id === sandboxId);
     const podIps = podIpsOf(pod, sandbox, hostIps);
     const event = this.#eventsOf(pod);
+    const countRestart = (): void => {
+      const before = record.restarts.get(container.name);
+      if (backsOff) record.restarts.set(container.name, nextBackoff(before, clock.nowMs(), restartDelayMsMax));
+    };
     try {
       if (attempt > 0) await atMost(refreshMsMax, this.refreshVolumes(pod), clock);
       const because = sandbox?.annotations[simulatedBecauseAnnotation];
@@ -276,17 +294,15 @@ export class PodActions {
       const input = { pod, container, ...at, targetId, event, signal };
       const id = await startContainer(this.#options, input);
       if (id === undefined) return;
-      record.resources.set(id, container.resources ?? {});
+      noteResources(record, id, pod, container);
       record.waiting.delete(container.name);
       record.pulls.delete(container.name);
-      if (backsOff) {
-        const before = record.restarts.get(container.name);
-        record.restarts.set(container.name, nextBackoff(before, clock.nowMs(), this.#options.restartDelayMsMax));
-      }
+      countRestart();
       this.#postStart(record, pod, container, id, podIps[0] ?? '');
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
-      this.#startFailed(record, container, error, event);
+      if (error.reason === 'RunContainerError') countRestart();
+      startFailed(record, container, error, event, clock.nowMs());
     }
   }
 
@@ -300,33 +316,7 @@ export class PodActions {
     const limits = { cpuQuota: linux.cpuQuota || -1, memoryLimitInBytes: linux.memoryLimitInBytes || -1 };
     await cri.call('UpdateContainerResources', { containerId: id, linux: { ...linux, ...limits } });
     await cgroups?.prepare(pod);
-    record.resources.set(id, container.resources ?? {});
-  }
-
-  /** Puts the reason into the container's status and tries again. For images, each delay is longer than the last. */
-  #startFailed(record: PodRecord, container: Container, error: StartError, event: EventSink): void {
-    const nowMs = this.#options.clock.nowMs();
-    const isPull = pullErrors.has(error.reason);
-    let retryAtMs = nowMs + startRetryMs;
-    if (isPull) {
-      const entry = nextBackoff(record.pulls.get(container.name), nowMs);
-      record.pulls.set(container.name, entry);
-      retryAtMs = nowMs + entry.delayMs;
-      event('Warning', 'Failed', `Failed to pull image "${container.image}": ${error.message}`);
-      event('Warning', 'Failed', `Error: ${error.reason}`);
-      const message = `Back-off pulling image "${container.image}"`;
-      event('Normal', 'BackOff', message);
-      const waiting = { reason: 'ImagePullBackOff', message: `${message}: ${error.message}`, retryAtMs };
-      const repeated = record.waiting.has(container.name);
-      record.waiting.set(
-        container.name,
-        repeated ? waiting : { reason: error.reason, message: error.message, retryAtMs },
-      );
-      return;
-    }
-    event('Warning', 'Failed', `Error: ${error.message}`);
-    record.waiting.set(container.name, { reason: error.reason, message: error.message, retryAtMs });
-    this.#options.log.debug({ container: container.name, wait: durationText(startRetryMs) }, error.message);
+    noteResources(record, id, pod, container);
   }
 
   #postStart(record: PodRecord, pod: Pod, container: Container, containerId: string, podIp: string): void {

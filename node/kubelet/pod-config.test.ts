@@ -82,7 +82,6 @@ void t.test('environmentOf reads every kind of source', async (t) => {
   t.same(Object.fromEntries(found), {
     S_a: '1',
     'S_b.txt': 'two',
-    S_bin: '\u0000\u0001',
     PLAIN: 'v',
     EXPANDED: 'v-1',
     SECRET: 'secret',
@@ -104,7 +103,15 @@ void t.test('environmentOf reads every kind of source', async (t) => {
 void t.test('volumes become folders of files', async (t) => {
   const podDir = await mkdtemp(join(tmpdir(), 'kuorum-volumes-'));
   t.teardown(() => rm(podDir, { recursive: true }));
-  const context = { pod: pod(), podDir, sources, node, podIps: [], warn: (message: string) => t.comment(message) };
+  const context = {
+    pod: pod(),
+    podDir,
+    standIns: podDir,
+    sources,
+    node,
+    podIps: [],
+    warn: (message: string) => t.comment(message),
+  };
   const prepare = (volume: Volume): Promise<string> => prepareVolume(context, volume);
   const settings = await prepare({ name: 'settings', configMap: { name: 'settings', defaultMode: 0o400 } });
   t.equal(await readFile(join(settings, 'b.txt'), 'utf8'), 'two');
@@ -148,6 +155,7 @@ void t.test('volumes of a running pod follow their objects, and stay if those ar
   const context = {
     pod: pod({ volumes }),
     podDir,
+    standIns: podDir,
     sources: {
       ...sources,
       configMap: () => Promise.resolve(settings && { data: settings }),

@@ -1,26 +1,33 @@
-import { chmod, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { access, chmod, constants, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
-import type { Mount } from '../cri/types.ts';
+import type { ContainerStatus, Mount } from '../cri/types.ts';
 import { logPathOf } from './container-config.ts';
 import { DeletedLogs } from './deleted-logs/deleted-logs.ts';
 import { hostsFile } from './hosts-file.ts';
 import { releaseDevices } from './loop-device.ts';
 import { unmountBelow } from './memory-volume.ts';
+import { containersOf } from './mounted-volumes.ts';
 import { readLog } from './server/log-reader.ts';
 
 const terminationMessageBytesMax = 4096;
+const podMessageBytesMax = 12 * 1024;
 const lastLines = 80;
 const lastWordsBytesMax = 2048;
 
 /** Manages the files that the kubelet keeps for pods in its data folder. */
 export class PodFiles {
   readonly deletedLogs: DeletedLogs;
+  readonly standIns: string;
+  /** the folder of seccomp profiles of the type Localhost */
+  readonly seccompFolder: string;
   readonly #dataDir: string;
   readonly #clusterDomain: string;
   constructor(dataDir: string, clusterDomain: string) {
     this.#dataDir = dataDir;
+    this.standIns = join(dataDir, 'host-paths');
+    this.seccompFolder = join(dataDir, 'seccomp');
     this.#clusterDomain = clusterDomain;
     this.deletedLogs = new DeletedLogs(join(dataDir, 'logs', 'deleted'), systemClock);
   }
@@ -49,9 +56,21 @@ export class PodFiles {
     await mkdir(join(message, '..'), { recursive: true });
     await writeFile(message, '');
     await chmod(message, 0o666); // every user of the container must be able to write it
-    const mounts: Mount[] = [
-      { containerPath: container.terminationMessagePath || '/dev/termination-log', hostPath: message },
-    ];
+    const containerPath = container.terminationMessagePath || '/dev/termination-log';
+    // only root can add a file to the machine's /dev, which storage drivers mount
+    const takesDev = container.volumeMounts?.some(
+      ({ name, mountPath }) =>
+        resolve('/', mountPath) === '/dev' &&
+        pod.spec?.volumes?.some((volume) => volume.name === name && volume.hostPath),
+    );
+    const hasPlace =
+      !takesDev ||
+      !containerPath.startsWith('/dev/') ||
+      (await access('/dev', constants.W_OK).then(
+        () => true,
+        () => false,
+      ));
+    const mounts: Mount[] = hasPlace ? [{ containerPath, hostPath: message }] : [];
     const takesHosts = container.volumeMounts?.some(({ mountPath }) => mountPath === '/etc/hosts');
     if (takesHosts || podIps.length === 0) return mounts;
     const hosts = join(this.podDir(uid), 'etc-hosts');
@@ -59,12 +78,31 @@ export class PodFiles {
     return [...mounts, { containerPath: '/etc/hosts', hostPath: hosts }];
   }
 
-  /** Returns a container's termination message, or ''. */
+  /** Returns the messages of ended containers by id. They share a limit, so that the pod's status stays small. */
+  async terminationMessages(pod: Pod, ended: readonly ContainerStatus[]): Promise<Map<string, string>> {
+    const all = containersOf(pod);
+    const messages = new Map<string, string>();
+    for (const {
+      id,
+      exitCode,
+      metadata: { name, attempt },
+    } of ended) {
+      const written = await this.terminationMessage(pod.metadata?.uid ?? '', name, attempt);
+      const policy = all.find((each) => each.name === name)?.terminationMessagePolicy;
+      const usesLog = written === '' && exitCode !== 0 && policy === 'FallbackToLogsOnError';
+      const text = usesLog ? await this.lastWords(pod, name, attempt) : written;
+      messages.set(id, Buffer.from(text).toString('utf8', 0, Math.floor(podMessageBytesMax / all.length)));
+    }
+    return messages;
+  }
+
+  /** Returns the end of a container's termination message, or ''. */
   async terminationMessage(uid: string, container: string, attempt: number): Promise<string> {
     try {
       const file = await open(this.#messagePath(uid, container, attempt));
       try {
-        const { buffer, bytesRead } = await file.read(Buffer.alloc(terminationMessageBytesMax));
+        const position = Math.max(0, (await file.stat()).size - terminationMessageBytesMax);
+        const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(terminationMessageBytesMax), position });
         return buffer.toString('utf8', 0, bytesRead);
       } finally {
         await file.close();

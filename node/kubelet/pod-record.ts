@@ -39,6 +39,8 @@ export interface PodRecord {
   returned: Pod | undefined;
   /** aborts when the pod is deleted, so that nothing of it starts any more */
   readonly deletion: AbortController;
+  /** true if a user has changed the pod since its volumes were refreshed */
+  isEdited: boolean;
   admitted: boolean;
   failure: Failure | undefined;
   startTime: string | undefined;
@@ -56,6 +58,8 @@ export interface PodRecord {
   readonly replaced: Set<string>;
   /** the current resources of containers by id */
   readonly resources: Map<string, ResourceRequirements>;
+  /** the resources of the whole pod with which each container runs, by id */
+  readonly podResources: Map<string, ResourceRequirements>;
   /** why its containers do not get the requested resources now */
   resizePending: ResizePending | undefined;
   /** the paths on this host of the mounted volumes, by name */
@@ -82,6 +86,7 @@ export const newRecord = (uid: string): PodRecord => ({
   deleted: false,
   returned: undefined,
   deletion: new AbortController(),
+  isEdited: false,
   admitted: false,
   failure: undefined,
   startTime: undefined,
@@ -93,6 +98,7 @@ export const newRecord = (uid: string): PodRecord => ({
   startHooks: new Set(),
   replaced: new Set(),
   resources: new Map(),
+  podResources: new Map(),
   resizePending: undefined,
   volumes: new Map(),
   mountFailure: undefined,

@@ -19,10 +19,11 @@ import {
   persistentVolumes,
   secrets,
 } from '../../client/resources.ts';
+import { atMost } from './at-most.ts';
 import { PodCertificates } from './pod-certificates.ts';
 import { TokenCache } from './token-cache.ts';
 import type { IssuedToken } from './token-cache.ts';
-import type { KubeClient, Lister } from '../../client/types.ts';
+import type { Informer, KubeClient } from '../../client/types.ts';
 
 /** Reads the objects to which pods refer. */
 export interface PodSources {
@@ -31,6 +32,8 @@ export interface PodSources {
   claim(namespace: string, name: string): Promise<PersistentVolumeClaim | undefined>;
   volume(name: string): Promise<PersistentVolume | undefined>;
   services(namespace: string): Service[];
+  /** resolves when the Services have been read, or after a while */
+  servicesKnown?(): Promise<void>;
   /** returns a service account's token that is bound to a pod. Undefined if the API server issues none */
   token(namespace: string, account: string, request: TokenOptions): Promise<string | undefined>;
   trustBundles(query: { readonly name?: string; readonly signerName?: string }): Promise<ClusterTrustBundle[]>;
@@ -49,8 +52,10 @@ export interface TokenOptions {
   readonly pod: { readonly name: string; readonly uid: string };
 }
 
+const firstListMsMax = 10_000;
+
 /** The clock tells the age of tokens and certificates. */
-export function apiPodSources(client: KubeClient, services: Lister<Service>, clock: Clock): PodSources {
+export function apiPodSources(client: KubeClient, services: Informer<Service>, clock: Clock): PodSources {
   const nowMs = (): number => machineTimeMs(clock);
   const certificates = new PodCertificates(client, clock);
   const tokens = new TokenCache(
@@ -62,7 +67,8 @@ export function apiPodSources(client: KubeClient, services: Lister<Service>, clo
     secret: (namespace, name) => ifFound(client.resource(secrets).get(name, namespace)),
     claim: (namespace, name) => ifFound(client.resource(persistentVolumeClaims).get(name, namespace)),
     volume: (name) => ifFound(client.resource(persistentVolumes).get(name)),
-    services: (namespace) => services.list(namespace),
+    services: (namespace) => services.lister.list(namespace),
+    servicesKnown: () => atMost(firstListMsMax, services.synced(), clock),
     token: tokens.get,
     async trustBundles({ name, signerName }) {
       const fieldSelector = name === undefined ? `spec.signerName=${signerName}` : `metadata.name=${name}`;

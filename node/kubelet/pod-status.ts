@@ -13,7 +13,7 @@ import type { ContainerStatuses, StatusInput } from './container-statuses.ts';
 import { isRunning, newestOf, readySandbox } from './observed-pod.ts';
 import { podIpsOf, reportedIps } from './pod-ips.ts';
 import { currentRound, newestOfRound } from './restart-round.ts';
-import { resizeCondition, resizeConditions, resizeOf } from './resize.ts';
+import { podResourcesNow, resizeCondition, resizeConditions, resizeOf } from './resize.ts';
 
 export type { StatusInput } from './container-statuses.ts';
 
@@ -110,6 +110,7 @@ const passing = new Set([...resizeConditions, simulatedCondition]);
 /** Returns the conditions. Foreign ones stay. The kubelet's own keep their transition time while their status is the same. */
 function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: string): PodCondition[] {
   const before = input.pod.status?.conditions ?? [];
+  const observedGeneration = input.pod.metadata?.generation;
   const ready = containersReady(input.pod, statuses, phase);
   const hasSandbox = readySandbox(input.observed) !== undefined;
   const verdicts: Record<string, Verdict> = {
@@ -129,20 +130,19 @@ function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: st
   const ours = Object.entries(verdicts).map(([type, verdict]): PodCondition => {
     const old = before.find((condition) => condition.type === type);
     const since = old?.status === verdict.status ? old.lastTransitionTime : undefined;
-    return { type, ...verdict, lastTransitionTime: since ?? rfc3339(input.nowMs) };
+    return { type, ...verdict, lastTransitionTime: since ?? rfc3339(input.nowMs), observedGeneration };
   });
   const resize = resizeCondition(input.record.resizePending, isResizing(input));
   if (resize !== undefined) {
     const old = before.find(({ type }) => type === resize.type);
-    const { generation } = input.pod.metadata ?? {};
     const lastTransitionTime = old?.lastTransitionTime ?? rfc3339(input.nowMs);
-    ours.push({ ...resize, lastTransitionTime, observedGeneration: generation });
+    ours.push({ ...resize, lastTransitionTime, observedGeneration });
   }
   const { failure } = input.record;
   if (failure?.disruption) {
     const since = before.find(({ type }) => type === 'DisruptionTarget')?.lastTransitionTime ?? rfc3339(input.nowMs);
     const why = { reason: 'TerminationByKubelet', message: failure.message };
-    ours.push({ type: 'DisruptionTarget', status: 'True', ...why, lastTransitionTime: since });
+    ours.push({ type: 'DisruptionTarget', status: 'True', ...why, lastTransitionTime: since, observedGeneration });
   }
   const types = new Set(ours.map(({ type }) => type));
   return [...ours, ...before.filter(({ type }) => !types.has(type) && !passing.has(type))];
@@ -159,6 +159,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const phase = failure ? 'Failed' : isFinal ? before : phaseOf(pod, statuses, ending);
   const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);
   const podIps = ips.length > 0 ? ips : reportedIps(pod);
+  const resources = podResourcesNow(input, observed.containers.find(isRunning));
   const reason = failure?.reason ?? pod.status?.reason;
   const message = failure?.message ?? pod.status?.message;
   return {
@@ -173,6 +174,7 @@ export function podStatus(input: StatusInput): PodStatus {
     ...(statuses.init.length > 0 ? { initContainerStatuses: statuses.init } : {}),
     containerStatuses: statuses.containers,
     ...(statuses.ephemeral.length > 0 ? { ephemeralContainerStatuses: statuses.ephemeral } : {}),
+    ...(resources && { resources, allocatedResources: resources.requests }),
     qosClass: qosClassOf(pod),
     observedGeneration: pod.metadata?.generation,
   };

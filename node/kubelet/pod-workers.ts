@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { parseTime } from '../../api/meta/time.ts';
 import type { Pod, PodStatus } from '../../api/types/core-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
@@ -25,6 +26,7 @@ import { newRecord } from './pod-record.ts';
 import type { Failure, PodRecord } from './pod-record.ts';
 import { isResizing, podStatus } from './pod-status.ts';
 import type { StatusInput } from './pod-status.ts';
+import { memoryInUse } from './resize.ts';
 import type { ResizePending } from './resize.ts';
 import type { ProbeManager } from './probe-manager.ts';
 import { statusPatch } from './status-patch.ts';
@@ -103,6 +105,12 @@ export class PodWorkers {
       record.returned = pod;
       return;
     }
+    const [before, now] = [record.pod?.metadata, pod.metadata].map((each) => [
+      each?.labels,
+      each?.annotations,
+      each?.generation,
+    ]);
+    record.isEdited ||= record.pod !== undefined && !isDeepStrictEqual(before, now);
     // without a mirror, only this kubelet knows the status
     record.pod = reportedAs === '' ? { ...pod, status: record.pod?.status ?? pod.status } : pod;
     record.reportedAs = reportedAs;
@@ -177,7 +185,9 @@ export class PodWorkers {
     }
     this.#enforceDeadline(record, pod);
     const grows = isResizing({ pod, observed, record });
-    record.resizePending = grows ? this.#options.resizePending(pod, this.#others(record)) : undefined;
+    record.resizePending = grows
+      ? (this.#options.resizePending(pod, this.#others(record)) ?? (await memoryInUse({ pod, record }, observed, cri)))
+      : undefined;
     const isEnding =
       pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isFinal(pod.status);
     const status = podStatus(await this.#statusInput(record, pod, observed, isEnding));
@@ -192,6 +202,7 @@ export class PodWorkers {
       if (unreported !== undefined) throw unreported;
       return;
     }
+    if (record.isEdited) this.#options.actions.refreshInBackground(record, pod);
     const imagesAtMs = await lookForImages(record, cri, clock);
     const next = plan({
       pod,
@@ -263,13 +274,7 @@ export class PodWorkers {
 
   async #statusInput(record: PodRecord, pod: Pod, observed: ObservedPod, ending: boolean): Promise<StatusInput> {
     const { probes, files, hostIps, runtimeNameFor, clock } = this.#options;
-    const messages = new Map<string, string>();
-    for (const container of observed.containers.filter(isExited)) {
-      const { name, attempt } = container.metadata;
-      const written = await files.terminationMessage(record.uid, name, attempt);
-      const usesLog = written === '' && container.exitCode !== 0 && fallsBackToLog(pod, name);
-      messages.set(container.id, usesLog ? await files.lastWords(pod, name, attempt) : written);
-    }
+    const messages = await files.terminationMessages(pod, observed.containers.filter(isExited));
     return {
       pod,
       observed,
@@ -379,11 +384,6 @@ export class PodWorkers {
     log.debug({ pod: record.pod && keyOf(record.pod), uid: record.uid }, 'cleaned up after the pod');
   }
 }
-
-const fallsBackToLog = ({ spec }: Pod, name: string): boolean =>
-  [spec?.containers, spec?.initContainers, spec?.ephemeralContainers]
-    .flatMap((list) => list ?? [])
-    .some((each) => each.name === name && each.terminationMessagePolicy === 'FallbackToLogsOnError');
 
 function deadlineMsOf({ spec, status }: Pod): number | undefined {
   if (spec?.activeDeadlineSeconds === undefined || !status?.startTime) return undefined;

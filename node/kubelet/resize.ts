@@ -2,21 +2,23 @@
 import { amountOf, podRequests } from '../../api/pods/pod-resources.ts';
 import type { Amounts } from '../../api/pods/pod-resources.ts';
 import type { Container, Pod, PodCondition, ResourceRequirements } from '../../api/types/core-v1.ts';
-import type { ObservedContainer } from './observed-pod.ts';
+import type { CriClient } from '../cri/client.ts';
+import { isRunning, newestOf } from './observed-pod.ts';
+import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
 import type { PodRecord } from './pod-record.ts';
 
 const resizable = ['cpu', 'memory'] as const;
 type Resizable = (typeof resizable)[number];
 
-/** Why a resize waits: it never fits this node, or there is no room now. */
+/** Why a resize waits: it never fits this node, there is no room now, or a container uses more memory than its new limit. */
 export interface ResizePending {
-  readonly reason: 'Deferred' | 'Infeasible';
+  readonly reason: 'Deferred' | 'Infeasible' | 'Error';
   readonly message: string;
 }
 
 interface ResizeInput {
   readonly pod: Pod;
-  readonly record: Pick<PodRecord, 'resources'>;
+  readonly record: Pick<PodRecord, 'resources' | 'podResources'>;
 }
 
 /** A container's current resources: remembered since its start, or read from the status after a kubelet's restart. */
@@ -29,6 +31,25 @@ export function resourcesNow(
   if (known !== undefined) return known;
   const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   return statuses.find(({ containerID }) => containerID?.endsWith(id))?.resources ?? container.resources ?? {};
+}
+
+/** The resources of the whole pod with which a container runs. Undefined if the pod names none. */
+export function podResourcesNow(
+  { pod, record }: ResizeInput,
+  found: Pick<ObservedContainer, 'id'> | undefined,
+): ResourceRequirements | undefined {
+  const wanted = pod.spec?.resources;
+  return wanted && found ? (record.podResources.get(found.id) ?? pod.status?.resources ?? wanted) : wanted;
+}
+
+export function noteResources(
+  record: ResizeInput['record'],
+  id: string,
+  { spec }: Pod,
+  { resources = {} }: Container,
+): void {
+  record.resources.set(id, resources);
+  if (spec?.resources) record.podResources.set(id, spec.resources);
 }
 
 const isSame = (name: Resizable, a: ResourceRequirements, b: ResourceRequirements): boolean =>
@@ -44,7 +65,9 @@ export function resizeOf(
 ): 'update' | 'restart' | undefined {
   const now = resourcesNow(input, container, found);
   const changed = resizable.filter((name) => !isSame(name, now, container.resources ?? {}));
-  if (changed.length === 0) return undefined;
+  const ofPod = podResourcesNow(input, found) ?? {};
+  const isPodSame = resizable.every((name) => isSame(name, ofPod, input.pod.spec?.resources ?? {}));
+  if (changed.length === 0 && isPodSame) return undefined;
   const restarts = container.resizePolicy?.some(
     ({ resourceName, restartPolicy }) =>
       restartPolicy === 'RestartContainer' && changed.some((name) => name === resourceName),
@@ -70,6 +93,30 @@ export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amo
   return undefined;
 }
 
+/** Returns why a memory limit cannot shrink yet. The kernel would kill the container, or refuse. */
+export async function memoryInUse(
+  input: ResizeInput,
+  observed: ObservedPod,
+  cri: CriClient,
+): Promise<ResizePending | undefined> {
+  for (const container of [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers ?? [])]) {
+    const found = newestOf(observed, container.name);
+    if (found === undefined || !isRunning(found) || resizeOf(input, container, found) !== 'update') continue;
+    const limit = amountOf('memory', container.resources?.limits?.['memory'] ?? '0');
+    if (
+      limit === 0 ||
+      limit >= (amountOf('memory', resourcesNow(input, container, found).limits?.['memory'] ?? '0') || Infinity)
+    )
+      continue;
+    const used =
+      (await cri.call('ContainerStats', { containerId: found.id })).stats.memory?.workingSetBytes?.value ?? 0;
+    if (used < limit) continue;
+    const message = `cannot decrease memory limits: attempting to set container "${container.name}" memory limit (${limit}) below current usage`;
+    return { reason: 'Error', message };
+  }
+  return undefined;
+}
+
 export const resizeConditions: ReadonlySet<string> = new Set(['PodResizePending', 'PodResizeInProgress']);
 
 /** Returns the condition of a pod while a resize waits or is in progress. */
@@ -78,6 +125,7 @@ export function resizeCondition(
   isResizing: boolean,
 ): Pick<PodCondition, 'type' | 'status' | 'reason' | 'message'> | undefined {
   if (!isResizing) return undefined;
-  if (pending === undefined) return { type: 'PodResizeInProgress', status: 'True' };
+  if (pending === undefined || pending.reason === 'Error')
+    return { type: 'PodResizeInProgress', status: 'True', ...pending };
   return { type: 'PodResizePending', status: 'True', ...pending };
 }

@@ -3,6 +3,7 @@ import { protocolNumber } from '../cri/types.ts';
 import type { DnsConfig, PodSandboxConfig, UserNamespace } from '../cri/types.ts';
 import { simulatedBecauseAnnotation } from '../simulator/simulated-process.ts';
 import { podLabels } from './observed-pod.ts';
+import { dottedSysctl } from './security-admission.ts';
 import { groupsPolicyOf, namespaceOptionsOf, profileOf } from './security-context.ts';
 
 export const podLabelsOf = ({ metadata }: Pod): Record<string, string> => ({
@@ -89,9 +90,9 @@ export function sandboxConfigOf(input: SandboxConfigInput): PodSandboxConfig {
         supplementalGroupsPolicy: groupsPolicyOf(pod),
         selinuxOptions: security?.seLinuxOptions,
         privileged: containers.some(({ securityContext }) => securityContext?.privileged === true),
-        seccomp: profileOf(security?.seccompProfile ?? { type: 'RuntimeDefault' }),
+        seccomp: profileOf({ type: 'RuntimeDefault' }),
       },
-      sysctls: Object.fromEntries((security?.sysctls ?? []).map((sysctl) => [sysctl.name, sysctl.value])),
+      sysctls: Object.fromEntries((security?.sysctls ?? []).map((sysctl) => [dottedSysctl(sysctl.name), sysctl.value])),
     },
   };
 }

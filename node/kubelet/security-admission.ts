@@ -12,6 +12,10 @@ export interface SecuritySupport {
   readonly allowedUnsafeSysctls: readonly string[];
 }
 
+/** In a name that begins with slashes, slashes and dots have swapped roles, as in `net/ipv4/conf/eth0.1/rp_filter`. */
+export const dottedSysctl = (name: string): string =>
+  /^[^.]*\//.test(name) ? name.replace(/[./]/g, (mark) => (mark === '.' ? '/' : '.')) : name;
+
 const isNetwork = (name: string): boolean => name.startsWith('net.');
 const matches = (name: string) => (pattern: string) =>
   pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
@@ -19,7 +23,7 @@ const matches = (name: string) => (pattern: string) =>
 /** Returns why a pod may not change its kernel settings. In the host's namespace, it would change them for the whole machine. */
 function sysctlFault({ spec }: Pod, allowed: readonly string[]): string | undefined {
   for (const { name } of spec?.securityContext?.sysctls ?? []) {
-    const key = name.replaceAll('/', '.');
+    const key = dottedSysctl(name);
     if (!safeSysctls.includes(key) && !allowed.some(matches(key))) return `"${name}" not allowlisted`;
     if (spec?.hostNetwork && isNetwork(key)) return `"${name}" not allowed with host net enabled`;
     if (spec?.hostIPC && !isNetwork(key)) return `"${name}" not allowed with host ipc enabled`;

@@ -1,3 +1,5 @@
+import { join } from 'node:path';
+import { isSidecar } from '../../api/pods/restart-policy.ts';
 import type { AppArmorProfile, Container, Pod, SeccompProfile } from '../../api/types/core-v1.ts';
 import { amountOf } from '../../api/pods/pod-resources.ts';
 import { qosClassOf } from '../../api/pods/qos-class.ts';
@@ -36,10 +38,16 @@ export const namespaceOptionsOf = ({ spec }: Pod, userNamespace?: UserNamespace)
   ...(userNamespace && { usernsOptions: userNamespace }),
 });
 
-/** Converts a profile of seccomp or AppArmor. */
-export function profileOf(profile: SeccompProfile | AppArmorProfile | undefined): SecurityProfile | undefined {
+/** Converts a profile of AppArmor, or of seccomp, whose files are in `folder`. */
+export function profileOf(
+  profile: SeccompProfile | AppArmorProfile | undefined,
+  folder = '',
+): SecurityProfile | undefined {
   if (profile === undefined) return undefined;
-  return { profileType: securityProfileType[profile.type] ?? 1, localhostRef: profile.localhostProfile ?? '' };
+  return {
+    profileType: securityProfileType[profile.type] ?? 1,
+    localhostRef: profile.localhostProfile ? join(folder, profile.localhostProfile) : '',
+  };
 }
 
 /** Lets a container with a target see the target's processes, if each container has its own. */
@@ -54,13 +62,14 @@ export interface SecurityFacts {
   readonly userNamespace?: UserNamespace;
   /** the image's user as a number or name */
   readonly imageUser?: number | string;
+  readonly seccompFolder?: string;
 }
 
 /** Returns the security context. The container's settings override the pod's. */
 export function securityContextOf(
   pod: Pod,
   container: Container,
-  { targetId, userNamespace, imageUser }: SecurityFacts = {},
+  { targetId, userNamespace, imageUser, seccompFolder }: SecurityFacts = {},
 ): LinuxContainerSecurityContext {
   const own = container.securityContext ?? {};
   const shared = pod.spec?.securityContext ?? {};
@@ -85,7 +94,7 @@ export function securityContextOf(
     noNewPrivs: own.allowPrivilegeEscalation === false,
     maskedPaths: masks ? maskedPaths : [],
     readonlyPaths: masks ? readonlyPaths : [],
-    seccomp: profileOf(own.seccompProfile ?? shared.seccompProfile ?? { type: 'Unconfined' }),
+    seccomp: profileOf(own.seccompProfile ?? shared.seccompProfile ?? { type: 'Unconfined' }, seccompFolder),
   };
 }
 
@@ -97,7 +106,7 @@ const cpuPeriodMicroseconds = 100_000;
 /** Returns the score for the kernel's OOM killer, which kills BestEffort pods first and Guaranteed ones last. */
 function oomScoreAdjustOf(pod: Pod, memoryRequest: number, machineMemory: number): number {
   const qos = qosClassOf(pod);
-  if (qos === 'Guaranteed') return -997;
+  if (qos === 'Guaranteed' || pod.spec?.priorityClassName === 'system-node-critical') return -997;
   if (qos === 'BestEffort') return 1000;
   const share = 1000 - Math.floor((1000 * memoryRequest) / Math.max(1, machineMemory));
   return Math.min(999, Math.max(3, share));
@@ -107,13 +116,18 @@ export function resourcesOf(pod: Pod, container: Container, machineMemory: numbe
   const { requests, limits } = container.resources ?? {};
   const amount = (name: string, list: Record<string, string> | undefined): number =>
     amountOf(name, list?.[name] ?? '0');
-  const cpuLimit = amount('cpu', limits);
+  const limitOf = (name: string): number => amount(name, limits) || amount(name, pod.spec?.resources?.limits);
+  const cpuLimit = limitOf('cpu');
   const cpuRequest = requests?.['cpu'] === undefined ? cpuLimit : amount('cpu', requests);
+  // the kernel does not kill a sidecar before the containers that need it
+  const served =
+    pod.spec?.initContainers?.includes(container) && isSidecar(container) ? pod.spec.containers : [container];
+  const leastRequest = Math.min(...served.map(({ resources }) => amount('memory', resources?.requests)));
   return {
     cpuPeriod: cpuPeriodMicroseconds,
     cpuQuota: cpuLimit > 0 ? Math.max(1000, (cpuLimit * cpuPeriodMicroseconds) / 1000) : 0,
     cpuShares: sharesOf(cpuRequest),
-    memoryLimitInBytes: amount('memory', limits),
-    oomScoreAdj: oomScoreAdjustOf(pod, amount('memory', requests), machineMemory),
+    memoryLimitInBytes: limitOf('memory'),
+    oomScoreAdj: oomScoreAdjustOf(pod, Math.max(amount('memory', requests), leastRequest), machineMemory),
   };
 }

@@ -1,12 +1,13 @@
-import { chmod, lstat, mkdir, realpath } from 'node:fs/promises';
+import { chmod, lstat, realpath } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
 import type { VolumeMount } from '../../api/types/core-v1.ts';
+import { makeFolder } from '../../base/make-folder.ts';
 import { expand } from './environment.ts';
 import { MissingSourceError } from './missing-source.ts';
 
 function expandAll(text: string, environment: ReadonlyMap<string, string>): string {
   for (const [, name] of text.matchAll(/\$\$|\$\(([^)]*)\)/g)) {
-    if (name !== undefined && !environment.has(name)) {
+    if (name !== undefined && !environment.get(name)) {
       throw new MissingSourceError(`volume: subPathExpr ${text}: missing value for ${JSON.stringify(name)}`);
     }
   }
@@ -34,7 +35,13 @@ export async function placeSubPath(volume: string, subPath: string): Promise<str
     if (name === '' || name === '.') continue;
     const next = join(path, name);
     if ((await lstat(next).catch(() => undefined)) === undefined) {
-      await mkdir(next);
+      await makeFolder(next).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EROFS') throw error;
+        const advice = 'add that to nodes.writablePaths in cluster.yaml';
+        throw new MissingSourceError(
+          `cannot create the subPath ${subPath}, because ${root} is read-only for this node: ${advice}`,
+        );
+      });
       await chmod(next, mode & 0o7777);
     }
     path = await realpath(next);

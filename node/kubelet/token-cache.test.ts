@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import t from 'tap';
 import { rfc3339 } from '../../base/clock.ts';
-import type { KubeClient, Lister } from '../../client/types.ts';
+import type { KubeClient, Informer } from '../../client/types.ts';
 import type { Service } from '../../api/types/core-v1.ts';
 import { apiPodSources } from './pod-sources.ts';
 import { TokenCache } from './token-cache.ts';
@@ -53,7 +53,7 @@ void t.test('a token is renewed according to the server’s lifetime, not the re
       return Promise.resolve({ ...answer, status: { ...answer.status, token: `token ${++asked}` } });
     };
     const client = { request } as unknown as KubeClient;
-    const sources = apiPodSources(client, {} as Lister<Service>, { ...systemClock, machineMs: () => nowMs });
+    const sources = apiPodSources(client, {} as Informer<Service>, { ...systemClock, machineMs: () => nowMs });
     const get = () => sources.token('ns', 'a', { expirationSeconds: 3600, pod: { name: 'p', uid: 'u' } });
     await get();
     nowMs = beginsMs + 0.79 * lifeHours * hourMs;

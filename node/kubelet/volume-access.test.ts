@@ -1,12 +1,15 @@
-import { chmod, lstat, mkdir, mkdtemp, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import type { Pod, PodSpec } from '../../api/types/core-v1.ts';
 import { writeAtomically } from './atomic-files.ts';
+import { readEnvFile, valueInEnvFile } from './env-file.ts';
+import { hostPathOf } from './host-path.ts';
 import { hostsFile } from './hosts-file.ts';
 import { memoryVolumeBytes } from './memory-volume.ts';
+import { makeMountPoints } from './nested-mounts.ts';
 import { PodFiles } from './pod-files.ts';
 import { placeSubPath, subPathOf } from './sub-path.ts';
 import { giveToGroup, mayWrite, onlyUserOf } from './volume-ownership.ts';
@@ -60,6 +63,8 @@ void t.test('a token belongs to the common user of all containers', (t) => {
 void t.test('a volume in memory is as large as the smallest limit allows', (t) => {
   const limited = podWith({ containers: [{ name: 'c', resources: { limits: { memory: '2Mi' } } }] });
   t.equal(memoryVolumeBytes(podWith({}), {}, '8Mi'), 8 * 2 ** 20);
+  const partly = podWith({ containers: [...(limited.spec?.containers ?? []), { name: 'd' }] });
+  t.equal(memoryVolumeBytes(partly, {}, '8Mi'), 8 * 2 ** 20, 'a pod has a limit only if all containers have one');
   t.equal(memoryVolumeBytes(limited, {}, '8Mi'), 2 * 2 ** 20);
   t.equal(memoryVolumeBytes(limited, { sizeLimit: '1Mi' }, '8Mi'), 2 ** 20);
   t.end();
@@ -97,4 +102,53 @@ void t.test('a container’s termination message can be the end of its log', asy
   const lines = Array.from({ length: 100 }, (_, i) => `2026-01-01T00:00:00Z stderr F line ${i}\n`);
   await writeFile(join(files.logDir(pod), 'c', '0.log'), lines.join(''));
   t.match(await files.lastWords(pod, 'c', 0), /^line 20\n[^]*line 99\n$/);
+});
+
+void t.test('mounts inside a volume of objects get places, which survive an update', async (t) => {
+  const [outer, inner] = [await folderOf(t), await folderOf(t)];
+  const write = (name: string) =>
+    writeAtomically(outer, new Map([[name, { data: Buffer.from('x'), mode: undefined }]]), { mode: 0o644 });
+  await write('old');
+  const mounts = [
+    { containerPath: '/etc/', hostPath: outer },
+    { containerPath: '/etc/tls', hostPath: inner },
+    { containerPath: '/etc/tls/deeper', hostPath: inner },
+    { containerPath: '/etc/a/file', hostPath: join(outer, 'old') },
+    { containerPath: '/etcetera', hostPath: inner },
+  ];
+  await makeMountPoints(mounts, ({ hostPath }) => hostPath === outer);
+  await write('new');
+  const names = (await readdir(outer, { recursive: true })).filter((name) => !name.startsWith('..'));
+  t.strictSame(names.sort(), ['a', 'a/file', 'hostname', 'new', 'resolv.conf', 'tls']);
+  t.ok((await stat(join(outer, 'a/file'))).isFile());
+  t.strictSame(await readdir(inner), []);
+});
+
+void t.test(
+  'a hostPath that the node cannot create lives among its own files',
+  { skip: process.platform !== 'linux' },
+  async (t) => {
+    const notes: string[] = [];
+    const place = { standIns: await folderOf(t), isReadOnly: false, note: (text: string) => notes.push(text) };
+    const path = '/sys/kuorum-test/data';
+    await t.rejects(hostPathOf({ path, type: 'Directory' }, place), /is not a directory/);
+    t.equal(await hostPathOf({ path, type: 'DirectoryOrCreate' }, place), join(place.standIns, path));
+    t.match(notes.join(), /cannot create .sys.kuorum-test.data .* nodes.writablePaths/);
+    t.equal(await hostPathOf({ path, type: 'Directory' }, place), join(place.standIns, path), 'other pods find it');
+    await t.rejects(hostPathOf({ path, type: 'FileOrCreate' }, place), /is not a file/);
+  },
+);
+
+void t.test('variables come from files that containers have written', async (t) => {
+  const text = "# about\r\n\n  A='1 # 2' # note\nB='two\nlines'\nC= 'x'\nA='again'\nD=bare\nE='late'";
+  t.strictSame(
+    ['A', 'B', 'C'].map((key) => valueInEnvFile(text, key)),
+    ['1 # 2', 'two\nlines', ''],
+  );
+  t.throws(() => valueInEnvFile(text, 'E'), /at line 8/);
+  t.equal(valueInEnvFile("A='1'\n", 'Z'), '');
+  const [volume, outside] = [await folderOf(t), await folderOf(t)];
+  await writeFile(join(outside, 'file'), "A='1'");
+  await symlink(join(outside, 'file'), join(volume, 'link'));
+  await t.rejects(readEnvFile(volume, 'link'), { code: 'ENOENT' });
 });

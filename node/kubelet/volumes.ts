@@ -1,4 +1,4 @@
-import { chmod, mkdir } from 'node:fs/promises';
+import { chmod, mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type {
   EmptyDirVolumeSource,
@@ -15,12 +15,12 @@ import type { VolumeFile } from './atomic-files.ts';
 import { fieldValue, resourceValue } from './field-ref.ts';
 import type { NodeFacts } from './field-ref.ts';
 import type { CsiVolumes } from './csi/csi-volumes.ts';
-import { checkHostPath } from './host-path.ts';
+import { hostPathOf } from './host-path.ts';
 import { deviceFolderOf } from './loop-device.ts';
 import { claimedPath } from './claimed-volume.ts';
 import type { MountCsi } from './claimed-volume.ts';
 import { memoryVolumeBytes, mountMemory } from './memory-volume.ts';
-import { mountedVolumes } from './mounted-volumes.ts';
+import { isMadeOfObjects, isWritten, mountedVolumes } from './mounted-volumes.ts';
 import { credentialFiles, trustBundleText } from './projected-certificates.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { MissingSourceError } from './missing-source.ts';
@@ -32,6 +32,8 @@ export interface VolumeContext {
   readonly pod: Pod;
   /** the pod's own folder on this node */
   readonly podDir: string;
+  /** the node's folder for host paths that it cannot create */
+  readonly standIns: string;
   readonly sources: PodSources;
   readonly node: NodeFacts;
   readonly podIps: readonly string[];
@@ -41,7 +43,7 @@ export interface VolumeContext {
   /** true if containers are simulated, so that volumes for processes are not needed */
   readonly isSimulated?: boolean;
   /** reports features that a volume lacks */
-  warn(message: string): void;
+  warn(message: string, reason?: string): void;
 }
 
 type Files = Map<string, VolumeFile>;
@@ -169,14 +171,13 @@ async function allProjected(
 /** Makes the folder once, so that changes by containers stay. */
 async function makeEmptyDir(context: VolumeContext, folder: string, source: EmptyDirVolumeSource): Promise<void> {
   const { pod, node, isSimulated } = context;
-  let isNew = (await mkdir(folder, { recursive: true })) !== undefined;
-  if (isNew) await chmod(folder, 0o777);
+  if ((await mkdir(folder, { recursive: true })) !== undefined) await chmod(folder, 0o777);
   if (source.medium === 'Memory' && isSimulated !== true) {
     const bytes = memoryVolumeBytes(pod, source, node.allocatable['memory'] ?? '0');
-    isNew = (await mountMemory(folder, bytes)) || isNew;
+    await mountMemory(folder, bytes);
   }
   const group = pod.spec?.securityContext?.fsGroup;
-  if (isNew && group !== undefined) await giveToGroup(folder, group, mayWrite);
+  if (group !== undefined && (await readdir(folder)).length === 0) await giveToGroup(folder, group, mayWrite);
 }
 
 function unsupported(volume: Volume): string {
@@ -193,24 +194,20 @@ const folderOf = ({ podDir }: VolumeContext, { name }: Volume): string => join(p
 /** Prepares one volume, and resolves with its path on the host. */
 export async function prepareVolume(context: VolumeContext, volume: Volume): Promise<string> {
   const folder = folderOf(context, volume);
-  const { pod, podDir, sources, csi } = context;
+  const { pod, podDir, standIns, sources, csi, localVolumes, isSimulated } = context;
   const claimName = claimNameOf(pod, volume);
   const readonly = volume.persistentVolumeClaim?.readOnly === true;
   const mountCsi: MountCsi | undefined =
     csi && ((found, claim) => csi.publishPersistent(pod, podDir, { volume: found, claim, readonly }));
-  if (claimName !== undefined)
-    return claimedPath(sources, pod, volume.name, claimName, {
-      folder: deviceFolderOf(podDir, volume.name),
-      mountCsi,
-      localVolumes: context.localVolumes,
-      isSimulated: context.isSimulated,
-    });
+  const note = (message: string): void => context.warn(message, 'HostPathNotWritable');
+  const place = { standIns, isSimulated, isReadOnly: readonly || !isWritten(pod, volume), note };
+  if (claimName !== undefined) {
+    const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes };
+    return claimedPath(sources, pod, volume.name, claimName, { ...place, ...more });
+  }
   if (volume.csi && csi) return csi.publishInline(pod, podDir, volume);
   if (volume.image) return ''; // the kubelet pulls it with the containers' images
-  if (volume.hostPath) {
-    await checkHostPath(volume.hostPath);
-    return volume.hostPath.path;
-  }
+  if (volume.hostPath) return hostPathOf(volume.hostPath, place);
   if (volume.emptyDir) {
     await makeEmptyDir(context, folder, volume.emptyDir);
     return folder;
@@ -251,8 +248,7 @@ export async function refreshVolumes(context: VolumeContext): Promise<void> {
   const { pod, podDir, csi } = context;
   await csi?.refresh(pod, podDir).catch((error: unknown) => context.warn(messageOf(error)));
   for (const volume of pod.spec?.volumes ?? []) {
-    const { configMap, secret, downwardAPI, projected: projection } = volume;
-    if (!(configMap ?? secret ?? downwardAPI ?? projection) || !(await hasFiles(folderOf(context, volume)))) continue;
+    if (!isMadeOfObjects(volume) || !(await hasFiles(folderOf(context, volume)))) continue;
     try {
       await prepareVolume(context, volume);
     } catch (error) {

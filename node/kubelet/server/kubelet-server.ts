@@ -10,7 +10,7 @@ import { AccessReviews, subresourcesFor } from './access-review.ts';
 import { Authentication } from './authentication.ts';
 import { containerLogs } from './container-logs.ts';
 import { deletedPods } from './deleted-pods.ts';
-import { configz, metrics, stats, usageHistory } from './report-handlers.ts';
+import { configz, healthz, metrics, stats, usageHistory } from './report-handlers.ts';
 import { run } from './run-command.ts';
 import { runningPods } from './running-pods.ts';
 import { responseOn, stream, streamOpeners } from './streaming.ts';
@@ -30,8 +30,6 @@ const renewalLookMs = 10_000;
 
 const podList = async ({ options, response }: KubeletRequest): Promise<void> =>
   answerJson(response, { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: await options.pods() });
-
-const healthz = ({ response }: KubeletRequest): void => answerText(response, 200, 'ok');
 
 const logs = ({ response }: KubeletRequest): void => answerText(response, 405, 'logs endpoint is disabled.\n');
 

@@ -16,10 +16,11 @@ const texts: Readonly<Record<string, (reports: KubeletReports) => Promise<string
   '': (reports) => reports.kubeletMetrics(),
   cadvisor: (reports) => reports.cadvisorMetrics(),
   probes: (reports) => Promise.resolve(reports.probeMetrics()),
+  slis: (reports) => Promise.resolve(reports.healthMetrics()),
   resource: (reports) => reports.resourceMetrics(),
 };
 
-/** GET /metrics, /metrics/cadvisor, /metrics/probes and /metrics/resource */
+/** GET /metrics, /metrics/cadvisor, /metrics/probes, /metrics/slis and /metrics/resource */
 export async function metrics({ options, response, parts }: KubeletRequest): Promise<void> {
   const { reports } = options;
   const name = parts[1] ?? '';
@@ -38,6 +39,12 @@ export function usageHistory({ options, response, query }: KubeletRequest): void
   if (selection === undefined) answerText(response, 400, 'range must be hour or day\n');
   else if (options.history === undefined) answerText(response, 404, 'this node has no history of use\n');
   else answerJson(response, options.history.report(selection));
+}
+
+/** GET /healthz */
+export function healthz({ options, response }: KubeletRequest): void {
+  options.reports?.countHealthCheck();
+  answerText(response, 200, 'ok');
 }
 
 /** GET /configz */
