@@ -245,13 +245,12 @@ export class EmbeddedRuntime {
       throw new GrpcError(grpcCode.unknown, `container "${id}" is not in created state`);
     }
     const process = this.#process(container);
-    if (process.startFails) {
-      throw new GrpcError(
-        grpcCode.unknown,
-        'failed to create containerd task: simulated failure to start (start=fail)',
-      );
-    }
     container.state = containerState.running;
+    if (process.startFails) {
+      this.#exit(container, 128); // as with containerd
+      const text = 'failed to create containerd task: simulated failure to start (start=fail)';
+      throw new GrpcError(grpcCode.unknown, text);
+    }
     container.startedAtMs = this.nowMs;
     if (process.exit) container.ending = { atMs: this.nowMs + process.exit.afterMs, code: process.exit.code };
     this.#emit(containerEventType.started, container.sandboxId, container.id);
