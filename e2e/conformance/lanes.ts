@@ -1,6 +1,6 @@
 /** Divides tests among processes of e2e.test. Each process runs a few, so that a run that is stopped loses few results. */
 
-const batchTestsMax = 25;
+const batchTestsMax = 10;
 
 export interface Lanes {
   readonly count: number;

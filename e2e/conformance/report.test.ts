@@ -136,5 +136,5 @@ void t.test('runInLanes runs each test once, serial ones alone, and stops betwee
   t.strictSame(done, [...names.slice(1), names[0]]);
   done.length = 0;
   await runInLanes(names, { count: 1, run, isStopped: () => done.length > 0 });
-  t.equal(done.length, 25);
+  t.equal(done.length, 10);
 });

@@ -41,7 +41,7 @@ export interface TestOutcome {
   readonly reason?: string;
 }
 
-const reasonCharactersMax = 600;
+const reasonCharactersMax = 400;
 
 function outcomeOf({ State, Failure }: SpecReport): Outcome {
   if (State === 'passed') return 'passed';

@@ -24,9 +24,18 @@ export const setOf = (name: string): string | undefined =>
 
 const image = (what: string): string => `needs an image that is not built here: ${what}`;
 
+const chosen = (what: string): string => `a chosen difference: ${what}`;
+
 const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
-  [/\[Driver: csi-hostpath\]|CSI Mock|CSIInlineVolumes.*driver/i, image('hostpathplugin and the sidecars of CSI')],
+  [/\[Driver: csi-hostpath\]|CSI Mock|MutableCSINode|Volume metrics/, image('hostpathplugin and the sidecars of CSI')],
   [/\[Driver: nfs3?\]|\bNFS/, image('an NFS server')],
+  [/working CockroachDB cluster/, image('CockroachDB')],
+  [/invalid conntrack state bug/, image('regression-issue-74839')],
+  [/TCP CLOSE_WAIT timeout/, image('distroless-iptables')],
+  [/with a new image should .*(pull image \[|private registry)/, 'needs a registry that serves the original images'],
+  [/\[Feature:SCTPConnectivity\]/, 'needs SCTP in the kernel'],
+  [/should proxy logs on node/, chosen('kubelets do not serve /logs')],
+  [/NativeHistograms/, chosen('metrics have no native histograms')],
 ];
 
 /** Returns why a test cannot pass here: a missing image or kernel feature, or a difference that we chose. */
