@@ -65,8 +65,13 @@ nodes:
   #   wait       they wait in ImagePullBackOff, as they always do once a registry has answered
   offline: simulate
   # Folders of this machine in which pods with real containers may write through hostPath volumes, such as [/srv/data].
-  # They can read all others. /tmp, /run, /var/log and /var/lib/kubelet are the node's own.
+  # They can read all others, except for the dot entries of your home and Kuorum's own keys, stores and images
+  # (docs/security.md). /tmp, /run, /var/log and /var/lib/kubelet are the node's own.
   writablePaths: []
+  # Hidden files and folders that pods may read nevertheless, such as [~/.m2].
+  readablePaths: []
+  # true hides your whole home from pods, except for the paths in these two lists.
+  hideHome: false
   # A file with a KubeletConfiguration, for settings such as evictionHard, shutdownGracePeriod and maxPods.
   kubeletConfig: ''
 

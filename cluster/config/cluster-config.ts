@@ -140,7 +140,12 @@ function withPaths(config: ClusterConfig, folder: string): ClusterConfig {
   return {
     ...config,
     flags: Object.fromEntries(components) as typeof flags,
-    nodes: { ...nodes, kubeletConfig, writablePaths: all(nodes.writablePaths) },
+    nodes: {
+      ...nodes,
+      kubeletConfig,
+      writablePaths: all(nodes.writablePaths),
+      readablePaths: all(nodes.readablePaths),
+    },
     otlp: { ...otlp, auditPolicy: otlp.auditPolicy && homePath(otlp.auditPolicy, folder) },
     schedulerConfig: schedulerConfig && homePath(schedulerConfig, folder),
     dataDir: homePath(dataDir, folder),

@@ -212,6 +212,8 @@ export const configSchema = {
     runtime,
     offline: word('simulate', ['simulate', 'wait']),
     writablePaths: textList(/^(?!\/+$)[^\0]+$/, 'folders other than /'),
+    readablePaths: textList(/^[^\0]+$/, 'files and folders'),
+    hideHome: yesOrNo(false),
     // '': none
     kubeletConfig: text('', /^[^\0]*$/, 'the path of a file'),
   },

@@ -6,6 +6,7 @@ import { halvesOf } from '../../node/cri/pod-addresses.ts';
 import { Ground } from '../../node/ground/ground.ts';
 import { hasServiceRules, refusedVariable } from '../../node/proxy/nft.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
+import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
 import { boundaryName } from '../layout/layout.ts';
@@ -13,6 +14,7 @@ import type { Layout, NodePlace } from '../layout/layout.ts';
 import { programFolders } from '../layout/own-program.ts';
 import { machineRangeOf } from '../layout/machine-range.ts';
 import type { RuntimeChoice } from '../runtime/choose-runtime.ts';
+import { hiddenPathsOf } from './hidden-paths.ts';
 import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf } from './processes.ts';
 import type { ComponentProgram } from './processes.ts';
 
@@ -22,7 +24,7 @@ export function groundOf(layout: Layout): Ground {
     folder: join(layout.runDir, 'ground'),
     stateFile: layout.stateFile,
     writable: [layout.dataDir, imagesFolder(), ...layout.config.nodes.writablePaths],
-    visible: programFolders(),
+    visible: [...programFolders(), ...layout.config.nodes.readablePaths],
     apiAddresses: [
       ...layout.apiAddresses,
       ...layout.apiServiceAddresses,
@@ -101,8 +103,10 @@ export async function startComponent(layout: Layout, component: string): Promise
     startProcess(layout, component);
     return;
   }
-  const missing = layout.config.nodes.writablePaths.find((path) => !existsSync(path));
-  if (missing !== undefined) throw new UserError(`nodes.writablePaths names ${missing}, which does not exist`);
+  for (const key of ['writablePaths', 'readablePaths'] as const) {
+    const missing = layout.config.nodes[key].find((path) => !existsSync(path));
+    if (missing !== undefined) throw new UserError(`nodes.${key} names ${missing}, which does not exist`);
+  }
   const { log, logBytes } = openLogToStart(layout, component);
   closeSync(log);
   mkdirSync(imagesFolder(), { recursive: true, mode: 0o700 });
@@ -129,6 +133,7 @@ export async function startComponent(layout: Layout, component: string): Promise
       ...environment,
       PATH: searchPath(),
       [refusedVariable]: runtime.refusedRules?.join(',') ?? '',
+      [hiddenPathsVariable]: JSON.stringify(hiddenPathsOf(layout)),
       KUORUM_IMAGES: imagesFolder(),
     },
   };

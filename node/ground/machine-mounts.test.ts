@@ -1,5 +1,5 @@
 import t from 'tap';
-import { mountsIn, mountsToProtect, outermost, withTopFolders } from './machine-mounts.ts';
+import { allPathsOf, mountsIn, mountsToProtect, outermost, withTopFolders } from './machine-mounts.ts';
 
 const mountinfo = `26 32 0:24 / /proc rw,relatime - proc proc rw
 32 2 254:0 / / rw,relatime - ext4 /dev/vda rw
@@ -34,5 +34,14 @@ void t.test('withTopFolders adds the folders that a container runtime mounts one
 
 void t.test('outermost removes folders inside others', (t) => {
   t.same(outermost(['/a/b', '/a', '/ab', '/a', '/c/d']), ['/a', '/ab', '/c/d']);
+  t.end();
+});
+
+void t.test('allPathsOf finds a folder in bind mounts of the folders around it', (t) => {
+  const binds = `${mountinfo}40 32 254:0 / /distro ro - ext4 /dev/vda rw
+41 32 254:0 /home /srv/homes rw - ext4 /dev/vda rw
+42 32 254:0 /usr /srv/usr rw - ext4 /dev/vda rw`;
+  t.strictSame(allPathsOf('/home/ann', binds), ['/home/ann', '/distro/home/ann', '/srv/homes/ann']);
+  t.strictSame(allPathsOf('/home/my disk/ann', binds), ['/home/my disk/ann']);
   t.end();
 });

@@ -1,3 +1,5 @@
+import { join, relative } from 'node:path';
+
 /** The facts about one of this machine's mounts that matter to a node's files. */
 export interface MachineMount {
   readonly path: string;
@@ -46,3 +48,19 @@ export const mountsToProtect = (mounts: readonly MachineMount[]): MachineMount[]
     if (ofKernel.some((folder) => isAtOrBelow(path, folder)) || words.includes('ro')) return [];
     return [{ path, options: ['ro', ...words.filter((word) => word !== 'rw')].join(',') }];
   });
+
+/** Returns a path, and the other paths at which bind mounts show the same file. `text` is that of /proc/self/mountinfo. */
+export function allPathsOf(path: string, text: string): string[] {
+  const mounts = text.split('\n').flatMap((line) => {
+    const [, , device, root, at] = line.split(' ');
+    return root === undefined || at === undefined ? [] : [{ device, root: unescaped(root), at: unescaped(at) }];
+  });
+  const own = mounts
+    .filter(({ at }) => isAtOrBelow(path, at))
+    .toSorted((a, b) => a.at.length - b.at.length)
+    .at(-1);
+  if (own === undefined) return [path];
+  const inFileSystem = join(own.root, relative(own.at, path));
+  const showing = mounts.filter(({ device, root }) => device === own.device && isAtOrBelow(inFileSystem, root));
+  return [...new Set([path, ...showing.map(({ root, at }) => join(at, relative(root, inFileSystem)))])];
+}

@@ -128,7 +128,8 @@ export function nodeFirstScript({ name, cgroup, folder, files, kept, nameserver 
       ...(path === '/run' ? [`mount -t tmpfs -o mode=755 tmpfs ${shellQuote(source)}`] : []),
       ...inside.flatMap((each) => {
         const target = shellQuote(`${source}${each.slice(path.length)}`);
-        return [`mkdir -p ${target}`, `mount --rbind ${shellQuote(each)} ${target}`];
+        const place = `if [ -d ${shellQuote(each)} ]; then mkdir -p ${target}; else install -D /dev/null ${target}; fi`;
+        return [place, `mount --rbind ${shellQuote(each)} ${target}`];
       }),
       `[ ! -d ${path} ] || mount --rbind ${shellQuote(source)} ${path}`, // some machines have no /opt
     ];

@@ -45,7 +45,7 @@ void t.test('outerScript makes the nodes’ folders writable, its own one last',
 });
 
 void t.test('nodeFirstScript keeps folders of this machine that are below one of its own', (t) => {
-  const kept = scripts.nodeFirstScript.split('\n').filter((line) => line.includes(' /tmp/images '));
+  const kept = scripts.nodeFirstScript.split('\n').filter((line) => line.includes('--rbind /tmp/images '));
   t.same(kept, [`mount --rbind /tmp/images '/tmp/it'\\''s my $data/node-1/tmp/images'`]);
   t.notMatch(scripts.nodeFirstScript, /--rbind \/work /, 'one that stays visible needs nothing');
   t.end();

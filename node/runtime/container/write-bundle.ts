@@ -16,6 +16,8 @@ import type { Images } from '../images.ts';
 import type { Shortcomings } from '../shortcomings.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import { declaredVolumes, inheritFolders } from './image-folders.ts';
+import { guardMounts } from '../hiding/guard-mounts.ts';
+import { PathRules } from '../hiding/path-rules.ts';
 import { withImageVolume } from './image-volumes.ts';
 import { withSource } from './mount-source.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
@@ -112,12 +114,15 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
   const asked = await Promise.all(
     (rest.config.mounts ?? []).map((mount, i) => withImageVolume(mount, i, { containerId, folder, images })),
   );
+  const rules = await PathRules.ofThisNode();
+  await Promise.all(asked.filter((mount) => !mount.image?.image).map(({ hostPath }) => rules.checkShown(hostPath)));
   const sources = await Promise.all([...ofImage, ...asked].map((mount, i) => withSource(mount, i, folder)));
   const found = sources.slice(ofImage.length);
   const declared = await declaredVolumes(rootPath, Object.keys(image.config.Volumes ?? {}), found);
   const { ids, machine } = rest;
   const owned = ids === undefined ? found : await ownedByPod(rootPath, found, { podUid, ids, machine, commands });
-  const mounts = [...sources.slice(0, ofImage.length), ...(security.readonlyRootfs ? declared : []), ...owned];
+  const guarded = await guardMounts(owned, rules, folder);
+  const mounts = [...sources.slice(0, ofImage.length), ...(security.readonlyRootfs ? declared : []), ...guarded];
   const { user, isReplaced } = userHere(processUser(security, image.config.User ?? '', { passwd, group }), uids, gids);
   if (isReplaced) shortcomings.add('users', withoutUsers);
   const config: ContainerConfig = isReplaced ? withoutRights({ ...rest.config, mounts }) : { ...rest.config, mounts };

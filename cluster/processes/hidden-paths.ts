@@ -1,0 +1,42 @@
+import { readFileSync, realpathSync } from 'node:fs';
+import { homedir, userInfo } from 'node:os';
+import { dirname, join } from 'node:path';
+import { allPathsOf } from '../../node/ground/machine-mounts.ts';
+import { ownFolders } from '../../node/ground/node-script.ts';
+import { imagesFolder } from '../../node/images/images-folder.ts';
+import type { HiddenPaths } from '../../node/runtime/hiding/path-rules.ts';
+import type { Layout } from '../layout/layout.ts';
+import { clustersFolder } from '../project/state-home.ts';
+
+/** Returns the path at each place at which this machine has mounted it. WSL2, for example, shows all files below /mnt/wslg/distro again. */
+function everywhere(path: string): string[] {
+  try {
+    return allPathsOf(realpathSync(path), readFileSync('/proc/self/mountinfo', 'utf8'));
+  } catch {
+    return [path]; // it does not exist yet
+  }
+}
+
+/** $HOME can differ from the home in /etc/passwd. Containers often have `/` there, or no line for the user. */
+function homes(): string[] {
+  const found = [homedir, () => userInfo().homedir].flatMap((homeOf) => {
+    try {
+      return [homeOf()];
+    } catch {
+      return [];
+    }
+  });
+  return found.filter((home) => home.startsWith('/') && home !== '/').flatMap(everywhere);
+}
+
+/** Returns what the volumes of this cluster's pods must not show. */
+export function hiddenPathsOf({ dataDir, config }: Layout): HiddenPaths {
+  const { hideHome, readablePaths, writablePaths } = config.nodes;
+  const ofKuorum = [dataDir, imagesFolder(), dirname(clustersFolder())].flatMap(everywhere);
+  return {
+    homes: homes(),
+    linksToHidden: [clustersFolder()],
+    hidden: [...ofKuorum, ...(hideHome ? homes() : [])],
+    shown: [...Object.keys(ownFolders), join(dataDir, 'node-volumes'), ...readablePaths, ...writablePaths],
+  };
+}

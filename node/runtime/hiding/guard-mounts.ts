@@ -1,0 +1,94 @@
+/**
+ * Keeps a container's mounts to what pods may read and write. A mount of /home/ann, with ~/.kube/cache among the shown paths, becomes:
+ *
+ *     /mnt                  a cover: a read-only folder of the container, with only a place for each mount below it
+ *     /mnt/src              /home/ann/src
+ *     /mnt/src/app/.kuorum  a cover
+ *     /mnt/.kube/cache      /home/ann/.kube/cache
+ */
+import type { Stats } from 'node:fs';
+import { access, chmod, constants, mkdir, readFile, readlink, stat, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join, relative, resolve } from 'node:path';
+import type { Mount } from '../../cri/types.ts';
+import { isAtOrBelow, isBelow, mountsIn } from '../../ground/machine-mounts.ts';
+import { entriesOf } from './path-rules.ts';
+import type { PathRules } from './path-rules.ts';
+
+/** True if the path is on a read-only mount. crun and newer runc would make a container's copy of that mount writable. */
+async function isReadOnly(path: string): Promise<boolean> {
+  const code = await access(path, constants.W_OK).catch((error: unknown) => (error as NodeJS.ErrnoException).code);
+  if (code !== 'EACCES') return code === 'EROFS';
+  const around = mountsIn(await readFile('/proc/self/mountinfo', 'utf8')).filter((each) =>
+    isAtOrBelow(path, each.path),
+  );
+  const innermost = around.toSorted((a, b) => a.path.length - b.path.length).at(-1);
+  return innermost?.options.split(',').includes('ro') === true;
+}
+
+async function makePlace(path: string, like: Stats): Promise<void> {
+  await mkdir(like.isDirectory() ? path : dirname(path), { recursive: true });
+  if (!like.isDirectory()) await writeFile(path, '');
+}
+
+/** A cover also hides dot entries that appear later, so a home gets one. But pods could not add files to a writable home then. */
+async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Promise<string[]> {
+  const homes = rules.paths.homes.filter((home) => isAtOrBelow(home, hostPath) && !rules.hides(home));
+  const areReadOnly = await Promise.all(homes.map(async (home) => readonly === true || (await isReadOnly(home))));
+  return homes.filter((_, i) => areReadOnly[i]);
+}
+
+/** Returns the paths in the mount at which a cover may begin or end, outer ones first. */
+async function placesIn({ hostPath }: Mount, { paths }: PathRules): Promise<string[]> {
+  const homes = paths.homes.filter((home) => isAtOrBelow(home, hostPath));
+  const entries = await Promise.all(
+    homes.map(async (home) => (await entriesOf(home)).map(({ name }) => join(home, name))),
+  );
+  const all = new Set([...homes, ...entries.flat(), ...paths.hidden, ...paths.shown]);
+  return [...all].filter((path) => isAtOrBelow(path, hostPath)).toSorted((a, b) => a.length - b.length);
+}
+
+/** Returns the mount with its covers, which it creates in `folder`. */
+async function withCovers(mount: Mount, rules: PathRules, folder: string): Promise<Mount[]> {
+  const homes = await homesToCover(mount, rules);
+  const made: { readonly path: string; readonly source: string }[] = [{ path: mount.hostPath, source: mount.hostPath }];
+  for (const path of await placesIn(mount, rules)) {
+    const outer = made.findLast((each) => isBelow(path, each.path));
+    const place = outer && outer.source !== outer.path ? join(outer.source, relative(outer.path, path)) : undefined;
+    const needsCover = homes.includes(path) || (rules.hides(path) && place === undefined);
+    if (!needsCover && (place === undefined || rules.hides(path))) continue;
+    const [link, found] = await Promise.all([readlink(path).catch(() => undefined), stat(path).catch(() => undefined)]);
+    if (link !== undefined && place !== undefined) await symlink(link, place);
+    if (link !== undefined || found === undefined) continue;
+    if (place !== undefined) await makePlace(place, found);
+    const source = needsCover ? join(folder, String(made.length)) : path;
+    if (needsCover) await makePlace(source, found).then(() => chmod(source, found.mode & 0o777));
+    made.push({ path, source });
+  }
+  const sources = new Map(made.map(({ path, source }) => [path, source]));
+  return Promise.all(
+    [...sources].map(async ([path, source]) => ({
+      ...mount,
+      containerPath: join(mount.containerPath, relative(mount.hostPath, path)),
+      hostPath: source,
+      readonly: mount.readonly === true || source !== path || (await isReadOnly(path)),
+    })),
+  );
+}
+
+const bidirectional = 2;
+
+/** Returns the mounts that the container gets for those that it asks for, whose sources have no links. `folder` is the container's own. */
+export async function guardMounts(mounts: readonly Mount[], rules: PathRules, folder: string): Promise<Mount[]> {
+  const guarded = mounts.map(async (mount, i): Promise<Mount[]> => {
+    // covers would spread to the node and hide the kubelet's keys from it. Only privileged containers have such mounts
+    if (mount.propagation === bidirectional)
+      return [{ ...mount, readonly: mount.readonly === true || (await isReadOnly(mount.hostPath)) }];
+    const inner = mounts.map(({ containerPath }) => resolve('/', containerPath));
+    const own = inner[i] ?? '';
+    const isReplaced = (path: string): boolean =>
+      inner.some((other) => isBelow(other, own) && isAtOrBelow(resolve('/', path), other));
+    const all = await withCovers(mount, rules, join(folder, 'covers', String(i)));
+    return all.filter(({ containerPath }) => !isReplaced(containerPath));
+  });
+  return (await Promise.all(guarded)).flat();
+}

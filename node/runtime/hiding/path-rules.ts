@@ -1,0 +1,72 @@
+import type { Dirent } from 'node:fs';
+import { readdir, realpath } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { isAtOrBelow, isBelow } from '../../ground/machine-mounts.ts';
+
+/** The paths of the machine that volumes of pods must not show. The longest path decides, and `shown` wins a tie. */
+export interface HiddenPaths {
+  /** folders whose entries are hidden if their names begin with a dot */
+  readonly homes: readonly string[];
+  /** folders whose links lead to hidden paths, such as the list of the user's clusters */
+  readonly linksToHidden?: readonly string[];
+  readonly hidden: readonly string[];
+  readonly shown: readonly string[];
+}
+
+/** Holds the `HiddenPaths` of a node as JSON. Without it, pods see what the kubelet sees. */
+export const hiddenPathsVariable = 'KUORUM_HIDDEN_PATHS';
+
+/** Resolves the links in the part of the path that exists. */
+const realPath = (path: string): Promise<string> =>
+  realpath(path).catch(async () => join(await realPath(dirname(resolve(path))), basename(resolve(path))));
+
+export const entriesOf = (folder: string): Promise<Dirent[]> =>
+  readdir(folder, { withFileTypes: true }).catch(() => []);
+
+async function targetsOfLinks(folder: string, prefix: string): Promise<string[]> {
+  const links = (await entriesOf(folder)).filter((entry) => entry.name.startsWith(prefix) && entry.isSymbolicLink());
+  const targets = await Promise.all(links.map(({ name }) => realPath(join(folder, name))));
+  // a link to /dev/null, or to the home itself, hides nothing
+  return targets.filter((path) => !isAtOrBelow(folder, path) && !isBelow(path, '/dev'));
+}
+
+/** `HiddenPaths` at one moment, without links. */
+export class PathRules {
+  readonly paths: HiddenPaths;
+
+  private constructor(paths: HiddenPaths) {
+    this.paths = paths;
+  }
+
+  static async of(given: HiddenPaths): Promise<PathRules> {
+    const real = async (paths: readonly string[]) => [...new Set(await Promise.all(paths.map(realPath)))];
+    const [homes, hidden, shown] = await Promise.all([real(given.homes), real(given.hidden), real(given.shown)]);
+    const targets = await Promise.all([
+      ...homes.map((home) => targetsOfLinks(home, '.')), // such as ~/.aws, which leads to a folder of Windows
+      ...(given.linksToHidden ?? []).map((folder) => targetsOfLinks(folder, '')),
+    ]);
+    return new PathRules({ homes, hidden: [...hidden, ...targets.flat()], shown });
+  }
+
+  static ofThisNode(): Promise<PathRules> {
+    const text = process.env[hiddenPathsVariable];
+    return PathRules.of(text ? (JSON.parse(text) as HiddenPaths) : { homes: [], hidden: [], shown: [] });
+  }
+
+  /** `path` has no links. */
+  hides(path: string): boolean {
+    const { homes, hidden, shown } = this.paths;
+    if (path === '/' || shown.includes(path)) return false;
+    const isDotEntry = basename(path).startsWith('.') && homes.includes(dirname(path));
+    return isDotEntry || hidden.includes(path) || this.hides(dirname(path));
+  }
+
+  /** Throws if pods may not see the path, or the place that it leads to. */
+  async checkShown(path: string): Promise<void> {
+    if (!this.hides(await realPath(path))) return;
+    throw new Error(
+      `${path} is hidden from pods, because it may hold secrets of the user or of Kuorum. ` +
+        'To show it, add it to nodes.readablePaths or nodes.writablePaths in cluster.yaml',
+    );
+  }
+}
