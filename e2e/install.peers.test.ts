@@ -79,6 +79,6 @@ void t.test('npm install builds the package from a Git URL', { skip }, async (t)
   await home.own();
   const commit = 'git -c user.name=test -c user.email=test@example.com commit -qm test';
   await home.run('source', `git init -q && git add -A && ${commit}`);
-  await home.run('.', `npm install --cache own-cache 'git+file://${source}'`);
+  await home.run('.', `npm install --allow-git=all --cache own-cache 'git+file://${source}'`);
   await home.useCluster(join(home.path, 'node_modules/.bin/kuorum'));
 });

@@ -131,6 +131,13 @@ install_traefik() {
   cp "$work/traefik/bin/traefik" "$bin/traefik"
 }
 
+install_node() {
+  [ -x "$bin/node-$1" ] && return
+  have micromamba || { say "no micromamba here: without Node.js $1"; return; }
+  micromamba create -qy -p "$bin/../node-$1" -c conda-forge "nodejs=$1"
+  ln -s "../node-$1/bin/node" "$bin/node-$1"
+}
+
 install_prometheus() {
   [ -x "$bin/prometheus" ] && return
   have micromamba || { say "no micromamba here: without prometheus"; return; }
@@ -250,7 +257,7 @@ for group in "${wanted[@]}"; do
   case $group in
     debian) install_debian "${debian_packages[@]}" ;;
     java) install_debian default-jdk-headless maven ;;
-    machines) install_debian mmdebstrap qemu-system-x86 ;;
+    machines) install_debian mmdebstrap qemu-system-x86; install_node 22; install_node 24 ;;
     traefik) install_traefik ;;
     prometheus) install_prometheus ;;
     *) have go || { say "no go here: without $group"; continue; } ;;&

@@ -1,33 +1,26 @@
 #!/usr/bin/env bash
-# build-disk.sh FOLDER CHECKOUT: a Debian with systemd and cgroup v2, as a laptop has it, and a copy of this checkout that its ordinary user owns.
-# Leaves disk.img, kernel and initrd in FOLDER. The downloaded system is kept there; the copy of the checkout is made anew each time.
+# build-disk.sh SYSTEM FOLDER CHECKOUT: a laptop with that root file system, and a copy of this checkout that its ordinary user owns.
+# Leaves disk.img, kernel and initrd in FOLDER.
 set -euo pipefail
-folder=$1 checkout=$2
-release=bookworm
-packages=(systemd-sysv dbus-user-session libpam-systemd linux-image-cloud-amd64 iproute2 uidmap nftables crun runc busybox-static procps
-  util-linux curl ca-certificates libstdc++6)
+system=$1 folder=$2 checkout=$3
 # jobs of the system that only take processor time
 idle_units=(apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service fstrim.timer
   systemd-tmpfiles-clean.timer getty@tty1.service)
 
-for program in mmdebstrap mke2fs node kubectl; do
+for program in mke2fs node kubectl; do
   command -v "$program" >/dev/null || { echo "not installed: $program" >&2; exit 3; }
 done
 mkdir -p "$folder"
-system=$folder/system-$(echo "$release ${packages[*]}" | sha256sum | cut -c1-12).tar
-if [ ! -f "$system" ]; then
-  mmdebstrap --quiet --variant=minbase --include="$(IFS=,; echo "${packages[*]}")" "$release" "$system.part.tar"
-  mv "$system.part.tar" "$system"
-fi
 
 root=$(mktemp -d "$folder/root.XXXXXX")
 trap 'rm -rf "$root"' EXIT
-tar xf "$system" -C "$root"
+cp -a "$system/." "$root"
 cp "$root"/boot/vmlinuz-* "$folder/kernel"
 cp "$root"/boot/initrd.img-* "$folder/initrd"
 echo laptop >"$root/etc/hostname"
 echo '127.0.0.1 localhost laptop' >"$root/etc/hosts"
-echo '/dev/vda / ext4 rw 0 1' >"$root/etc/fstab"
+# the second mount stands for those of a running Docker container
+printf '%s\n' '/dev/vda / ext4 rw 0 1' 'none /var/lib/misc tmpfs defaults 0 0' >"$root/etc/fstab"
 for unit in "${idle_units[@]}"; do ln -sf /dev/null "$root/etc/systemd/system/$unit"; done
 chroot "$root" useradd --create-home --shell /bin/bash user
 chroot "$root" passwd --quiet --delete user

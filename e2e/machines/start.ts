@@ -1,26 +1,31 @@
 /**
- * `npm run machines`: tests the main flow as an ordinary user of Debian with systemd and cgroup v2, also after a reboot.
- * The computer is emulated, so it takes ten to thirty times as long. `--accel kvm` is faster if the machine supports it.
+ * `npm run machines`: tests the main flow as an ordinary user of several releases of Debian, with a mount below /var/lib. Each release runs
+ * first in namespaces of this machine, with crun, with runc and with each Node.js. Then it boots in an emulator, with systemd and cgroup v2,
+ * and again after a power cut. That takes ten to thirty times as long; `--accel kvm` is faster, and `--no-emulator` leaves it out.
  */
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { messageOf } from '../../base/message-of.ts';
+import { findPeer } from '../testing/peers.ts';
 import { Machine } from './machine.ts';
+import { onOtherMachine } from './other-machine.ts';
 
 const { values } = parseArgs({
   options: {
+    system: { type: 'string', multiple: true, default: ['bookworm', 'trixie', 'unstable'] },
+    node: { type: 'string', multiple: true, default: ['node-22', 'node-24'] },
     accel: { type: 'string', default: 'tcg' },
     folder: { type: 'string', default: join(homedir(), '.cache', 'kuorum', 'machines') },
     'keep-disk': { type: 'boolean', default: false },
+    'no-emulator': { type: 'boolean', default: false },
   },
 });
 const minuteMs = 60_000;
 const print = (line: string): boolean => process.stdout.write(`${line}\n`);
-const { folder, accel } = values;
-
-const builder = new URL('build-disk.sh', import.meta.url).pathname;
-if (!values['keep-disk']) execFileSync('bash', [builder, folder, process.cwd()], { stdio: 'inherit' });
+const runScript = (name: string, ...words: string[]): void =>
+  void execFileSync('bash', [new URL(name, import.meta.url).pathname, ...words], { stdio: 'inherit' });
 
 const failures: string[] = [];
 
@@ -31,14 +36,15 @@ interface Step {
   readonly minutes?: number;
 }
 
-async function play(machine: Machine, steps: readonly Step[]): Promise<void> {
+async function play(machine: Machine, steps: readonly Step[], release: string): Promise<void> {
   for (const { command, wants, minutes = 5 } of steps) {
     print(`$ ${command}`);
     const began = performance.now();
     const { output, exitCode } = await machine.run(command, minutes * minuteMs);
     print(output);
     print(`  (${Math.round((performance.now() - began) / 1000)} s)`);
-    if (exitCode !== 0 || wants?.test(output) === false) failures.push(`${command}: ended with ${exitCode}`);
+    if (exitCode !== 0 || wants?.test(output) === false)
+      failures.push(`${release}: ${command}: ended with ${exitCode}`);
   }
 }
 
@@ -48,6 +54,10 @@ const page =
 
 const firstSession: readonly Step[] = [
   { command: 'id -u; stat -fc %T /sys/fs/cgroup', wants: /1000\s+cgroup2fs/ },
+  {
+    command: 'cd ~/kuorum && node bin/kuorum.mjs doctor | grep -A1 runtime',
+    wants: /^[^!]*crun .* runs the containers/,
+  },
   { command: 'cd ~/kuorum && node bin/kuorum.mjs up --detach --replicas 1 --nodes 1', wants: /ready/, minutes: 20 },
   { command: 'export KUBECONFIG=~/kuorum/.kuorum/kubeconfig; kubectl get nodes -o wide', wants: /kuorum:/ },
   { command: 'kubectl create deployment hello --image=kuorum.dev/hello' },
@@ -71,17 +81,44 @@ const secondSession: readonly Step[] = [
   { command: 'ps -u user -o args= | grep -c [k]uorum; grep -c kuorum /proc/self/mountinfo; true', wants: /^0\n0$/ },
 ];
 
-let machine = new Machine(folder, accel);
-try {
-  await machine.logIn('user', 10 * minuteMs);
-  await play(machine, firstSession);
-  await machine.kill();
-  print('--- the power was cut; the computer starts again');
-  machine = new Machine(folder, accel);
-  await machine.logIn('user', 10 * minuteMs);
-  await play(machine, secondSession);
-} finally {
-  await machine.kill();
+async function inNamespaces(release: string, system: string): Promise<void> {
+  const nodes = values.node.flatMap((name) => {
+    const path = name.includes('/') ? name : findPeer(name);
+    if (path === undefined) print(`not tried: ${name} is not installed; run \`npm run peers -- machines\``);
+    return path === undefined ? [] : [`node=${path}`];
+  });
+  for (const difference of ['without=runc', 'without=crun', ...nodes]) {
+    print(`--- ${release}, ${difference}`);
+    const { isRight, output } = await onOtherMachine([`system=${system}`, 'docker', difference]);
+    print(isRight ? (output.trim().split('\n').at(-1) ?? '') : output);
+    if (!isRight) failures.push(`${release}: ${difference}`);
+  }
+}
+
+async function inEmulator(release: string, system: string): Promise<void> {
+  const folder = `${system}-laptop`;
+  if (!values['keep-disk']) runScript('build-disk.sh', system, folder, process.cwd());
+  for (const steps of [firstSession, secondSession]) {
+    print(`--- ${release} ${steps === firstSession ? 'boots' : 'boots again after a power cut'}`);
+    const machine = new Machine(folder, values.accel);
+    try {
+      await machine.logIn('user', 10 * minuteMs);
+      await play(machine, steps, release);
+    } finally {
+      await machine.kill();
+    }
+  }
+}
+
+for (const release of values.system) {
+  const system = join(values.folder, release);
+  try {
+    runScript('build-system.sh', release, system);
+    await inNamespaces(release, system);
+    if (!values['no-emulator']) await inEmulator(release, system);
+  } catch (error) {
+    failures.push(`${release}: ${messageOf(error)}`);
+  }
 }
 for (const failure of failures) print(`FAILED  ${failure}`);
 print(failures.length === 0 ? 'all steps passed' : `${failures.length} steps failed`);

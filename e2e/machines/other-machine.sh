@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# other-machine.sh CHECKOUT DIFFERENCE…: runs first-minutes.sh as a new ordinary user, in namespaces that look like another machine. Needs
+# root, and changes nothing outside of them. Node.js and the checkout are below dot entries of the home, and /etc has mounts below it.
+#   docker             a file system is mounted below /var/lib, as while a Docker container runs
+#   habits             the umask is 027, and TMPDIR is in the home
+#   nft-1.0.9          nft refuses a socket as its input, as on Ubuntu 24.04
+#   new-mount          mount refuses long options unless it is told to use mount(2), as since util-linux 2.39
+#   apparmor           only crun and runc may create user namespaces, as on Ubuntu 24.04
+#   refusing=PROGRAM   the program fails, as nft does on a kernel without its modules
+#   without=PROGRAM    the program is not installed
+#   program=NAME:PATH  the program of this name is the one at PATH
+#   node=PATH          this is the user's Node.js
+#   system=FOLDER      the programs are those of this root file system; it must be the first difference
+# $FLOW replaces first-minutes.sh.
+set -eu
+if [ $$ != 1 ]; then
+  homes=$(mktemp -d /var/tmp/kuorum-machine.XXXXXX)
+  trap 'rm -rf --one-file-system "$homes"' EXIT
+  homes=$homes unshare --mount --net --pid --fork --kill-child --mount-proc bash "$0" "$@"
+  exit
+fi
+checkout=$(realpath "$1") node=$(command -v node) root='' habits=:
+shift
+for each; do case $each in node=*) node=${each#*=} ;; system=*) root=${each#*=} ;; esac; done
+node=$(realpath "$node") home=/home/newcomer id=61234
+PATH=$PATH:/usr/sbin:/sbin
+
+ip link set lo up
+cd "$homes"
+chmod 755 .
+mkdir -p newcomer/{bin,.nvm,.checkout,.tmp}
+cp -L "$(command -v busybox)" "$(command -v kubectl)" newcomer/bin/
+cp "${FLOW:-$checkout/e2e/machines/first-minutes.sh}" flow.sh
+ln -s "$home/.nvm/bin/node" newcomer/bin/node
+chown -hR $id:$id newcomer
+mount --bind "$checkout" newcomer/.checkout
+mount --bind "${node%/bin/*}" newcomer/.nvm
+for line in "passwd newcomer:x:$id:$id::$home:/bin/sh" "group newcomer:x:$id:" {subuid,subgid}' newcomer:3000000:65536'; do
+  file=${line%% *}
+  { grep -v ^newcomer: "$root/etc/$file" || :; echo "${line#* }"; } >"$file"
+done
+chmod 644 passwd group subuid subgid flow.sh
+[ -z "$root" ] || mount --bind "$root" "$root"
+for file in passwd group subuid subgid; do mount --bind $file "$root/etc/$file"; done
+mount --rbind . "$root/home"
+if [ -n "$root" ]; then
+  for folder in /proc /sys /dev; do mount --rbind $folder "$root$folder"; done
+  cd "$root" && pivot_root . mnt && hash -r && umount --lazy /mnt
+fi
+cd $home
+# crun refuses cgroup v1 beside v2, and an ordinary user has no use for it
+[ ! -d /sys/fs/cgroup/unified ] || mount --bind /sys/fs/cgroup/unified /sys/fs/cgroup
+
+# wrap PROGRAM COMMANDS: the commands run before the program
+wrap() { printf '#!/bin/sh\n%s\nexec %s "$@"\n' "$2" "$(command -v "$1")" >"bin/$1" && chmod 755 "bin/$1"; }
+for each; do
+  case $each in
+    docker) mount -t tmpfs none "$(find /var/lib -mindepth 1 -maxdepth 1 -type d -print -quit)" ;;
+    habits) habits="umask 027; export TMPDIR=$home/.tmp" ;;
+    nft-1.0.9) wrap nft '[ ! -S /dev/stdin ] || { echo "Error: Not a regular file: /dev/stdin" >&2; exit 1; }' ;;
+    new-mount) wrap mount 'case $* in *lowerdir=*:*:*:*) [ "$LIBMOUNT_FORCE_MOUNT2" = always ] || { echo "mount: bad option" >&2; exit 32; } ;; esac' ;;
+    apparmor) wrap unshare 'case $* in *--user*) echo "unshare: unshare failed: Operation not permitted" >&2; exit 1 ;; esac' ;;
+    refusing=*) wrap "${each#*=}" 'echo "Error: Could not process rule: No such file or directory" >&2; exit 1' ;;
+    without=*) for path in $(type -ap "${each#*=}"); do mount --bind /etc/group "$path"; done ;;
+    program=*) each=${each#*=} && ln -s "${each#*:}" "bin/${each%%:*}" ;;
+    node=* | system=*) ;;
+    *) echo "unknown difference: $each" >&2 && exit 2 ;;
+  esac
+done
+# this shell stays, because the first process must collect those that have ended
+setpriv --reuid $id --regid $id --clear-groups env -i HOME=$home USER=newcomer PATH=$home/bin:/usr/local/bin:/usr/bin:/bin \
+  bash -c "$habits; bash ../flow.sh $home/.checkout" && exit
