@@ -61,8 +61,10 @@ export class Http {
   #agentFor(url: URL): Dispatcher {
     const proxy = proxyFor(url);
     const connect = this.#connect;
+    // with `proxyTls`, undici would speak TLS to a SOCKS proxy
+    const proxyTls = /^https:/i.test(proxy ?? '') ? connect : undefined;
     // plain HTTP needs no tunnel, which many proxies allow only to port 443
-    const options = { connect, requestTls: connect, proxyTls: connect, proxyTunnel: false };
+    const options = { connect, requestTls: connect, proxyTls, proxyTunnel: false };
     const agent =
       this.#agents.get(proxy) ??
       (proxy === undefined
