@@ -23,6 +23,8 @@ import { measureNameservers } from './nameservers.ts';
 import { cpuSeconds } from './process-usage.ts';
 import { saveResult } from './save-result.ts';
 
+if (process.getuid?.() !== 0)
+  throw new Error('this benchmark needs root, because it creates networks and firewall rules');
 const marker = 'KUORUM_BENCH_NETWORK';
 if (process.env[marker] === undefined) {
   const words = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
