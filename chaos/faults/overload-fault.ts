@@ -52,6 +52,10 @@ async function recoveryProblem(cluster: ChaosCluster, name: string, beforeMs: nu
   }
 }
 
+/** Starts one task each millisecond, so that this process can send the first calls while it makes the others. */
+const times = (length: number, start: () => Promise<unknown>): Promise<unknown> =>
+  Promise.all(Array.from({ length }, (_, n) => sleep(n).then(start)));
+
 /** Floods both APIs. Afterwards every replica must soon answer quickly again. */
 export const overload: Inject = async ({ cluster, victims, planned }) => {
   const beforeMs = Math.max(...(await Promise.all(victims.map((name) => probeMs(cluster, name)))));
@@ -69,8 +73,6 @@ export const overload: Inject = async ({ cluster, victims, planned }) => {
       }
     }
   };
-  const times = <T>(length: number, start: () => Promise<T>): Promise<T[]> =>
-    Promise.all(Array.from({ length }, start));
   const place = cluster.place(victims[Math.floor(planned.pick * victims.length)]!);
   await Promise.all([
     times(connections, () =>
