@@ -5,18 +5,10 @@
  *     cluster.json → ~/.local/state/kuorum/clusters/shop-1a2b3c/cluster.json
  *     kubeconfig, pki, logs, replica-1 … → likewise
  */
-import {
-  existsSync,
-  lstatSync,
-  readFileSync,
-  readlinkSync,
-  rmSync,
-  rmdirSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, lstatSync, readFileSync, readlinkSync, rmSync, rmdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolderSync } from '../../base/make-folder.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { isOfCluster } from '../layout/layout.ts';
 import { hasLostProject, originOf } from './origin.ts';
@@ -28,7 +20,7 @@ export function ignoreInGit(folder: string, isOwn: boolean): void {
   const file = join(folder, '.gitignore');
   if (existsSync(file)) return;
   if (isOwn || namesIn(folder).every((name) => isOfCluster(name) || name.startsWith('lock')))
-    writeFileSync(file, ignoreAll);
+    writeWholeSync(file, ignoreAll, { mode: 0o644 });
 }
 
 export const isLink = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
