@@ -1,5 +1,6 @@
-import { closeSync, existsSync, mkdirSync, statSync } from 'node:fs';
+import { closeSync, existsSync, rmSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { sleep } from '../../base/clock.ts';
 import { searchPath } from '../../base/programs.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { halvesOf } from '../../node/cri/pod-addresses.ts';
@@ -57,10 +58,14 @@ export function programText({ words, environment }: ComponentProgram, logFile: s
   ].join('\n');
 }
 
+const [pollMs, pollsMax] = [5, 1000];
+const begunFileOf = ({ runDir }: Layout): string => join(runDir, `${boundaryName}.begun`);
+
 /** Returns the shell program that runs the boundary process in the network around all nodes, and restarts it after each end. */
 const boundaryText = (layout: Layout): string => `again=false
 while :; do
 (
+true >${shellQuote(begunFileOf(layout))}
 if $again; then sleep 1; fi
 ${programText(programOf(layout, boundaryName), logFileOf(layout, boundaryName))}
 )
@@ -74,8 +79,11 @@ async function startBoundary(layout: Layout): Promise<void> {
   if (stateOf(layout, boundaryName).pid !== undefined) return;
   const { log, logBytes } = openLogToStart(layout, boundaryName);
   closeSync(log);
+  rmSync(begunFileOf(layout), { force: true });
   const shell = await groundOf(layout).ensureService(boundaryName, boundaryText(layout));
   noteStart(layout, boundaryName, shell, logBytes, true);
+  // the component counts as stopped until the shell has a child for it
+  for (let polls = 0; polls < pollsMax && !existsSync(begunFileOf(layout)); polls++) await sleep(pollMs);
 }
 
 function ensureBoundary(layout: Layout): Promise<void> {

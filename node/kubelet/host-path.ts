@@ -4,6 +4,7 @@ import { access, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { HostPathVolumeSource } from '../../api/types/core-v1.ts';
 import { makeFolder } from '../../base/make-folder.ts';
+import { PathRules } from '../runtime/hiding/path-rules.ts';
 import { MissingSourceError } from './missing-source.ts';
 
 const directory = ['directory', (found: Stats) => found.isDirectory()] as const;
@@ -54,6 +55,9 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
 /** Returns the place of a path of the machine, after it has checked the type. Creates the path if the type allows that. */
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;
+  // the runtime checks it too, but only after this has created the path
+  const rules = await PathRules.ofThisNode();
+  await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
   const located = await locate(path, type, join(place.standIns, resolve('/', path)));
   const found = await statOf(located);
   const [name, matches] = types[type] ?? ['path', () => true];
