@@ -46,6 +46,8 @@ go_build() {
   mv "$bin/.$name" "$bin/$name"
 }
 
+module_folder() { go mod download -json "$1" | sed -n 's/^\t"Dir": "\(.*\)",\?$/\1/p'; }
+
 module_in() {
   mkdir -p "$1"
   [ -f "$1/go.mod" ] || (cd "$1" && go mod init peers >/dev/null 2>&1)
@@ -69,6 +71,24 @@ install_etcd() {
   [ -e "$bin/etcdutl" ] || ln -s "etcdutl-${etcd_releases[0]%.*}" "$bin/etcdutl"
 }
 
+# etcd's own test suites, with their sources unchanged. They read files beside their packages, so the module stays in
+# $bin/../etcd-tests. Its go.mod names folders of etcd's repository, and a module that only other packages import.
+install_etcd_suites() {
+  local folder=$bin/../etcd-tests suite
+  if [ ! -d "$folder" ]; then
+    rm -rf "$folder.new"
+    cp -r --no-preserve=mode "$(module_folder "go.etcd.io/etcd/tests/v3@v${etcd_releases[0]}")" "$folder.new"
+    sed -i '/^replace (/,/^)/d; /^toolchain /d; \|etcd/cache/v3|d' "$folder.new/go.mod"
+    mv "$folder.new" "$folder"
+  fi
+  for suite in common e2e robustness; do
+    [ -x "$bin/etcd-$suite.test" ] && continue
+    say "building etcd-$suite.test"
+    (cd "$folder" && CGO_ENABLED=0 nice -n 19 go test -c -mod=mod -tags e2e -vet=off -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' -o "$bin/.etcd-$suite.test" "./$suite")
+    mv "$bin/.etcd-$suite.test" "$bin/etcd-$suite.test"
+  done
+}
+
 install_benchmark() {
   [ -x "$bin/benchmark" ] && return
   module_in "$work/benchmark"
@@ -87,7 +107,7 @@ install_critest() {
   local module=sigs.k8s.io/cri-tools folder
   if [ ! -x "$bin/crictl" ] || [ ! -x "$bin/critest" ]; then
     say "building crictl and critest"
-    folder=$(go mod download -json "$module@v$cri_tools_release" | sed -n 's/^\t"Dir": "\(.*\)",\?$/\1/p')
+    folder=$(module_folder "$module@v$cri_tools_release")
     go_build "$folder" crictl "$module/cmd/crictl" "-X $module/pkg/version.Version=v$cri_tools_release"
     (cd "$folder" && CGO_ENABLED=0 nice -n 19 go test -c -vet=off -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' -o "$bin/.critest" ./cmd/critest)
     mv "$bin/.critest" "$bin/critest"
@@ -247,10 +267,10 @@ install_hydrophone() {
   go_build "$folder" conformance-runner "$runner"
 }
 
-all=(debian java machines etcd h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone)
+all=(debian java machines etcd etcd-suites h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone)
 wanted=("$@")
 [ "${wanted[*]}" != all ] || wanted=("${all[@]}")
-[ ${#wanted[@]} -gt 0 ] || wanted=(debian etcd h2spec benchmark kubernetes helm critest runc)
+[ ${#wanted[@]} -gt 0 ] || wanted=(debian etcd etcd-suites h2spec benchmark kubernetes helm critest runc)
 work=${KUORUM_PEERS_WORK:-$bin/../build}
 mkdir -p "$bin" "$work"
 for group in "${wanted[@]}"; do
@@ -262,6 +282,7 @@ for group in "${wanted[@]}"; do
     prometheus) install_prometheus ;;
     *) have go || { say "no go here: without $group"; continue; } ;;&
     etcd) install_etcd ;;
+    etcd-suites) install_etcd; install_etcd_suites ;;
     benchmark) install_benchmark ;;
     h2spec) install_h2spec ;;
     helm) install_helm ;;

@@ -1,7 +1,6 @@
-import { sleep } from '../../base/clock.ts';
 import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
-import { type EtcdMember, type EtcdMemberOptions, startEtcdMember } from '../../store/etcd/member/member.ts';
+import { type EtcdMemberOptions, startEtcdMember } from '../../store/etcd/member/member.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { memberSettings } from '../etcd/member-settings.ts';
@@ -51,13 +50,6 @@ async function optionsFrom(settings: Settings, log: Log): Promise<EtcdMemberOpti
   return { ...options, ...(clientTls && { clientTls }), ...(peerTls && { peerTls }), log };
 }
 
-const leaderPollMs = 100;
-
-/** Waits for a leader. Like etcd, a member is ready when its cluster can accept writes. */
-async function hasLeader(member: EtcdMember): Promise<void> {
-  while (member.status().leader === '') await sleep(leaderPollMs);
-}
-
 /** `kuorum etcd`: a member of the store in its own process. */
 export async function runEtcd(settings: Settings): Promise<void> {
   const log = logFrom(settings.values);
@@ -68,7 +60,6 @@ export async function runEtcd(settings: Settings): Promise<void> {
   const member = await startEtcdMember(options, platform).catch((error: unknown) => {
     throw new UserError(messageOf(error), 1, { cause: error });
   });
-  log.info({ name: options.name, clientUrls: member.clientUrls }, 'ready to serve client requests');
-  const ready = hasLeader(member);
-  await liveUntilSignal([{ name: 'store member', stop: () => member.stop(), failed: member.failed, ready }], log);
+  const { failed, ready } = member;
+  await liveUntilSignal([{ name: 'store member', stop: () => member.stop(), failed, ready }], log);
 }

@@ -29,7 +29,7 @@ export class ElectionTimer {
   #attempts = 0;
   #attemptsLeft = 0;
   #reason: CampaignReason = 'peer connection closed';
-  /** remaining ticks before we disturb an election that is under way */
+  /** remaining ticks before we disturb a round of pre-votes that is under way */
   #patienceTicks = 0;
 
   constructor(electionTicks: number, heartbeatTicks: number, random: RandomBelow, rank: () => number) {
@@ -65,7 +65,7 @@ export class ElectionTimer {
   /** Allows quick retries of the campaign that the election timeout starts. */
   allowRetries(): void {
     this.#begin('election timeout', retriesAfterTimeout);
-    this.yieldEarly();
+    this.#planAfterPatience();
   }
 
   /** Plans the next early campaign after a failed one, up to the limit. */
@@ -74,10 +74,16 @@ export class ElectionTimer {
     this.#earlySteps = this.#steps * 2 ** Math.min(backoffMax, Math.max(0, this.#attempts - 1));
   }
 
-  /** Waits for the election that is under way before the next early campaign. */
+  /** Postpones a planned early campaign, because another member asks for pre-votes. */
   yieldEarly(): void {
-    this.#patienceTicks = this.#patience;
-    this.#earlySteps = this.#steps;
+    if (this.#earlySteps > 0) this.#planAfterPatience();
+  }
+
+  /** Gives an election a whole timeout, because votes wait for disks. Only `retryEarly` ends the wait sooner. */
+  awaitElection(): void {
+    this.elapsed = 0;
+    this.#earlySteps = 0;
+    this.#patienceTicks = 0;
   }
 
   cancelEarly(): void {
@@ -92,24 +98,24 @@ export class ElectionTimer {
     return Math.max(1, this.#timeoutTicks - this.elapsed);
   }
 
-  /** Counts a tick. Returns a reason if the member must campaign now. */
-  tick(): CampaignReason | undefined {
+  /** Counts a tick. Returns true if the election timeout has passed. */
+  tick(): boolean {
     this.elapsed++;
     if (this.elapsed >= this.#timeoutTicks) {
       this.restart();
       this.cancelEarly();
-      return 'election timeout';
+      return true;
     }
     if (this.#patienceTicks > 0) this.#patienceTicks--;
-    return this.tickEarly();
+    return false;
   }
 
-  /** One step of the early countdown alone. */
+  /** One step of the early countdown. Returns a reason if the member must campaign now. */
   tickEarly(): CampaignReason | undefined {
     if (this.#patienceTicks > 0 || this.#earlySteps === 0 || --this.#earlySteps > 0) return undefined;
     this.#attempts++;
     this.#attemptsLeft--;
-    this.yieldEarly();
+    this.#planAfterPatience();
     return this.#reason;
   }
 
@@ -122,6 +128,11 @@ export class ElectionTimer {
     this.#reason = reason;
     this.#attempts = 0;
     this.#attemptsLeft = attempts;
+  }
+
+  #planAfterPatience(): void {
+    this.#patienceTicks = this.#patience;
+    this.#earlySteps = this.#steps;
   }
 
   /** 0 if no attempt is left */

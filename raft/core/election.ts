@@ -1,6 +1,6 @@
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts';
 import type { Raft } from './raft.ts';
-import type { Message, MessageType, Refusal, Term } from './types.ts';
+import type { Message, MessageType, NodeId, Refusal, Term } from './types.ts';
 
 export type Campaign = 'pre-election' | 'election' | 'transfer';
 
@@ -16,8 +16,8 @@ export function maybeCampaign(raft: Raft, reason: string, transfer = false): boo
   if (raft.role === 'leader' || !raft.isPromotable || hasUnappliedConfChange(raft)) return false;
   // Our promise to the leader also binds our own vote.
   if (!transfer && raft.promise.isBinding) return false;
-  // Our own vote is not on disk yet. A new campaign would need a new vote, and with a slow disk we would never win.
-  if (!transfer && raft.role === 'candidate' && !raft.tracker.hasVoted(raft.id)) return false;
+  // A new campaign would need a new vote, so with a slow disk no election would ever end.
+  if (!transfer && raft.isSavingVote) return false;
   raft.campaignReason = reason;
   campaign(raft, transfer ? 'transfer' : raft.config.preVote ? 'pre-election' : 'election');
   return true;
@@ -40,20 +40,22 @@ function campaign(raft: Raft, kind: Campaign): void {
     becomePreCandidate(raft, reason);
     // A pre-vote asks about the next term without entering it.
     requestVotes(raft, 'pre-vote', raft.term + 1, reason);
-    countClosedLeader(raft);
-    poll(raft, raft.id, true);
+    // A disconnected leader counts as a refusal. So we notice at once that we cannot win, and retry sooner.
+    if (raft.closedLeader !== '') raft.tracker.recordPreVote(raft.closedLeader, false);
+    countPreVote(raft, raft.id, true);
     return;
   }
   becomeCandidate(raft, reason);
   requestVotes(raft, 'vote', raft.term, reason);
-  // Our own vote counts once it is on disk, like all others.
-  raft.outbox.send({ type: 'vote-resp', to: raft.id, term: raft.term });
-  countClosedLeader(raft);
+  saveVote(raft);
+  if (raft.closedLeader !== '') raft.tracker.recordVote(raft.closedLeader, false);
 }
 
-/** Counts the disconnected leader as a refusal. So we notice at once that we cannot win, and retry sooner. */
-function countClosedLeader(raft: Raft): void {
-  if (raft.closedLeader !== '') raft.tracker.recordVote(raft.closedLeader, false);
+/** A member answers itself to learn when its vote is on disk. A candidate's own vote counts only then, like all others. */
+function saveVote(raft: Raft): void {
+  raft.isSavingVote = true;
+  raft.timer.awaitElection();
+  raft.outbox.send({ type: 'vote-resp', to: raft.id, term: raft.term });
 }
 
 function requestVotes(raft: Raft, type: MessageType, term: Term, context: string): void {
@@ -64,26 +66,45 @@ function requestVotes(raft: Raft, type: MessageType, term: Term, context: string
   }
 }
 
-function poll(raft: Raft, from: string, granted: boolean): void {
-  const result = raft.tracker.recordVote(from, granted);
-  if (result === 'won') {
-    if (raft.role === 'candidate') becomeLeader(raft);
-    else if (!hasUnappliedConfChange(raft)) campaign(raft, 'election');
-    else becomeFollower(raft, raft.term, '', 'a configuration change is to be applied first');
-  } else if (result === 'lost') {
-    becomeFollower(raft, raft.term, '', 'election lost');
-    raft.timer.retryEarly();
-  }
+function countPreVote(raft: Raft, from: NodeId, granted: boolean): void {
+  const result = raft.tracker.recordPreVote(from, granted);
+  if (result === 'lost') lose(raft);
+  if (result !== 'won') return;
+  if (hasUnappliedConfChange(raft))
+    becomeFollower(raft, raft.term, '', 'a configuration change is to be applied first');
+  else campaign(raft, 'election');
 }
 
-/** `vote-resp` reaches candidates and `pre-vote-resp` pre-candidates. */
-export function handleVoteResponse(raft: Raft, message: Message): void {
-  poll(raft, message.from, !message.reject);
+function lose(raft: Raft): void {
+  becomeFollower(raft, raft.term, '', 'election lost');
+  raft.timer.retryEarly();
+}
+
+/** A grant names the term that was asked for. One that names ours answers the round before our last candidacy. */
+export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Message): void {
+  if (reject || term > raft.term) countPreVote(raft, from, !reject);
+}
+
+/**
+ * A candidate still counts votes after its timeout, while it asks for pre-votes, so a disk may be slower than any timeout.
+ * It cannot lead a term twice: leading, following and a restart all clear its own vote from the count.
+ */
+export function handleVoteResponse(raft: Raft, { from, reject }: Message): void {
+  if (from === raft.id && raft.isSavingVote) {
+    raft.isSavingVote = false;
+    raft.timer.awaitElection();
+  }
+  if (raft.role !== 'candidate' && !raft.tracker.hasVoted(raft.id)) return;
+  const result = raft.tracker.recordVote(from, !reject);
+  if (result === 'won') becomeLeader(raft);
+  else if (result === 'lost') lose(raft);
 }
 
 /** Sections 5.2 and 5.4.1. Learners answer too, because a configuration that they do not know yet may have made them voters. */
 export function handleVoteRequest(raft: Raft, message: Message): void {
   const isPreVote = message.type === 'pre-vote';
+  // The election under way may need our vote. Any answer would help to end it before that vote arrives.
+  if (isPreVote && raft.isSavingVote) return;
   const mayVote =
     raft.vote === message.from || (raft.vote === '' && raft.leader === '') || (isPreVote && message.term > raft.term);
   const promised = raft.promise.isBinding && !overridesLeases(message);
@@ -94,12 +115,21 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   }
   // A granted pre-vote names the requested term; we stay in ours.
   raft.outbox.send({ type: responseType(message), to: message.from, term: message.term });
-  raft.timer.yieldEarly();
-  if (isPreVote) return;
-  raft.timer.elapsed = 0;
+  if (isPreVote) {
+    yieldTo(raft, message.from);
+    return;
+  }
+  if (raft.vote === '') saveVote(raft);
   raft.vote = message.from;
   // also where its term was known before
   noteCandidacy(raft, message);
+}
+
+/** Two members that ask for pre-votes at the same time would split the vote, so the one with the higher id withdraws. */
+function yieldTo(raft: Raft, other: NodeId): void {
+  raft.timer.yieldEarly();
+  const withdraws = raft.role === 'pre-candidate' && other < raft.id && !raft.tracker.hasVoted(raft.id);
+  if (withdraws) becomeFollower(raft, raft.term, '');
 }
 
 export function rejectVote(raft: Raft, message: Message): void {

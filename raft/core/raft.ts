@@ -53,6 +53,8 @@ export class Raft {
   /** a member was told to campaign despite leases in this term, so lease reads are no longer safe */
   leaseWaived = false;
 
+  /** our vote in the election under way is not on disk yet */
+  isSavingVote = false;
   /** we must campaign as soon as a configuration change is applied */
   campaignOnceApplied = false;
   /** the leader that closed its connection; empty again once we hear a leader or the early campaigns end */

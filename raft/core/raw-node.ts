@@ -81,14 +81,14 @@ export class RawNode implements RawNodeApi {
       return;
     }
     const { timer, config } = this.#raft;
-    const reason = timer.tick();
-    if (!reason) return;
-    if (reason === 'election timeout') {
-      this.#raft.closedLeader = '';
-      // without pre-vote, each attempt takes a new term and so disturbs a leader
-      if (config.preVote) timer.allowRetries();
+    if (!timer.tick()) {
+      this.tickEarly();
+      return;
     }
-    maybeCampaign(this.#raft, reason);
+    this.#raft.closedLeader = '';
+    // without pre-vote, each attempt takes a new term and so disturbs a leader
+    if (config.preVote) timer.allowRetries();
+    maybeCampaign(this.#raft, 'election timeout');
   }
 
   get ticksAtRest(): number {

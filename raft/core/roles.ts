@@ -20,6 +20,7 @@ function reset(raft: Raft, term: Term): void {
   raft.transferReason = '';
   raft.leaseWaived = false;
   raft.leaderTicks = 1;
+  raft.isSavingVote = false;
   raft.campaignOnceApplied = false;
   raft.pendingConfIndex = 0;
   raft.uncommittedBytes = 0;
@@ -42,15 +43,16 @@ export function becomeFollower(raft: Raft, term: Term, leader: NodeId, reason = 
 export function hearLeader(raft: Raft, leader: NodeId): void {
   raft.timer.heardLeader();
   raft.promise.renew();
+  raft.isSavingVote = false;
   raft.closedLeader = '';
   raft.setLeader(leader, heardLeaderReason);
 }
 
-/** Keeps term and vote, because a pre-vote is not binding (thesis, section 9.6). */
+/** Keeps term and vote, because a pre-vote is not binding (thesis, section 9.6). A candidate also keeps the votes that it has. */
 export function becomePreCandidate(raft: Raft, reason: string): void {
   assert(raft.role !== 'leader', 'a leader cannot become pre-candidate');
   raft.role = 'pre-candidate';
-  raft.tracker.clearVotes();
+  raft.tracker.clearPreVotes();
   raft.setLeader('', reason);
 }
 
@@ -63,7 +65,7 @@ export function becomeCandidate(raft: Raft, reason: string): void {
 }
 
 export function becomeLeader(raft: Raft): void {
-  assert(raft.role === 'candidate', `a ${raft.role} cannot become leader`);
+  assert(raft.role !== 'follower' && raft.vote === raft.id, `this ${raft.role} cannot become leader`);
   reset(raft, raft.term);
   raft.timer.cancelEarly();
   raft.closedLeader = '';

@@ -1,5 +1,6 @@
 import {
   handleForgetLeader,
+  handlePreVoteResponse,
   handleTimeoutNow,
   handleVoteRequest,
   handleVoteResponse,
@@ -48,10 +49,16 @@ const handlers: Record<Role, Handlers> = {
     'read-index': handleReadIndexAsFollower,
     'read-index-resp': handleReadIndexResponse,
     'transfer-leader': handleTransferAsFollower,
+    'vote-resp': handleVoteResponse,
     'timeout-now': handleTimeoutNow,
     'forget-leader': handleForgetLeader,
   },
-  'pre-candidate': { ...voteRequests, ...conceding, 'pre-vote-resp': handleVoteResponse },
+  'pre-candidate': {
+    ...voteRequests,
+    ...conceding,
+    'pre-vote-resp': handlePreVoteResponse,
+    'vote-resp': handleVoteResponse,
+  },
   candidate: { ...voteRequests, ...conceding, 'vote-resp': handleVoteResponse },
   leader: {
     ...voteRequests,

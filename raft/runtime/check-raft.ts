@@ -130,17 +130,7 @@ export async function checkRaft(dataDir: string, checkImage: CheckImage): Promis
     const metadata = await metadataOf(dir);
     const offline = await readOfflineLog(dataDir, metadata, log);
     const inOrder = [...orderFaults(offline, dir)];
-    const missing = offline.mark.kind === 'reset' && !snapshots.some(({ meta }) => meta.index === offline.mark.index);
-    return {
-      metadata,
-      log: offline,
-      segments,
-      snapshots,
-      faults: [...faults, ...inOrder],
-      notes: missing
-        ? [...notes, `the snapshot file of index ${offline.mark.index}, from which the log goes on, is gone`]
-        : notes,
-    };
+    return { metadata, log: offline, segments, snapshots, faults: [...faults, ...inOrder], notes };
   } catch (error) {
     return {
       metadata: undefined,

@@ -204,7 +204,9 @@ export class RaftMember implements RaftNode, TransportEvents {
   }
 
   stateDurable(index: LogIndex): void {
-    if (!this.#stopping) this.#cutter.stateDurable(index);
+    if (this.#stopping) return;
+    this.#cutter.stateDurable(index);
+    void this.#parts.recovered.snapshots.prune(index);
   }
 
   status(): NodeStatus {

@@ -71,6 +71,7 @@ export async function recover(
         `the log ends at entry ${lastIndex}, but the state machine has applied ${applied}: the log was truncated or lost`,
       );
     }
+    await snapshots.prune(options.machine.durableIndex);
     const fields = { created, logStart: state.mark.logStart.index, lastIndex, applied, commit: state.hardState.commit };
     log.info(fields, created ? 'created a new log' : 'read the log');
     return { wal, state, snapshots, applied, appliedChanges: changesBetween(state, applied) };

@@ -44,16 +44,14 @@ void t.test('an interrupted stream leaves nothing behind', async (t) => {
   t.same(await readdir(dir), []);
 });
 
-void t.test('the last two files are kept, and a crash’s remains are deleted', async (t) => {
+void t.test('files that the state machine holds and a crash’s remains are deleted', async (t) => {
   const { store, dir } = await openStore(t);
   for (const index of [3, 11, 300, 20]) await store.save(metaAt(index), chunksOf('x'));
   await store.prune(11);
-  t.same(await store.indexes(), [11, 20, 300], 'what the log may lead back to is kept, too');
-  await store.prune(300);
   t.same(await store.indexes(), [20, 300]);
   await writeFile(join(dir, '0000000000000007.snap.1.tmp'), 'half');
-  await SnapshotStore.open(dir, true, silentLog);
-  t.equal((await readdir(dir)).length, 2);
+  await (await SnapshotStore.open(dir, true, silentLog)).prune(20);
+  t.strictSame(await readdir(dir), ['000000000000012c.snap']);
 });
 
 void t.test('each flipped byte and each cut is refused with file and offset', async (t) => {

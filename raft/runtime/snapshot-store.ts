@@ -14,7 +14,7 @@ import { syncDir } from './wal/segment-files.ts';
  *     | length u32 | crc u32 | bytes |  ...                                          a chunk; crc of its bytes
  *     | 0 u32 | crc u32 | total u64 |                                                crc of all chunks' bytes
  *
- * The file gets its name once it is complete and durable. The store keeps the last `keptFiles`.
+ * The file gets its name once it is complete and durable.
  */
 const magic = Buffer.from('KUORSNAP', 'latin1');
 const version = 1;
@@ -22,7 +22,6 @@ const prefixBytes = 16;
 const chunkHeaderBytes = 8;
 const storedChunkBytesMax = 64 * 1024 * 1024;
 const metaBytesMax = 1024 * 1024;
-const keptFiles = 2;
 
 const hex16 = (value: number): string => value.toString(16).padStart(16, '0');
 
@@ -31,6 +30,7 @@ export class SnapshotStore {
   readonly #dir: string;
   readonly #fsync: boolean;
   readonly #log: Log;
+  readonly #stored = new Set<LogIndex>();
   #writers = 0;
 
   private constructor(disk: Disk, dir: string, fsync: boolean, log: Log) {
@@ -47,7 +47,9 @@ export class SnapshotStore {
     } catch (error) {
       throw new DiskError('opening', dir, error);
     }
-    return new SnapshotStore(disk, dir, fsync, log);
+    const store = new SnapshotStore(disk, dir, fsync, log);
+    for (const index of await store.indexes()) store.#stored.add(index);
+    return store;
   }
 
   file(index: LogIndex): string {
@@ -66,6 +68,7 @@ export class SnapshotStore {
       await handle.close();
       handle = undefined;
       await inDiskWords('rename', file, () => this.#disk.rename(temporary, file));
+      this.#stored.add(meta.index);
       if (this.#fsync) await syncDir(this.#disk, this.#dir);
     } catch (error) {
       await handle?.close().catch(() => {});
@@ -91,10 +94,11 @@ export class SnapshotStore {
     return { meta, chunks: (await readImage(this.#disk, file)).chunks };
   }
 
-  /** Deletes old files, but none from `inForce` on, because the log may need them. */
-  async prune(inForce: LogIndex): Promise<void> {
-    for (const index of (await this.indexes()).slice(0, -keptFiles)) {
-      if (index >= inForce) return;
+  /** Deletes the files up to `durable`, because the state machine has their content on its own disk. */
+  async prune(durable: LogIndex): Promise<void> {
+    for (const index of this.#stored) {
+      if (index > durable) continue;
+      this.#stored.delete(index);
       await this.#disk.unlink(this.file(index)).catch((error: unknown) => {
         this.#log.warn({ file: this.file(index), error }, 'could not remove an old snapshot file');
       });

@@ -3,6 +3,29 @@ import type { Bug } from './bug.ts';
 /** Mistakes in elections, log and commitment. */
 export const coreBugs: readonly Bug[] = [
   {
+    name: 'impatient-candidate',
+    what: 'members start a new election before a slow vote is on disk, and each quick retry refills its own limit',
+    edits: [
+      { file: 'raft/core/election.ts', find: 'if (isPreVote && raft.isSavingVote) return;', replace: '' },
+      { file: 'raft/core/election.ts', find: ' && !raft.tracker.hasVoted(raft.id)) return;', replace: ') return;' },
+      {
+        file: 'raft/core/election.ts',
+        find: '!transfer && raft.isSavingVote',
+        replace: "!transfer && raft.role === 'candidate' && raft.isSavingVote",
+      },
+      {
+        file: 'raft/core/election-timer.ts',
+        find: 'awaitElection(): void {\n    this.elapsed = 0;',
+        replace: 'awaitElection(): void {\n    this.elapsed = 0;\n    return this.#planAfterPatience();',
+      },
+      {
+        file: 'raft/core/raw-node.ts',
+        find: 'if (reason) maybeCampaign',
+        replace: "if (reason === 'election timeout') this.#raft.timer.allowRetries();\n    if (reason) maybeCampaign",
+      },
+    ],
+  },
+  {
     name: 'commit-old-term',
     what: 'a leader commits entries of earlier terms by counting replicas (Figure 8 of the paper)',
     edits: [
@@ -230,8 +253,8 @@ export const coreBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/core/election.ts',
-        find: '  if (isPreVote) return;\n  raft.timer.elapsed = 0;',
-        replace: '  raft.timer.elapsed = 0;',
+        find: '    yieldTo(raft, message.from);\n    return;',
+        replace: '    raft.vote = message.from;\n    return;',
       },
     ],
   },

@@ -31,6 +31,12 @@ const onDisk = (
     return () => heal(disk);
   });
 
+/** Gives each disk a speed of its own, up to seconds for one sync. */
+const slowDisks: Fault = (env, { pick, strength, atMs, untilMs }) => {
+  for (const [i, { disk }] of env.shuffled(pick).entries()) disk.slowSyncs((3000 * strength) / 3 ** i, untilMs - atMs);
+  return nothing;
+};
+
 const crashing = (which: typeof anyOf, options: CrashOptions): Fault =>
   onMember(which, (env, member) => env.crash(member, options));
 const powerLoss = (unsynced: UnsyncedFate): CrashOptions => ({ kind: 'power', unsynced });
@@ -194,6 +200,14 @@ function bitFlip(match: RegExp): Fault {
   };
 }
 
+/** A snapshot's file exists only until it is in place, so this waits until a member starts to read one. */
+const flipInSnapshot: Fault = (env, planned) => {
+  env.onSnapshotOffered(({ disk }) =>
+    disk.trap('read', 1, () => env.world.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),
+  );
+  return oneAlone(env, planned);
+};
+
 const transfer: Fault = (env, { pick }) => {
   const leader = env.world.cluster.leader();
   const target = env.any(pick);
@@ -269,7 +283,7 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   'partition: all alone': partition((members) => members.map((member) => [member])),
   'partition: bridge': partition((members) => bridge(members)),
   'partition: ring': oneWay(ring),
-  'partition: one link': partition(([a, b]) => [[a!], [b!]]),
+  'partition: one link': partition((members) => members.slice(0, 2).map((member) => [member])),
   'one way: leader sends to nobody': oneWay((env, { pick }) => {
     const leader = env.leader(pick);
     return env.members.filter((m) => leader && m !== leader).map(({ place }) => [leader!.place, place] as const);
@@ -329,6 +343,7 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
     (disk, { strength, atMs, untilMs }) => disk.slowSyncs(20 + 1500 * strength ** 2, untilMs - atMs),
     (disk) => disk.slowSyncs(0, 0),
   ),
+  'slow fsync: all': slowDisks,
   'stuck disk': onDisk(
     anyOf,
     (disk) => disk.setStuck(true),
@@ -361,7 +376,7 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   ),
 
   'bit flip: log': bitFlip(/\/wal\//),
-  'bit flip: snapshot': bitFlip(/\/snap\//),
+  'bit flip: snapshot': flipInSnapshot,
 
   'clock drift': clock((member, { strength }) => {
     member.clock.setDrift(Math.round((2 * strength - 1) * driftPpmMax));

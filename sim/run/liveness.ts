@@ -32,24 +32,31 @@ export const livenessBounds = (electionMs: number): LivenessBounds => ({
 const lookEveryMs = 100;
 const askLeasesEveryMs = 1000;
 
-interface Parts {
+export interface LivenessParts {
   readonly world: SimWorld;
   readonly env: FaultEnv;
   readonly clients: readonly WorkloadClient[];
   readonly watchers: readonly WatcherClient[];
   readonly bounds: LivenessBounds;
+  /** the event from which limits count, for messages */
+  readonly since: string;
   settled?: 'asked' | 'known' | undefined;
 }
 
 /** Runs until a condition is true. Reports a violation if that takes too long. */
-function reaches({ world }: Parts, limitMs: number, holds: () => boolean, whatNot: () => string): boolean {
+function reaches(
+  { world, since }: LivenessParts,
+  limitMs: number,
+  holds: () => boolean,
+  whatNot: () => string,
+): boolean {
   for (const endMs = world.nowMs + limitMs; ;) {
     if (world.failures.length > 0) return false;
     if (holds()) return true;
     if (world.nowMs >= endMs) break;
     if (!world.runFor(lookEveryMs)) return false;
   }
-  const error = new Error(`${limitMs} ms after the faults had ended ${whatNot()}`);
+  const error = new Error(`${limitMs} ms after ${since} ${whatNot()}`);
   world.fail({ kind: 'liveness', timeMs: world.nowMs, error });
   return false;
 }
@@ -59,10 +66,10 @@ const describeMember = (member: SimMember): string => {
   if (status === undefined) return `${name} is ${life}${error ? ` (${error.message})` : ''}`;
   return `${name} is ${status.role} of term ${status.term}, commit ${status.commit}, applied ${status.applied}`;
 };
-const describeAll = ({ env }: Parts): string => env.members.map(describeMember).join('; ');
+const describeAll = ({ env }: LivenessParts): string => env.members.map(describeMember).join('; ');
 
 /** True if the list of members is known. The first call requests it, and later calls do so again if there was no answer. */
-function settles(parts: Parts): boolean {
+function settles(parts: LivenessParts): boolean {
   if (parts.settled === undefined) {
     parts.settled = 'asked';
     void settleMembership(parts.env).then((known) => (parts.settled = known ? 'known' : undefined));
@@ -79,14 +86,14 @@ const questions: readonly (readonly [method: string, request: object])[] = [
 const askAgainMs = 200;
 
 /** Checks that each member answers. Otherwise clients could succeed with some members while one never answers. */
-function eachAnswers(parts: Parts): boolean {
-  const { world, env, bounds } = parts;
+export function eachAnswers(parts: LivenessParts, members: readonly SimMember[], limitMs: number): boolean {
+  const { world, env } = parts;
   const open = new Set<string>();
   const ask = async (member: SimMember, [method, request]: (typeof questions)[number]): Promise<void> => {
     const what = `${method} at ${member.name}`;
     open.add(what);
     while (open.has(what) && world.failures.length === 0) {
-      const isAnswered = await env.admin.call(member.place, method, request, { timeoutMs: 5000 }).then(
+      const isAnswered = await env.admin.call(member.place, method, request, { timeoutMs: limitMs / 2 }).then(
         () => true,
         () => false,
       );
@@ -94,17 +101,17 @@ function eachAnswers(parts: Parts): boolean {
       else await world.sleep(askAgainMs);
     }
   };
-  for (const member of env.members) for (const question of questions) void ask(member, question);
+  for (const member of members) for (const question of questions) void ask(member, question);
   return reaches(
     parts,
-    bounds.leaderMs,
+    limitMs,
     () => open.size === 0,
     () => `nobody answers ${[...open].join(', ')}: ${describeAll(parts)}`,
   );
 }
 
 /** Checks that there is a leader, that every client makes progress, and that the members become equal. Returns false at a violation. */
-export function checkLiveness(parts: Parts): boolean {
+export function checkLiveness(parts: LivenessParts): boolean {
   const { world, env, clients, bounds } = parts;
   const fromMs = world.nowMs;
   return (
@@ -135,12 +142,12 @@ export function checkLiveness(parts: Parts): boolean {
       () => env.members.every(({ life }) => life === 'running'),
       () => `not all members run: ${describeAll(parts)}`,
     ) &&
-    eachAnswers(parts)
+    eachAnswers(parts, env.members, bounds.leaderMs)
   );
 }
 
 /** Checks that all leases end when no client keeps them alive. */
-export function checkLeases(parts: Parts): boolean {
+export function checkLeases(parts: LivenessParts): boolean {
   const { world, env, bounds } = parts;
   let left: string | undefined = 'not known';
   let asked = false;
@@ -168,7 +175,7 @@ export function checkLeases(parts: Parts): boolean {
 }
 
 /** Checks that the members become equal after the last write. Leases may still end, so it waits for a moment at which all are equal. */
-export function checkConvergence(parts: Parts): boolean {
+export function checkConvergence(parts: LivenessParts): boolean {
   const { env, world, watchers, bounds } = parts;
   const equal = (): boolean => {
     const applied = env.members.map(({ status }) => status?.applied);

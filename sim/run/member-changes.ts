@@ -128,7 +128,7 @@ export function removeMember(env: FaultEnv, pick: number): (() => void) | undefi
 /** Replaces a member by a new one. */
 export function replaceMember(env: FaultEnv, pick: number): (() => void) | undefined {
   const member = victim(env, pick);
-  if (!canChange(env) || member === undefined) return undefined;
+  if (!canChange(env) || member === undefined || env.members.length === 1) return undefined;
   env.membership(async () => {
     if ((await remove(env, member)) && (await add(env))) env.stats.add('members replaced');
   });

@@ -30,7 +30,7 @@ export const usage = `Runs whole clusters in simulated time, each from one seed.
   --from K        the first of them (1)
   --seed S        this one only
   --seconds T     simulated seconds a seed, three quarters of them with faults (${defaultSeconds})
-  --members 3|5   of the cluster (drawn from the seed)
+  --members N     of the cluster (drawn from the seed)
   --clients N     clients (drawn from the seed)
   --jobs N        processes (1)
   --trace         print every step; for one seed

@@ -57,7 +57,7 @@ const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(fro
 export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
   const random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ 0x5eed);
   const totalMs = (options.seconds ?? defaultSeconds) * 1000;
-  const members = random.next() < 0.7 ? 3 : 5;
+  const members = pick(random, [1, 3, 3, 3, 3, 3, 3, 5, 5, 5]);
   const clients = between(random, 4, 8);
   const heartbeatMs = pick(random, [50, 100, 100, 100, 200]);
   const shared = {
@@ -82,7 +82,8 @@ export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
   const faults = drawFaults(random);
   const all = drawSchedule(random, { faults, meanGapMs, startMs: firstFaultMs, endMs });
   const safetyMs = Math.min(endMs, options.untilMs ?? endMs);
-  const drawn = random.next() < sparingShare ? sparing(all, Math.floor((shared.members - 1) / 2)) : all;
+  const spareable = Math.max(1, Math.floor((shared.members - 1) / 2));
+  const drawn = random.next() < sparingShare ? sparing(all, spareable) : all;
   const schedule = drawn.filter(({ id, atMs }) => atMs < safetyMs && (options.only?.includes(id) ?? true));
   const strictReconfigCheck = random.next() < 0.6;
   return { ...shared, strictReconfigCheck, safetyMs, schedule };

@@ -5,6 +5,7 @@ import { CannotDrainError } from '../world/microtasks.ts';
 import { createWorld } from '../world/sim-world.ts';
 import type { SimFailure, SimWorld, TraceSink } from '../world/types.ts';
 import { FaultEnv } from './fault-env.ts';
+import { checkLastingFaults } from './lasting-faults.ts';
 import { checkConvergence, checkLeases, checkLiveness, livenessBounds } from './liveness.ts';
 import { Nemesis } from './nemesis.ts';
 import { Recorder } from './recorder.ts';
@@ -141,13 +142,13 @@ class Run {
   #runLivenessPhase(): void {
     const world = this.#world;
     const bounds = livenessBounds(this.#config.electionMs);
-    const parts = { world, env: this.#env, clients: this.#clients, watchers: this.#watchers, bounds };
+    const since = 'the faults had ended';
+    const parts = { world, env: this.#env, clients: this.#clients, watchers: this.#watchers, bounds, since };
     for (const client of this.#clients) client.probe();
     for (const watcher of this.#watchers) watcher.steady();
-    if (!checkLiveness(parts)) return;
+    if (!checkLiveness(parts) || !checkLastingFaults(parts, this.#config.electionMs)) return;
     const leftMs = this.#config.totalMs - world.nowMs;
     if (leftMs > 0 && !world.runFor(leftMs)) return;
-    // the cluster may have stopped working again
     if (!checkLiveness(parts)) return;
     for (const client of this.#clients) client.stop();
     if (checkLeases(parts)) checkConvergence(parts);

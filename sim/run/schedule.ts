@@ -90,6 +90,7 @@ export const faultPlans = {
   'slow disk': disk,
   'slow fsync': { ...disk, weight: 3 },
   'slow fsync: leader': { ...disk, weight: 2 },
+  'slow fsync: all': { ...disk, forMs: [3000, 25_000] },
   'stuck disk': { ...disk, forMs: [100, 4000] },
   'full disk': { ...disk, weight: 1 },
   'fsync error': { ...disk, weight: 2 },
@@ -98,7 +99,7 @@ export const faultPlans = {
   'short writes': { ...disk, weight: 1 },
 
   'bit flip: log': { group: 'rot', weight: 2, forMs: [100, 2000] },
-  'bit flip: snapshot': { group: 'rot', weight: 6, forMs: [100, 2000] },
+  'bit flip: snapshot': { group: 'rot', weight: 3, forMs: [3000, 10_000] },
 
   'clock drift': { group: 'clocks', weight: 3, forMs: [2000, 15_000] },
   'clock jump': { group: 'clocks', weight: 2, forMs: [1, 1] },

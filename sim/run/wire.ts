@@ -230,6 +230,7 @@ const refusals = [
   'request is too large',
   'database space exceeded',
   'etcdserver: no leader',
+  'has not joined its cluster',
   'rpc not supported for learner',
 ];
 export const isRefusal = (text: string): boolean => refusals.some((part) => text.includes(part));

@@ -23,7 +23,7 @@ import type { NodeStatus } from '../../raft/runtime/types.ts';
 import type { Backend } from '../../store/backend/backend.ts';
 import type { EtcdMemberOptions } from '../../store/etcd/options/member-options.ts';
 import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts';
-import type { EtcdMember } from '../../store/etcd/member/open-member.ts';
+import type { EtcdMember } from '../../store/etcd/member/etcd-member.ts';
 
 /** The number of a member: 0, 1, 2, … in the order in which they were added. */
 export type Place = number;

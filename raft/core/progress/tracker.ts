@@ -16,6 +16,7 @@ export class Tracker {
   readonly progress = new Map<NodeId, Progress>();
   readonly #limits: InflightLimits;
   readonly #votes = new Map<NodeId, boolean>();
+  readonly #preVotes = new Map<NodeId, boolean>();
 
   constructor(configuration: Configuration, limits: InflightLimits, lastIndex: LogIndex) {
     this.configuration = configuration;
@@ -65,18 +66,26 @@ export class Tracker {
     return jointVote(this.configuration, (id) => agrees(id)) === 'won';
   }
 
-  clearVotes(): void {
-    this.#votes.clear();
+  clearPreVotes(): void {
+    this.#preVotes.clear();
   }
 
   hasVoted(id: NodeId): boolean {
     return this.#votes.has(id);
   }
 
-  /** A member's first answer counts. */
   recordVote(id: NodeId, granted: boolean): VoteResult {
-    if (!this.#votes.has(id)) this.#votes.set(id, granted);
-    return jointVote(this.configuration, (voter) => this.#votes.get(voter));
+    return this.#record(this.#votes, id, granted);
+  }
+
+  recordPreVote(id: NodeId, granted: boolean): VoteResult {
+    return this.#record(this.#preVotes, id, granted);
+  }
+
+  /** A member's first answer counts. */
+  #record(answers: Map<NodeId, boolean>, id: NodeId, granted: boolean): VoteResult {
+    if (!answers.has(id)) answers.set(id, granted);
+    return jointVote(this.configuration, (voter) => answers.get(voter));
   }
 
   #newProgress(next: LogIndex, isLearner: boolean): Progress {

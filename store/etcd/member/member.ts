@@ -6,11 +6,11 @@ import type { EtcdMemberOptions } from '../options/member-options.ts';
 import { systemMemberPlatform } from './member-platform.ts';
 import type { MemberPlatform } from './member-platform.ts';
 import { openMember } from './open-member.ts';
-import type { EtcdMember } from './open-member.ts';
+import type { EtcdMember } from './etcd-member.ts';
 import { holdsMember } from './survivor.ts';
 
 export type { EtcdMemberOptions } from '../options/member-options.ts';
-export type { EtcdMember } from './open-member.ts';
+export type { EtcdMember } from './etcd-member.ts';
 export { forceNewCluster } from './force-new-cluster.ts';
 export { bestSurvivor, holdsMember, readSurvivor } from './survivor.ts';
 export type { Survivor } from './survivor.ts';

@@ -15,6 +15,7 @@ import {
 import { type ClientPort, openClientPort } from '../client-port/client-port.ts';
 import { type MemberDescription, describe } from '../services/describe.ts';
 import { checkAtStart } from '../corruption/start-check.ts';
+import type { EtcdMember } from './etcd-member.ts';
 import { Failure } from './failure.ts';
 import { handOverBeforeStop } from './hand-over.ts';
 import { startHousekeeping } from './housekeeping.ts';
@@ -29,34 +30,13 @@ import { PeerAddresses } from '../peers/peer-addresses.ts';
 import { peerLinkTo, type PeerLink } from '../peers/peer-link.ts';
 import { askPeerThrough, peerMethods } from '../peers/peer-service.ts';
 import { Proposer } from '../driver/proposer.ts';
-import { publishUntilKnown } from '../driver/publish.ts';
+import { Arrival } from '../driver/arrival.ts';
 import { ReadBarrier } from '../driver/read-barrier.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { ServingStatuses } from '../driver/serving-status.ts';
 import { type MachineListener, StoreMachine } from '../machine/store-machine.ts';
-import type { StoreState } from '../machine/store-state.ts';
 import { failAmongStrangers } from '../peers/strangers.ts';
 import { WatchHub } from '../driver/watch-hub.ts';
-
-/** A running member of a store cluster that serves the etcd v3 API. */
-export interface EtcdMember {
-  /** 16 hex digits */
-  readonly id: string;
-  readonly clusterId: string;
-  /** the URLs for clients, with real ports instead of 0 */
-  readonly clientUrls: readonly string[];
-  status(): NodeStatus;
-  describe(): MemberDescription;
-  /** the connection to the member with this name */
-  linkTo(name: string): PeerLink;
-  /** metrics in Prometheus' text format */
-  metrics(): string;
-  /** resolves with the error that ended the member, for example a broken disk or a damaged log */
-  readonly failed: Promise<Error>;
-  /** hands over to the named member, or to the one with the longest log */
-  transferLeadership(to?: string): Promise<void>;
-  stop(): Promise<void>;
-}
 
 /** etcd's request timeout is this plus two election timeouts */
 const requestTimeoutBaseMs = 5000;
@@ -79,6 +59,7 @@ function limitsOf(options: EtcdMemberOptions): MemberContext['limits'] {
 class Member implements EtcdMember {
   readonly id: string;
   readonly clusterId: string;
+  readonly ready: Promise<void>;
   readonly failed: Promise<Error>;
   clientUrls: readonly string[] = [];
   readonly #options: EtcdMemberOptions;
@@ -92,6 +73,7 @@ class Member implements EtcdMember {
   readonly #stops: (() => void)[] = [];
   readonly #ending = new AbortController();
   readonly #membership: Membership;
+  readonly #arrival: Arrival;
   readonly #serving = new ServingStatuses();
   #machine!: StoreMachine;
   #hub!: WatchHub;
@@ -121,6 +103,14 @@ class Member implements EtcdMember {
       clock: this.#clock,
     });
     this.#membership = this.#makeMembership(identity);
+    this.#arrival = new Arrival({
+      id: this.id,
+      state: () => this.#machine.state,
+      clock: this.#clock,
+      timeoutMs: this.#requestTimeoutMs,
+      signal: this.#ending.signal,
+    });
+    this.ready = this.#arrival.ready;
   }
 
   async start(bootstrap: MemberIdentity): Promise<void> {
@@ -136,6 +126,7 @@ class Member implements EtcdMember {
       storeSyncMs: this.#options.storeSyncMs,
     });
     checkOwner(this.#options, bootstrap, this.#machine.state.members);
+    this.#arrival.check();
     await this.#checkAtStart();
     this.#hub = new WatchHub(() => this.#machine.state.mvcc, this.#clock);
     this.#lessor = this.#makeLessor();
@@ -155,8 +146,7 @@ class Member implements EtcdMember {
     const { dataDir, peerTls } = this.#options;
     const callPeer = this.#platform.callPeer?.(peerTls);
     this.#stops.push(failAmongStrangers(this.#context, { dataDir, callPeer, fail: (e) => this.#failure.tell(e) }));
-    this.#publish();
-    log.info({ id: this.id, clusterId: this.clusterId, clientUrls: this.clientUrls }, 'ready to serve client requests');
+    this.#announce(this.#context);
   }
 
   status(): NodeStatus {
@@ -230,13 +220,17 @@ class Member implements EtcdMember {
       batchDone: () => this.#hub.notify(),
       leaseStarted: (lease) => this.#lessor.started(lease),
       leaseEnded: (id) => this.#lessor.ended(id),
-      membersChanged: (change) => this.#membership.changed(change),
+      membersChanged: (change) => {
+        this.#membership.changed(change);
+        this.#arrival.check();
+      },
       auth: (event) => this.#auth.applied(event),
       restored: () => {
         this.#membership.restored();
         this.#lessor.extendAll();
         this.#hub.restored();
         this.#auth.restored();
+        this.#arrival.check();
       },
       durable: (index) => this.#node?.stateDurable(index),
       failed: (error) => {
@@ -329,6 +323,7 @@ class Member implements EtcdMember {
       lessor: this.#lessor,
       hub: this.#hub,
       membership: this.#membership,
+      arrival: this.#arrival,
       auth: this.#auth,
       serving: this.#serving,
       counts: new MemberCounts(),
@@ -356,12 +351,12 @@ class Member implements EtcdMember {
     this.clientUrls = advertiseClientUrls && advertiseClientUrls.length > 0 ? advertiseClientUrls : this.#port.urls;
   }
 
-  #publish(): void {
-    const { name, initialAdvertisePeerUrls } = this.#options;
-    const clientUrls = [...this.clientUrls];
-    const publish = { id: this.id, name, peerUrls: [...initialAdvertisePeerUrls], clientUrls };
-    const state = (): StoreState => this.#machine.state;
-    void publishUntilKnown(publish, this.#proposer, state, this.#clock, this.#ending.signal);
+  #announce({ barrier, log }: MemberContext): void {
+    const { id, clusterId, clientUrls } = this;
+    const { name, initialAdvertisePeerUrls: peerUrls } = this.#options;
+    log.info({ id, clusterId, clientUrls }, 'listening for clients');
+    this.#arrival.start({ id, name, peerUrls: [...peerUrls], clientUrls: [...clientUrls] }, this.#proposer, barrier);
+    void this.ready.then(() => log.info({ name, id, clusterId, clientUrls }, 'ready to serve client requests'));
   }
 }
 

@@ -1,4 +1,5 @@
-import type { Method } from '../../../grpc/server.ts';
+import { etcdError } from '../machine/errors.ts';
+import type { CallContext, Method } from '../../../grpc/server.ts';
 import { authMethods } from './auth-service.ts';
 import { guarded } from './guard.ts';
 import { clusterMethods } from './cluster-service.ts';
@@ -12,6 +13,7 @@ import { lockMethods } from './lock-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
 import { reflectionMethods } from './reflection-service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
+import { needsLeader } from './service.ts';
 import { snapshotMethods } from './snapshot-service.ts';
 import { watchMethods } from './watch-service.ts';
 
@@ -23,15 +25,27 @@ const services = [
   maintenanceMethods,
   snapshotMethods,
   authMethods,
-  healthMethods,
-  describeMethods,
 ];
+
+/** Holds a call back until the member has the cluster's data. That includes the users, so it precedes the guard. */
+function afterArrival({ arrival, node }: MemberContext, method: Method): Method {
+  const handle = method.handle as (first: unknown, call?: CallContext) => unknown;
+  const held = (first: unknown, call?: CallContext): unknown => {
+    if (arrival.isDone) return handle(first, call);
+    if (needsLeader(call ?? (first as CallContext)) && node.standing.leader === '') {
+      return Promise.reject(etcdError('no-leader'));
+    }
+    return arrival.wait().then(() => handle(first, call));
+  };
+  return { ...method, handle: held } as Method;
+}
 
 /** Everything that is served on the client port. */
 export function clientMethods(context: MemberContext): Method[] {
   const basic = guarded(context, services);
   const calls = new LocalCalls(basic);
   const composed = guarded(context, [() => lockMethods(context, calls), () => electionMethods(context, calls)]);
-  const all = [...basic, ...composed];
+  const withData = [...basic, ...composed].map((method) => afterArrival(context, method));
+  const all = [...withData, ...guarded(context, [healthMethods, describeMethods])];
   return context.counts.counting([...all, ...guarded(context, [() => reflectionMethods(all)])]);
 }

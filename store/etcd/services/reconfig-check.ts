@@ -34,7 +34,9 @@ function faultOfAdding(view: ClusterView, voters: Voters, { learner }: MemberCha
     const growsFromOne = voters.length === 1 && started(voters) === 1;
     if (!growsFromOne && started(voters) < quorumOf(voters.length + 1)) return 'not-enough-started';
   }
-  return voters.every(([id]) => healthy(view, id)) ? undefined : 'unhealthy-cluster';
+  // the new member counts as a voter that is down, even if it is a learner
+  const active = voters.filter(([id]) => healthy(view, id)).length;
+  return voters.length === 1 || active >= quorumOf(voters.length + 1) ? undefined : 'unhealthy-cluster';
 }
 
 function faultOfRemoving(view: ClusterView, voters: Voters, { id }: MemberChange): EtcdErrorName | undefined {

@@ -1,0 +1,72 @@
+import type { Random } from '../../base/random.ts';
+import type { SimMember } from '../world/types.ts';
+import type { FaultEnv } from './fault-env.ts';
+import { eachAnswers } from './liveness.ts';
+import type { LivenessParts } from './liveness.ts';
+
+/** The time of one sync on the disks of the majority. Half of them are fast. */
+const syncTimesMs = [0, 0, 0, 0, 0, 0, 30, 150, 400, 400, 1000, 2000];
+const slowSyncMs = 8000;
+const rounds = 2;
+
+type Outage = (env: FaultEnv, member: SimMember, others: readonly SimMember[]) => unknown;
+
+const outages: Readonly<Record<string, Outage>> = {
+  slow: (_env, { disk }) => disk.slowSyncs(slowSyncMs, Infinity),
+  stuck: (_env, { disk }) => disk.setStuck(true),
+  deaf: (env, { place }, others) => env.block(others.map((other) => [other.place, place])),
+  mute: (env, { place }, others) => env.block(others.map((other) => [place, other.place])),
+  paused: (env, member) => env.pause(member),
+  killed: (env, member) => env.crash(member, { kind: 'process' }),
+  'without power': (env, member) => env.crash(member, { kind: 'power' }),
+};
+
+const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)]!;
+
+/** The limit for an election and a commit. A member that needs a snapshot first syncs many times. */
+export const progressBoundMs = (electionMs: number, slowestSyncMs: number): number =>
+  10 * electionMs + 5000 + 20 * slowestSyncMs;
+
+/** Returns the voters that may fail, mostly with the leader among them, and the majority that remains. */
+function divide({ world, env }: LivenessParts, random: Random): { minority: SimMember[]; majority: SimMember[] } {
+  const leader = env.leader(0);
+  const voters = leader?.status?.confState.voters ?? [];
+  const isSound = ({ id, place }: SimMember): boolean => voters.includes(id) && !env.rotten.has(place);
+  const sound = env.shuffled(random.next()).filter(isSound);
+  if (random.next() < 0.7) sound.sort((a, b) => Number(b === leader) - Number(a === leader));
+  const minority = sound.splice(0, sound.length - Math.floor(voters.length / 2) - 1);
+  world.trace('nemesis', () => `the majority is ${sound.map(({ name }) => name).join(', ')}`);
+  return { minority, majority: sound };
+}
+
+/**
+ * Gives each disk a speed of its own and takes a minority out for as long as the check lasts. Each member of the majority must
+ * answer reads and writes within the bound, and do so again. Returns false at a violation.
+ */
+export function checkLastingFaults(parts: LivenessParts, electionMs: number): boolean {
+  const { world, env } = parts;
+  const random = world.random('lasting faults');
+  const { minority, majority } = divide(parts, random);
+  const syncsMs = majority.map(() => pick(random, syncTimesMs));
+  const faults = majority.map(({ name, disk }, i) => {
+    disk.slowSyncs(syncsMs[i]!, Infinity);
+    return `${name} syncs in ${syncsMs[i]} ms`;
+  });
+  env.over = false;
+  for (const member of minority) {
+    const [name, begin] = pick(random, Object.entries(outages));
+    const others = env.members.filter((other) => other !== member);
+    begin(env, member, others);
+    env.stats.add(`members that stay ${name}`);
+    faults.push(`${member.name} is ${name}`);
+  }
+  const since = `lasting faults began (${faults.join(', ')})`;
+  world.trace('nemesis', () => since);
+  const limitMs = progressBoundMs(electionMs, Math.max(...syncsMs));
+  for (let round = 0; round < rounds; round++) {
+    if (!eachAnswers({ ...parts, since }, majority, limitMs) || !world.runFor(2 * electionMs)) return false;
+  }
+  world.trace('nemesis', () => 'the lasting faults end');
+  env.healAll();
+  return true;
+}

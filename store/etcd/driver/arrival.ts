@@ -1,0 +1,95 @@
+import { type Clock, sleep } from '../../../base/clock.ts';
+import type { Publish } from '../machine/command.ts';
+import { etcdError } from '../machine/errors.ts';
+import type { StoreState } from '../machine/store-state.ts';
+import type { Proposer } from './proposer.ts';
+import type { ReadBarrier } from './read-barrier.ts';
+
+const pauseMs = 500;
+
+export interface ArrivalOptions {
+  readonly id: string;
+  readonly state: () => StoreState;
+  readonly clock: Clock;
+  /** the longest wait of a request */
+  readonly timeoutMs: number;
+  /** aborts when the member stops */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * A member arrives in its cluster by publishing its client URLs through the log. Once its own store shows them, it has all that
+ * was committed before its first start. Until then its store is empty or partial, and says nothing about the cluster.
+ */
+export class Arrival {
+  /** resolves when the member has arrived and a quorum has answered since its start */
+  readonly ready: Promise<void>;
+  readonly #options: ArrivalOptions;
+  readonly #waiting = new Set<() => void>();
+  #tellReady = (): void => {};
+  #isDone = false;
+
+  constructor(options: ArrivalOptions) {
+    this.#options = options;
+    this.ready = new Promise((resolve) => (this.#tellReady = resolve));
+  }
+
+  /** stays true when the member is removed */
+  get isDone(): boolean {
+    return this.#isDone;
+  }
+
+  /** Call it at the start, and after each change of the store's members. */
+  check(): void {
+    const { id, state } = this.#options;
+    this.#isDone ||= (state().members.get(id)?.clientUrls.length ?? 0) > 0;
+    if (this.#isDone) for (const wake of this.#waiting) wake();
+  }
+
+  /** Resolves at the arrival, or rejects after the request timeout. */
+  wait(): Promise<void> {
+    if (this.#isDone) return Promise.resolve();
+    const { clock, timeoutMs } = this.#options;
+    return new Promise((resolve, reject) => {
+      const wake = (): void => {
+        this.#waiting.delete(wake);
+        cancel();
+        if (this.#isDone) resolve();
+        else reject(etcdError('not-joined'));
+      };
+      const cancel = clock.after(timeoutMs, wake);
+      this.#waiting.add(wake);
+    });
+  }
+
+  start(publish: Publish, proposer: Proposer, barrier: ReadBarrier): void {
+    this.#options.signal.addEventListener('abort', () => this.#waiting.forEach((wake) => wake()));
+    void this.#repeat(() => this.#publish(publish, proposer));
+    void this.#repeat(async () => {
+      await this.wait();
+      await barrier.wait();
+      this.#tellReady();
+    });
+  }
+
+  async #publish(publish: Publish, proposer: Proposer): Promise<void> {
+    const { members, removed } = this.#options.state();
+    const known = members.get(publish.id);
+    const isSame = known?.name === publish.name && known.clientUrls.join() === publish.clientUrls.join();
+    if (isSame || removed.has(publish.id)) return;
+    if (known === undefined) throw etcdError('member-not-found');
+    await proposer.submit({ publish });
+  }
+
+  /** Repeats an action that needs a leader, until it succeeds or the member stops. */
+  async #repeat(action: () => Promise<void>): Promise<void> {
+    const { clock, signal } = this.#options;
+    while (!signal.aborted) {
+      try {
+        return await action();
+      } catch {
+        await sleep(pauseMs, clock, signal).catch(() => {});
+      }
+    }
+  }
+}
