@@ -71,22 +71,40 @@ install_etcd() {
   [ -e "$bin/etcdutl" ] || ln -s "etcdutl-${etcd_releases[0]%.*}" "$bin/etcdutl"
 }
 
-# etcd's own test suites, with their sources unchanged. They read files beside their packages, so the module stays in
-# $bin/../etcd-tests. Its go.mod names folders of etcd's repository, and a module that only other packages import.
+# Copies a module with tests to $bin/../FOLDER, because they read files beside their packages. Its go.mod loses the
+# folders of its repository, and a module of etcd that is not published. copy_module MODULE FOLDER
+copy_module() {
+  local folder=$bin/../$2
+  [ -d "$folder" ] && return
+  rm -rf "$folder.new"
+  cp -r --no-preserve=mode "$(module_folder "$1")" "$folder.new"
+  sed -i '/^replace (/,/^)/d; /^toolchain /d; \|etcd/cache/v3|d' "$folder.new/go.mod"
+  mv "$folder.new" "$folder"
+}
+
+# go_build_test FOLDER NAME PACKAGE [FLAG]...
+go_build_test() {
+  [ -x "$bin/$2" ] && return
+  say "building $2"
+  (cd "$bin/../$1" && CGO_ENABLED=0 nice -n 19 go test -c -mod=mod "${@:4}" -vet=off -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' -o "$bin/.$2" "$3")
+  mv "$bin/.$2" "$bin/$2"
+}
+
+# etcd's own test suites, with their sources unchanged.
 install_etcd_suites() {
-  local folder=$bin/../etcd-tests suite
-  if [ ! -d "$folder" ]; then
-    rm -rf "$folder.new"
-    cp -r --no-preserve=mode "$(module_folder "go.etcd.io/etcd/tests/v3@v${etcd_releases[0]}")" "$folder.new"
-    sed -i '/^replace (/,/^)/d; /^toolchain /d; \|etcd/cache/v3|d' "$folder.new/go.mod"
-    mv "$folder.new" "$folder"
-  fi
-  for suite in common e2e robustness; do
-    [ -x "$bin/etcd-$suite.test" ] && continue
-    say "building etcd-$suite.test"
-    (cd "$folder" && CGO_ENABLED=0 nice -n 19 go test -c -mod=mod -tags e2e -vet=off -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' -o "$bin/.etcd-$suite.test" "./$suite")
-    mv "$bin/.etcd-$suite.test" "$bin/etcd-$suite.test"
-  done
+  local suite
+  copy_module "go.etcd.io/etcd/tests/v3@v${etcd_releases[0]}" etcd-tests
+  for suite in common e2e robustness; do go_build_test etcd-tests "etcd-$suite.test" "./$suite" -tags e2e; done
+}
+
+# Kubernetes' tests of its etcd storage embed their server. The one function that starts it runs a program instead.
+install_storage_suite() {
+  local server=$bin/../apiserver-tests/pkg/storage/etcd3/testserver
+  copy_module "k8s.io/apiserver@v0.${kubernetes_release#*.}" apiserver-tests
+  cp "$(dirname "$0")/outside-etcd.go.txt" "$server/outside.go"
+  sed -i -e '/embed.StartEtcd(cfg)/,/^\t}()$/c\\tstartOutside(t, cfg)' \
+    -e 's/e.Server.Cluster().ClientURLs()/[]string{cfg.AdvertiseClientUrls[0].String()}/' "$server/test_server.go"
+  go_build_test apiserver-tests kubernetes-storage.test ./pkg/storage/etcd3
 }
 
 install_benchmark() {
@@ -267,7 +285,7 @@ install_hydrophone() {
   go_build "$folder" conformance-runner "$runner"
 }
 
-all=(debian java machines etcd etcd-suites h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone)
+all=(debian java machines etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone)
 wanted=("$@")
 [ "${wanted[*]}" != all ] || wanted=("${all[@]}")
 [ ${#wanted[@]} -gt 0 ] || wanted=(debian etcd etcd-suites h2spec benchmark kubernetes helm critest runc)
@@ -283,6 +301,7 @@ for group in "${wanted[@]}"; do
     *) have go || { say "no go here: without $group"; continue; } ;;&
     etcd) install_etcd ;;
     etcd-suites) install_etcd; install_etcd_suites ;;
+    storage-suite) install_storage_suite ;;
     benchmark) install_benchmark ;;
     h2spec) install_h2spec ;;
     helm) install_helm ;;

@@ -31,7 +31,7 @@ function logFrom(values: FlagValues): Log {
 async function optionsFrom(settings: Settings, log: Log): Promise<EtcdMemberOptions> {
   const { values } = settings;
   const options = memberSettings(settings);
-  const { dataDir, listenClientUrls, listenPeerUrls } = options;
+  const { dataDir, listenClientUrls, listenClientHttpUrls = [], listenPeerUrls } = options;
   refuse(memberFolderFault(dataDir, options));
   const unused = unusedData(dataDir, options);
   if (unused !== undefined) log.warn({}, unused);
@@ -39,7 +39,7 @@ async function optionsFrom(settings: Settings, log: Log): Promise<EtcdMemberOpti
   if (walDir !== undefined) placeLog(dataDir, walDir);
   const clientTls = await tlsFrom(
     values,
-    { prefix: '', urls: listenClientUrls, dataDir },
+    { prefix: '', urls: [...listenClientUrls, ...listenClientHttpUrls], dataDir },
     log.child({ port: 'client' }),
   );
   const peerTls = await tlsFrom(

@@ -30,6 +30,7 @@ const member: readonly TableFlag[] = [
   ),
   time('grpc-keepalive-timeout', '20s', 'time to wait for the reply before the server closes the connection'),
   toggle('enable-grpc-gateway', 'serve the JSON gateway: POST /v3/kv/range and so on', true),
+  list('listen-client-http-urls', 'URLs for the JSON gateway, health and metrics; client URLs then serve only gRPC'),
   list('listen-metrics-urls', 'additional URLs for /metrics and /health'),
   choice('grpc-server', grpcServers, 'gRPC implementation of the client port (not a flag of etcd)'),
 ];

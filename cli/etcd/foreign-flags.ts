@@ -69,7 +69,6 @@ const refused: readonly ForeignFlag[] = [
   { name: 'logger', type: 'text', only: ['zap'], why: 'the old log format is gone' },
   { name: 'log-package-levels', type: 'text', only: empty, why: '--log-level applies to all packages' },
   { name: 'metrics', type: 'text', only: ['basic', 'extensive'], why: 'all metrics are always served' },
-  { name: 'listen-client-http-urls', type: 'list', only: empty, why: 'HTTP is served on the client URLs' },
   { name: 'enable-v2', type: 'boolean', only: off, why: 'there is no v2 API' },
   { name: 'experimental-enable-v2v3', type: 'text', only: empty, why: 'there is no v2 API' },
   { name: 'proxy', type: 'text', only: ['off', ''], why: 'there is no v2 proxy' },

@@ -102,6 +102,11 @@ function clusterFrom({ values, given }: Settings) {
   const initialCluster = values.optional('initial-cluster');
   const listenPeerUrls = listenedByAll(values, 'listen-peer-urls');
   const listenClientUrls = listenedByAll(values, 'listen-client-urls');
+  const listenClientHttpUrls = listened(values, 'listen-client-http-urls');
+  const twice = listenClientHttpUrls.find((url) => listenClientUrls.includes(url));
+  if (twice !== undefined) {
+    throw new UserError(`cannot bind both --listen-client-urls and --listen-client-http-urls on the same url ${twice}`);
+  }
   if (given.has('listen-client-urls') && !given.has('advertise-client-urls')) {
     throw new UserError('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }
@@ -109,6 +114,7 @@ function clusterFrom({ values, given }: Settings) {
     name,
     dataDir: values.optional('data-dir') ?? `${name}.etcd`,
     listenClientUrls,
+    listenClientHttpUrls,
     advertiseClientUrls: urlsOf('advertise-client-urls', values.list('advertise-client-urls')),
     listenPeerUrls,
     initialAdvertisePeerUrls: peerUrls,

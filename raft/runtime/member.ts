@@ -158,6 +158,10 @@ export class RaftMember implements RaftNode, TransportEvents {
     return this.#transport?.ports ?? [];
   }
 
+  get peerTraffic(): RaftNode['peerTraffic'] {
+    return this.#transport?.traffic ?? new Map();
+  }
+
   get standing(): Pick<RawNodeApi, 'role' | 'term' | 'leader'> {
     return this.#raw;
   }

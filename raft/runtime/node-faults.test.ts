@@ -105,7 +105,9 @@ void t.test(
     group.duringRestore = undefined;
     // what the machine had done so far is lost with the process
     const crashed = group.crash(id);
-    late.machine.flush = () => 0;
+    late.machine.flush = () => {
+      throw new Error('the process has ended');
+    };
     release();
     await crashed;
     const again = await group.open(id);

@@ -7,12 +7,14 @@ import { systemDisk } from './disk.ts';
 import type { Disk } from './disk.ts';
 import { Transport } from './transport/transport.ts';
 import type { TransportOptions } from './transport/transport.ts';
-import type { PeerAddress } from './types.ts';
+import type { PeerAddress, RaftNode } from './types.ts';
 
 /** All connections of one member to its peers. */
 export interface PeerTransport {
   /** in the order of the listening URLs */
   readonly ports: readonly number[];
+  /** counters by peer, if it keeps any */
+  readonly traffic?: RaftNode['peerTraffic'];
   /** both connections to the peer are open */
   isUp(peer: NodeId): boolean;
   /** disconnects from all other peers */

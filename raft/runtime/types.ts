@@ -3,6 +3,7 @@ import type { Log } from '../../base/log.ts';
 import type { Method } from '../../grpc/server.ts';
 import type { TlsSettings } from '../../grpc/tls.ts';
 import type { ConfChange, ConfState, LogIndex, NodeId, RaftStatus, Role, SnapshotMeta, Term } from '../core/types.ts';
+import type { PeerTraffic } from './transport/peer-traffic.ts';
 
 /** The runtime's interface to the replicated state machine, the store. */
 export interface StateMachine {
@@ -130,6 +131,7 @@ export interface RaftNode {
   readonly id: NodeId;
   /** the same as in `status`, but faster */
   readonly standing: { readonly role: Role; readonly term: Term; readonly leader: NodeId };
+  readonly peerTraffic: ReadonlyMap<NodeId, PeerTraffic>;
   /** Hands opaque bytes to the core. If they are committed, the StateMachine gets them through `apply`. */
   propose(data: Uint8Array): void;
   proposeConfChange(change: ConfChange): void;

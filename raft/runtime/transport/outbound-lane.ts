@@ -29,6 +29,7 @@ export interface LaneOptions {
   readonly tls: TlsFiles | undefined;
   readonly log: Log;
   readonly onUp: () => void;
+  readonly onSent: (bytes: number) => void;
   /** the peer ended an accepted stream and does not accept a new one; called again at each attempt */
   readonly onClosed: () => void;
   /** the peer says that this member was removed */
@@ -178,7 +179,9 @@ export class OutboundLane {
     this.#flushing = false;
     while (this.#call !== undefined && this.#queue.length > 0) {
       const call = this.#call;
-      if (call.send(encodeMessages(this.#takeBatch()))) continue;
+      const bytes = encodeMessages(this.#takeBatch());
+      this.#options.onSent(bytes.length);
+      if (call.send(bytes)) continue;
       this.#flushing = true; // until the stream has drained
       return;
     }

@@ -1,6 +1,7 @@
 import { serveGrpc } from '../../../grpc/frames/grpc-server.ts';
 import { GrpcError, grpcCode } from '../../../grpc/server.ts';
 import type { GrpcServer, Method, ServerStream } from '../../../grpc/server.ts';
+import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Message, NodeId } from '../../core/types.ts';
@@ -23,6 +24,7 @@ import {
   snapshotPath,
 } from './peer-protocol.ts';
 import type { Identity, Lane } from './peer-protocol.ts';
+import { PeerTraffic } from './peer-traffic.ts';
 import { decodeFrames, encodeFrames } from './snapshot-frames.ts';
 
 export interface TransportEvents {
@@ -65,6 +67,7 @@ const limits = { keepAliveMs: 5_000, keepAliveAnswerMs: 5_000 };
 
 /** All connections of one member to its peers. */
 export class Transport {
+  readonly traffic = new Map<NodeId, PeerTraffic>();
   readonly #options: TransportOptions;
   readonly #book: AddressBook;
   readonly #peers = new Map<NodeId, Peer>();
@@ -111,11 +114,13 @@ export class Transport {
     for (const [id, peer] of this.#peers) {
       if (sameUrls(wanted.get(id), peer.address)) continue;
       this.#peers.delete(id);
+      this.traffic.delete(id);
       peer.lanes.urgent.stop();
       peer.lanes.bulk.stop();
     }
     for (const [id, address] of wanted) {
       if (this.#peers.has(id) || address.urls.length === 0) continue;
+      this.traffic.set(id, new PeerTraffic(systemClock));
       this.#peers.set(id, {
         address,
         lanes: { urgent: this.#openLane(address, 'urgent'), bulk: this.#openLane(address, 'bulk') },
@@ -127,7 +132,10 @@ export class Transport {
     const { dropMessage, events } = this.#options;
     if (dropMessage?.('out', message.to, message) === true) return;
     const sent = this.#peers.get(message.to)?.lanes[laneOf(message)].send(message) ?? false;
-    if (!sent) events.onUnreachable(message.to);
+    const traffic = this.traffic.get(message.to);
+    if (sent) return traffic?.sent(message);
+    if (traffic !== undefined) traffic.failures++;
+    events.onUnreachable(message.to);
   }
 
   /** Sends an image; resolves when it is durable at the peer. */
@@ -164,6 +172,7 @@ export class Transport {
 
   #openLane(peer: PeerAddress, lane: Lane): OutboundLane {
     const { own, tls, log, events } = this.#options;
+    const traffic = this.traffic.get(peer.id)!;
     return new OutboundLane({
       own,
       peer,
@@ -171,6 +180,7 @@ export class Transport {
       tls,
       log,
       onUp: () => this.isUp(peer.id) && events.onPeerUp(peer.id),
+      onSent: (bytes) => (traffic.sentBytes += bytes),
       onClosed: () => lane === 'urgent' && events.onPeerClosed(peer.id),
       onRemoved: () => events.onRemoved?.(peer.id),
     });
@@ -196,6 +206,7 @@ export class Transport {
       const messages = this.#decode(from, bytes).filter(
         (message) => message.from === from && message.to === own.id && dropMessage?.('in', from, message) !== true,
       );
+      this.traffic.get(from)?.received(bytes.length, messages);
       if (messages.length > 0) events.onMessages(messages);
     }
   }

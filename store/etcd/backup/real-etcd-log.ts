@@ -34,6 +34,7 @@ message Request {
   etcdserverpb.PutRequest put = 4;
   etcdserverpb.DeleteRangeRequest delete_range = 5;
   etcdserverpb.TxnRequest txn = 6;
+  etcdserverpb.CompactionRequest compaction = 7;
   etcdserverpb.LeaseGrantRequest lease_grant = 8;
   etcdserverpb.LeaseRevokeRequest lease_revoke = 9;
   bytes auth_enable = 1000;
@@ -69,17 +70,19 @@ interface Request {
 }
 
 const loaded = loadProto([...etcdProto, proto]);
-const recordCodec = loaded.codec<WalRecord>('walpb.Record');
-const entryCodec = loaded.codec<WalEntry>('walpb.Entry');
-const requestCodec = loaded.codec<Request & Record<string, unknown>>('walpb.Request');
+export const etcdLog = {
+  record: loaded.codec<WalRecord>('walpb.Record'),
+  entry: loaded.codec<WalEntry>('walpb.Entry'),
+  request: loaded.codec<Request & Record<string, unknown>>('walpb.Request'),
+};
 
-const recordType = { entry: 2, crc: 4 } as const;
+export const recordType = { entry: 2, crc: 4 } as const;
 const normalEntry = 0;
-const frameHeadBytes = 8;
+export const frameHeadBytes = 8;
 const segmentName = /^[0-9a-f]{16}-([0-9a-f]{16})\.wal$/;
 
 /** Yields records up to the first incomplete one, which a crash may have left. */
-function* recordsIn(bytes: Buffer): Generator<WalRecord> {
+export function* recordsIn(bytes: Buffer): Generator<WalRecord> {
   let crc = 0;
   for (let at = 0; at + frameHeadBytes <= bytes.length;) {
     const length = bytes.readUIntLE(at, 6);
@@ -88,7 +91,7 @@ function* recordsIn(bytes: Buffer): Generator<WalRecord> {
     if (length === 0 || end > bytes.length) return;
     let record: WalRecord;
     try {
-      record = recordCodec.decode(bytes.subarray(at + frameHeadBytes, end));
+      record = etcdLog.record.decode(bytes.subarray(at + frameHeadBytes, end));
     } catch {
       return;
     }
@@ -115,7 +118,7 @@ function entriesBehind(folder: string, applied: number): readonly WalEntry[] {
   for (const file of segmentsBehind(folder, applied)) {
     for (const { type, data } of recordsIn(readFileSync(file))) {
       if (type !== recordType.entry) continue;
-      const entry = entryCodec.decode(data);
+      const entry = etcdLog.entry.decode(data);
       while (entries.length > 0 && entries.at(-1)!.Index >= entry.Index) entries.pop();
       if (entry.Index > applied) entries.push(entry);
     }
@@ -141,7 +144,7 @@ export function changesBehind(file: string, applied: number): readonly LooseComm
   if (basename(file) !== 'db' || basename(dirname(file)) !== 'snap' || !existsSync(folder)) return [];
   return entriesBehind(folder, applied).flatMap(({ Type: type, Data: data }) => {
     if (type !== normalEntry || data.length === 0) return [];
-    const request = requestCodec.decode(data);
+    const request = etcdLog.request.decode(data);
     if (isAuth(request)) {
       throw new Error(
         `${file} lacks changes of users or roles that are in the log of etcd: start etcd once, stop it with SIGTERM, and do this again`,

@@ -1,5 +1,5 @@
 import type { CallCounts, MemberCounts } from '../driver/member-counts.ts';
-import { type Labels, metric } from '../../../base/metrics-text.ts';
+import { histograms, type Labels, metric } from '../../../base/metrics-text.ts';
 
 /** names by status code */
 const codeNames = [
@@ -25,6 +25,11 @@ export function callMetrics({ calls, healthChecks, probes }: MemberCounts): stri
   return [
     metric('grpc_server_started_total', 'counter', 'Calls begun.', started),
     metric('grpc_server_handled_total', 'counter', 'Calls that have ended, by their outcome.', handled),
+    histograms(
+      'grpc_server_handling_seconds',
+      'Time that unary calls took.',
+      calls.filter(({ durations }) => durations.count > 0).map((counts) => [labelsOf(counts), counts.durations]),
+    ),
     metric('etcd_server_health_success', 'counter', 'Answers of /health that all is well.', [[{}, healthChecks.good]]),
     metric('etcd_server_health_failures', 'counter', 'Answers of /health that it is not.', [[{}, healthChecks.bad]]),
     metric(

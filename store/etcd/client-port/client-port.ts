@@ -2,6 +2,7 @@ import type { GrpcServer, GrpcServerOptions } from '../../../grpc/server.ts';
 import { unixPathOf } from '../../../grpc/unix-path.ts';
 import { clientMethods } from '../services/client-methods.ts';
 import { gateway } from '../gateway/gateway.ts';
+import { notFound } from './http-answers.ts';
 import { httpEndpoints, monitoringEndpoints } from './http-endpoints.ts';
 import { withPolicy } from './http-policy.ts';
 import { type EtcdMemberOptions, memberDefaults } from '../options/member-options.ts';
@@ -31,17 +32,18 @@ function withPort(url: string, port: number): string {
   return `${parsed.protocol}//${parsed.hostname}:${port}`;
 }
 
-/** Serves gRPC, the JSON gateway, health and metrics; the last two also on separate ports. */
+/** Serves gRPC, the JSON gateway, health and metrics; plain HTTP may have ports of its own. */
 export async function openClientPort(
   platform: PortPlatform,
   options: EtcdMemberOptions,
   context: MemberContext,
 ): Promise<ClientPort> {
-  const { listenClientUrls, clientTls, connections, log, listenMetricsUrls = [] } = options;
+  const { listenClientUrls, clientTls, connections, log, listenClientHttpUrls = [], listenMetricsUrls = [] } = options;
   const { httpPolicy = memberDefaults.httpPolicy, enableGrpcGateway = true } = options;
   const methods = tellingSlowOnes(clientMethods(context), options, context.clock);
   const maxRequestBytes = context.limits.maxRequestBytes + grpcOverheadBytes;
-  const http = httpEndpoints(context, enableGrpcGateway ? gateway({ context, methods, maxRequestBytes }) : undefined);
+  const json = enableGrpcGateway ? gateway({ context, methods, maxRequestBytes }) : undefined;
+  const http = withPolicy(httpPolicy, httpEndpoints(context, json));
   const onRefused = (remote: string, error: string): void =>
     log.warn({ remote, error }, 'rejected connection on client endpoint');
   const shared = { ...(clientTls && { tls: clientTls }), onRefused };
@@ -56,15 +58,18 @@ export async function openClientPort(
         urls: listenClientUrls,
         methods,
         ...(connections && { limits: connections }),
-        http: withPolicy(httpPolicy, http),
+        http: listenClientHttpUrls.length > 0 ? notFound : http,
         maxRequestBytes,
       }),
     );
     const [port] = servers;
     if (port?.traffic !== undefined) context.counts.traffic = () => port.traffic!();
-    if (listenMetricsUrls.length > 0) {
-      const monitoring = { ...shared, urls: listenMetricsUrls, methods: [], http: monitoringEndpoints(context) };
-      servers.push(await (platform.serveHttp ?? platform.serve)(monitoring));
+    for (const httpOnly of [
+      { urls: listenClientHttpUrls, http, maxRequestBytes, ...(connections && { limits: connections }) },
+      { urls: listenMetricsUrls, http: monitoringEndpoints(context) },
+    ]) {
+      if (httpOnly.urls.length === 0) continue;
+      servers.push(await (platform.serveHttp ?? platform.serve)({ ...shared, ...httpOnly, methods: [] }));
     }
   } catch (error) {
     await close(0);

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { splitUri } from '../../../base/split-uri.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../grpc/server.ts';
 import { notFound, plain } from './http-answers.ts';
@@ -35,10 +36,21 @@ const pathOf = ({ path }: HttpRequest): { name: string; rest: string[]; query: U
   return { name, rest, query: new URLSearchParams(query) };
 };
 
+/** Redirects a path with `//`, `.` or `..` to its clean form, like Go's servers. 307 keeps the method and the body. */
+function redirect(request: HttpRequest): HttpAnswer | undefined {
+  const { path, query } = splitUri(request.path);
+  const clean = posix.normalize(`/${path}`);
+  if (clean === path) return undefined;
+  // browsers read a backslash as a slash, and would take what follows for a host
+  return plain(307, '', { location: `${clean.replaceAll('\\', '%5C')}${query ? `?${query}` : ''}` });
+}
+
 /** Plain HTTP for monitoring alone: `--listen-metrics-urls`. */
 export const monitoringEndpoints =
   (context: MemberContext): HttpHandler =>
   (request) => {
+    const moved = redirect(request);
+    if (moved !== undefined) return moved;
     const { name, ...call } = pathOf(request);
     if (name === 'metrics') return metrics({ context, ...call });
     const endpoint = Object.hasOwn(aboutHealth, name) ? aboutHealth[name] : undefined;
@@ -49,6 +61,8 @@ export const monitoringEndpoints =
 export function httpEndpoints(context: MemberContext, gateway?: HttpHandler): HttpHandler {
   const monitoring = monitoringEndpoints(context);
   return (request) => {
+    const moved = redirect(request);
+    if (moved !== undefined) return moved;
     const { name, rest, query } = pathOf(request);
     // /v3beta/ is an older name
     if (gateway !== undefined && rest.length > 0 && (name === 'v3' || name === 'v3beta')) {

@@ -1,3 +1,4 @@
+import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { HttpAnswer, HttpRequest } from '../../../grpc/server.ts';
 import { alarmNames, alarmsOf } from '../machine/alarms.ts';
@@ -9,12 +10,24 @@ import type { MemberContext } from '../driver/member-context.ts';
 type Check = (context: MemberContext) => string | undefined | Promise<string | undefined>;
 
 const corrupt = 2;
+const logPollMs = 10;
+const logTimeoutMs = 5000;
+
+/** Waits for the writes of the log that are under way. Reads here do not need the log, but etcd's do, so its checks notice a stuck one. */
+async function logWritten({ node, clock }: MemberContext): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + logTimeoutMs;
+  const wanted = node.status().lastIndex;
+  for (let now = node.status(); now.durable < Math.min(wanted, now.lastIndex); now = node.status()) {
+    if (clock.monotonicMs() >= deadlineMs) throw new Error('the disk of the log does not respond');
+    await sleep(logPollMs, clock);
+  }
+}
 
 const checks: Readonly<Record<string, Check>> = {
   data_corruption: ({ machine }) =>
     alarmsOf(machine.state, corrupt).length > 0 ? 'alarm activated: CORRUPT' : undefined,
   serializable_read: () => undefined,
-  linearizable_read: ({ barrier }) => barrier.wait().then(() => undefined, messageOf),
+  linearizable_read: (context) => Promise.all([context.barrier.wait(), logWritten(context)]).then(() => undefined, messageOf),
   non_learner: (context) => (isLearner(context) ? 'not supported for learner' : undefined),
 };
 const checksOf = { livez: ['serializable_read'], readyz: Object.keys(checks) } as const;

@@ -1,6 +1,7 @@
 import { type MemberDescription, describeBriefly } from '../services/describe.ts';
 import { etcdVersion, storageVersion } from '../options/version.ts';
 import { callMetrics } from './call-metrics.ts';
+import { idLabel, peerMetrics } from './peer-metrics.ts';
 import { histogram, metric } from '../../../base/metrics-text.ts';
 import { processMetrics } from '../../../base/process-metrics.ts';
 import { isLearner } from '../services/service.ts';
@@ -56,9 +57,12 @@ function more(
   const changes = Object.entries(leaderChangesByReason).map(([reason, n]) => [{ reason }, n] as const);
   return [
     metric('kuorum_raft_leader_changes_total', 'counter', 'Changes of leader seen, by reason.', changes),
+    ...(['put', 'delete', 'range', 'txn'] as const).map((kind) =>
+      metric(`etcd_mvcc_${kind}_total`, 'counter', `Operations of the kind ${kind}.`, [[{}, machine.operations[kind]]]),
+    ),
     metric('etcd_server_version', 'gauge', 'Version of the API served.', [[{ server_version: etcdVersion }, 1]]),
     metric('etcd_cluster_version', 'gauge', 'Version of the cluster.', [[{ cluster_version: `${major}.${minor}` }, 1]]),
-    metric('etcd_server_id', 'gauge', "This member's id.", [[{ server_id: id.replace(/^0+/, '') }, 1]]),
+    metric('etcd_server_id', 'gauge', "This member's id.", [[{ server_id: idLabel(id) }, 1]]),
     metric('etcd_server_is_learner', 'gauge', 'Whether this member has no vote. 1: yes.', [
       [{}, Number(isLearner(context))],
     ]),
@@ -89,5 +93,5 @@ function more(
 export function metricsOf(context: MemberContext): string {
   const description = describeBriefly(context);
   const lines = rows.map(([name, kind, help, value]) => metric(name, kind, help, [[{}, value(description)]]));
-  return [...lines, more(context, description), callMetrics(context.counts), processMetrics(context.clock)].join('');
+  return [...lines, more(context, description), callMetrics(context.counts), peerMetrics(context), processMetrics(context.clock)].join('');
 }

@@ -1,9 +1,12 @@
-import { type Method, type Traffic, GrpcError, grpcCode } from '../../../grpc/server.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { DurationHistogram } from '../../../base/duration-histogram.ts';
+import { type CallContext, type Method, type Traffic, GrpcError, grpcCode } from '../../../grpc/server.ts';
 
 /** Counts the calls of one method. */
 export class CallCounts {
   readonly path: string;
   readonly kind: Method['kind'];
+  readonly durations = new DurationHistogram();
   started = 0;
   /** the number of calls by status code */
   readonly handled: number[] = Array.from<number>({ length: grpcCode.unauthenticated + 1 }).fill(0);
@@ -12,14 +15,6 @@ export class CallCounts {
     this.path = path;
     this.kind = kind;
   }
-
-  readonly succeeded = (): void => {
-    this.handled[grpcCode.ok]!++;
-  };
-
-  readonly failed = (error: unknown): void => {
-    this.handled[error instanceof GrpcError ? error.code : grpcCode.unknown]!++;
-  };
 }
 
 /** A member's counters since its start, for /metrics. */
@@ -29,6 +24,11 @@ export class MemberCounts {
   traffic: () => Traffic = () => ({ receivedBytes: 0, sentBytes: 0 });
   readonly #probes = new Map<string, { kind: string; name: string; good: number; bad: number; last: boolean }>();
   readonly #calls: CallCounts[] = [];
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   /** Wraps the methods to count their calls. */
   counting(methods: readonly Method[]): Method[] {
@@ -57,16 +57,24 @@ export class MemberCounts {
     const handle = method.handle as (first: unknown, call: unknown) => unknown;
     const counted = (first: unknown, call: unknown): unknown => {
       counts.started++;
+      const startMs = this.#clock.monotonicMs();
+      const ended = (code: number): void => {
+        const isUnary = method.kind === 'unary';
+        if (isUnary) counts.durations.observe(this.#clock.monotonicMs() - startMs);
+        // a stream's handler ends normally when its client cancels
+        counts.handled[!isUnary && (first as CallContext).signal.aborted ? grpcCode.cancelled : code]!++;
+      };
+      const failed = (error: unknown): void => ended(error instanceof GrpcError ? error.code : grpcCode.unknown);
       let result: unknown;
       try {
         result = handle(first, call);
       } catch (error) {
-        counts.failed(error);
+        failed(error);
         throw error;
       }
       // count without delaying the answer
-      if (result instanceof Promise) void result.then(counts.succeeded, counts.failed);
-      else counts.succeeded();
+      if (result instanceof Promise) void result.then(() => ended(grpcCode.ok), failed);
+      else ended(grpcCode.ok);
       return result;
     };
     return { ...method, handle: counted } as Method;

@@ -7,7 +7,7 @@ import type { AppliedEntry, StateMachine } from '../../../raft/runtime/types.ts'
 import type { Backend, BackendEntry, BackendSnapshot, WriteOp } from '../../backend/backend.ts';
 import { decodeImage, encodeImage } from '../../backend/image.ts';
 import { WriteBehind } from '../../backend/write-behind.ts';
-import type { Lease, StoreSink } from '../../mvcc/types.ts';
+import type { Lease, StoreSink, TxnResult } from '../../mvcc/types.ts';
 import { alarmKind } from './alarms.ts';
 import { applyCommand } from './apply.ts';
 import type { ApplyObserver } from './apply.ts';
@@ -31,6 +31,7 @@ import {
   recordValue,
   replicatedRange,
 } from './records.ts';
+import { OperationCounts } from './operation-counts.ts';
 import { closingAfter, imageAsOf } from './state-image.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import { loadState, type StoreState } from './store-state.ts';
@@ -73,6 +74,7 @@ const compactStepChanges = 2000;
 
 /** The store as Raft's state machine. It changes memory first and then writes to the backend. */
 export class StoreMachine implements StateMachine {
+  readonly operations = new OperationCounts();
   readonly #backend: Backend;
   readonly #listener: MachineListener;
   readonly #log: Log;
@@ -134,7 +136,10 @@ export class StoreMachine implements StateMachine {
       else early.push({ key, value: undefined });
     };
     const sink: StoreSink = {
-      putRecord: (record) => stage(recordKey(record), recordValue(record)),
+      putRecord: (record) => {
+        machine!.operations[record.version === 0 ? 'delete' : 'put']++;
+        stage(recordKey(record), recordValue(record));
+      },
       dropRecord: (record) => stage(recordKey(record), undefined),
       putLease: (lease) => machine!.#stage(leaseKey(lease.id), leaseValue(lease)),
       dropLease: (id) => machine!.#stage(leaseKey(id), undefined),
@@ -322,7 +327,9 @@ export class StoreMachine implements StateMachine {
     const context = { state, observer: this.#observer, term, index };
     const outcomes = entry.commands.map((bytes): Outcome => {
       try {
-        return { result: applyCommand(context, commandCodec.decode(bytes)) };
+        const result = applyCommand(context, commandCodec.decode(bytes));
+        if ('responses' in result) this.operations.ranTxn(result as TxnResult);
+        return { result };
       } catch (error) {
         return { error };
       }

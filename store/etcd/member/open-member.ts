@@ -326,7 +326,7 @@ class Member implements EtcdMember {
       arrival: this.#arrival,
       auth: this.#auth,
       serving: this.#serving,
-      counts: new MemberCounts(),
+      counts: new MemberCounts(this.#clock),
       askPeer: askPeerThrough(
         this.#platform.callPeer?.(this.#options.peerTls),
         () => this.#started,

@@ -76,6 +76,8 @@ export interface EtcdMemberOptions {
   readonly slowApplyMs?: number;
   /** etcd's JSON gateway, POST /v3/…; default true */
   readonly enableGrpcGateway?: boolean;
+  /** URLs that serve plain HTTP in place of the client URLs, which then serve only gRPC; default none */
+  readonly listenClientHttpUrls?: readonly string[];
   /** additional URLs for /metrics and health endpoints; default none */
   readonly listenMetricsUrls?: readonly string[];
   /** plain HTTP */

@@ -23,6 +23,7 @@ const serializable = (ops: readonly RequestOp[]): boolean => ops.every((op) => o
 
 function range(context: MemberContext, request: RangeRequest, call: Caller): object | Promise<object> {
   checkRange(request);
+  context.machine.operations.range++;
   const act = (): object | Promise<object> => answerRange(context, request);
   const read = (): object | Promise<object> =>
     context.auth.enabled ? context.auth.read(call, (access) => access.range(request), act) : act();
@@ -36,7 +37,11 @@ async function txn(context: MemberContext, t: TxnRequest, call: Caller): Promise
     return propose(context, call, { txn: t });
   }
   if (!serializable(t.success) || !serializable(t.failure)) await context.barrier.wait();
-  const act = (): object => context.machine.state.mvcc.readTxn(t);
+  const act = (): object => {
+    const result = context.machine.state.mvcc.readTxn(t);
+    context.machine.operations.ranTxn(result);
+    return result;
+  };
   return context.auth.enabled ? context.auth.read(call, (access) => access.txn(t), act) : act();
 }
 
@@ -60,6 +65,7 @@ export const kvMethods = (context: MemberContext): Method[] => [
   streaming<RangeRequest, Loose<RangeStreamResponse>>(
     '/etcdserverpb.KV/RangeStream',
     async (stream) => {
+      context.machine.operations.range++;
       for await (const request of stream.requests) return rangeStream(context, stream, request);
     },
     context,

@@ -1,0 +1,42 @@
+import type { Clock } from '../../../base/clock.ts';
+import { DurationHistogram } from '../../../base/duration-histogram.ts';
+import type { Message } from '../../core/types.ts';
+
+/** A heartbeat without an answer after this time is lost. */
+const answerMsMax = 10_000;
+
+/** Counts the Raft messages between this member and one peer, for metrics. */
+export class PeerTraffic {
+  sentBytes = 0;
+  receivedBytes = 0;
+  /** messages that were dropped, because there was no connection or no room in the queue */
+  failures = 0;
+  /** from heartbeats to their answers, one at a time; only a leader has them */
+  readonly roundTrips = new DurationHistogram();
+  readonly #clock: Clock;
+  #heartbeat: Message | undefined;
+  #heartbeatMs = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  sent(message: Message): void {
+    if (message.type !== 'heartbeat') return;
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#heartbeat !== undefined && nowMs - this.#heartbeatMs < answerMsMax) return;
+    this.#heartbeat = message;
+    this.#heartbeatMs = nowMs;
+  }
+
+  received(bytes: number, messages: readonly Message[]): void {
+    this.receivedBytes += bytes;
+    const asked = this.#heartbeat;
+    if (asked === undefined) return;
+    const answers = ({ type, index, context }: Message): boolean =>
+      type === 'heartbeat-resp' && index === asked.index && context === asked.context;
+    if (!messages.some(answers)) return;
+    this.roundTrips.observe(this.#clock.monotonicMs() - this.#heartbeatMs);
+    this.#heartbeat = undefined;
+  }
+}

@@ -1,0 +1,40 @@
+import { histograms, metric } from '../../../base/metrics-text.ts';
+import type { MemberContext } from '../driver/member-context.ts';
+
+/** etcd's labels have ids without leading zeros. */
+export const idLabel = (id: string): string => id.replace(/^0+/, '');
+
+/** The traffic between members, with etcd's names and labels. */
+export function peerMetrics({ node, machine }: MemberContext): string {
+  const Local = idLabel(node.id);
+  const peers = [...node.peerTraffic].map(([id, traffic]) => ({ id, label: idLabel(id), traffic }));
+  const counter = (name: string, help: string, key: string, count: 'sentBytes' | 'receivedBytes' | 'failures'): string =>
+    metric(
+      name,
+      'counter',
+      help,
+      peers.map(({ label, traffic }) => [{ [key]: label }, traffic[count]]),
+    );
+  return [
+    counter('etcd_network_peer_sent_bytes_total', 'Bytes sent to each peer.', 'To', 'sentBytes'),
+    counter('etcd_network_peer_received_bytes_total', 'Bytes received from each peer.', 'From', 'receivedBytes'),
+    counter('etcd_network_peer_sent_failures_total', 'Messages to each peer that were dropped.', 'To', 'failures'),
+    histograms(
+      'etcd_network_peer_round_trip_time_seconds',
+      "Time from this leader's heartbeats to their answers.",
+      peers.map(({ label, traffic }) => [{ To: label }, traffic.roundTrips]),
+    ),
+    metric(
+      'etcd_network_active_peers',
+      'gauge',
+      'Whether a peer is connected. 1: yes.',
+      peers.map(({ id, label }) => [{ Local, Remote: label }, Number(node.connectedMs(id) !== undefined)]),
+    ),
+    metric(
+      'etcd_network_known_peers',
+      'gauge',
+      'The members of the cluster.',
+      [...machine.state.members.keys()].map((id) => [{ Local, Remote: idLabel(id) }, 1]),
+    ),
+  ].join('');
+}

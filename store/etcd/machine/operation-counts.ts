@@ -1,0 +1,15 @@
+import type { TxnResult } from '../../mvcc/types.ts';
+
+/** The operations on the store since the start, for metrics. As in etcd, a delete counts once for each key. */
+export class OperationCounts {
+  put = 0;
+  delete = 0;
+  range = 0;
+  txn = 0;
+
+  /** Counts a transaction with its ranges. Its writes count with their records. */
+  ranTxn({ responses }: TxnResult): void {
+    this.txn++;
+    for (const { responseRange } of responses) if (responseRange !== undefined) this.range++;
+  }
+}
