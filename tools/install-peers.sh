@@ -288,7 +288,7 @@ install_hydrophone() {
 all=(debian java machines etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone)
 wanted=("$@")
 [ "${wanted[*]}" != all ] || wanted=("${all[@]}")
-[ ${#wanted[@]} -gt 0 ] || wanted=(debian etcd etcd-suites h2spec benchmark kubernetes helm critest runc)
+[ ${#wanted[@]} -gt 0 ] || wanted=(debian etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc)
 work=${KUORUM_PEERS_WORK:-$bin/../build}
 mkdir -p "$bin" "$work"
 for group in "${wanted[@]}"; do

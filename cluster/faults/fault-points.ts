@@ -14,7 +14,7 @@ export const storeFaultPoints = [
   'compactBeforeSetFinishedCompact',
   'defragBeforeCopy',
 ] as const;
-export const faultPointNames = [...raftFaultPoints, ...storeFaultPoints];
+export const faultPointNames = [...raftFaultPoints, ...storeFaultPoints, 'beforeSendWatchResponse' as const];
 export type FaultPoint = (typeof faultPointNames)[number];
 
 interface Armed {

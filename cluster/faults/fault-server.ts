@@ -5,10 +5,14 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';
 import { type MemberPlatform, systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
-import { openRaftNode } from '../../raft/runtime/node.ts';
+import { openRaftNode, type RaftNodeHooks } from '../../raft/runtime/node.ts';
+import type { RaftNode, RaftNodeOptions } from '../../raft/runtime/types.ts';
+import { exportAsEtcdLog } from '../../store/etcd/backup/etcd-log-export.ts';
+import type { StoreMachine } from '../../store/etcd/machine/store-machine.ts';
 import { UserError } from '../../base/user-error.ts';
 import { faultPointNames, FaultPoints } from './fault-points.ts';
 import { faultyBackend } from './faulty-backend.ts';
+import { withHeldWatches } from './held-watches.ts';
 
 const bodyBytesMax = 4096;
 
@@ -69,16 +73,20 @@ export async function memberPlatformWithFaults(
   isCutOff: () => boolean = () => false,
 ): Promise<MemberPlatform> {
   const address = process.env['GOFAIL_HTTP'];
-  if (address === undefined || address === '') {
-    return { ...systemMemberPlatform, openRaft: (options) => openRaftNode(options, { dropMessage: isCutOff }) };
-  }
+  const openRaft = (options: RaftNodeOptions, hooks?: RaftNodeHooks): Promise<RaftNode> => {
+    if (process.env['KUORUM_EXPORT_ETCD_WAL']) exportAsEtcdLog(options.machine as StoreMachine, dataDir());
+    return openRaftNode(options, { ...hooks, dropMessage: isCutOff });
+  };
+  if (address === undefined || address === '') return { ...systemMemberPlatform, openRaft };
   const points = new FaultPoints({ log });
   const server = await serveFaultPoints(points, address);
   const { address: host, port } = server.address() as AddressInfo;
   log.warn({ address: `${host}:${port}` }, 'fault injection is enabled over HTTP; use this only for tests');
   return {
     ...systemMemberPlatform,
-    openRaft: (options) => openRaftNode(options, { faultPoint: points.reach, dropMessage: isCutOff }),
+    openRaft: (options) => openRaft(options, { faultPoint: points.reach }),
+    serve: (options) =>
+      systemMemberPlatform.serve({ ...options, methods: withHeldWatches(options.methods, points.reach) }),
     openBackend: async (dir, backendLog) => {
       const backend = await systemMemberPlatform.openBackend(dir, backendLog);
       writeFileSync(join(dataDir(), addressFile), `${host}:${port}\n`);

@@ -58,7 +58,8 @@ export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
       // the machine does not get entries without commands
       while (++last < index) frames.push(framesOf(last, []));
       const { session, sequence, commands } = entryCodec.decode(data);
-      const isRepeated = inBatch.has(`${session}/${sequence}`) || machine.state.sessions.seen(idToHex(session), sequence);
+      const isRepeated =
+        inBatch.has(`${session}/${sequence}`) || machine.state.sessions.seen(idToHex(session), sequence);
       inBatch.add(`${session}/${sequence}`);
       frames.push(framesOf(index, isRepeated ? [] : commands));
     }

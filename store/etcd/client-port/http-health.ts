@@ -27,7 +27,8 @@ const checks: Readonly<Record<string, Check>> = {
   data_corruption: ({ machine }) =>
     alarmsOf(machine.state, corrupt).length > 0 ? 'alarm activated: CORRUPT' : undefined,
   serializable_read: () => undefined,
-  linearizable_read: (context) => Promise.all([context.barrier.wait(), logWritten(context)]).then(() => undefined, messageOf),
+  linearizable_read: (context) =>
+    Promise.all([context.barrier.wait(), logWritten(context)]).then(() => undefined, messageOf),
   non_learner: (context) => (isLearner(context) ? 'not supported for learner' : undefined),
 };
 const checksOf = { livez: ['serializable_read'], readyz: Object.keys(checks) } as const;

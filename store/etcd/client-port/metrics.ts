@@ -93,5 +93,11 @@ function more(
 export function metricsOf(context: MemberContext): string {
   const description = describeBriefly(context);
   const lines = rows.map(([name, kind, help, value]) => metric(name, kind, help, [[{}, value(description)]]));
-  return [...lines, more(context, description), callMetrics(context.counts), peerMetrics(context), processMetrics(context.clock)].join('');
+  return [
+    ...lines,
+    more(context, description),
+    callMetrics(context.counts),
+    peerMetrics(context),
+    processMetrics(context.clock),
+  ].join('');
 }

@@ -8,7 +8,12 @@ export const idLabel = (id: string): string => id.replace(/^0+/, '');
 export function peerMetrics({ node, machine }: MemberContext): string {
   const Local = idLabel(node.id);
   const peers = [...node.peerTraffic].map(([id, traffic]) => ({ id, label: idLabel(id), traffic }));
-  const counter = (name: string, help: string, key: string, count: 'sentBytes' | 'receivedBytes' | 'failures'): string =>
+  const counter = (
+    name: string,
+    help: string,
+    key: string,
+    count: 'sentBytes' | 'receivedBytes' | 'failures',
+  ): string =>
     metric(
       name,
       'counter',

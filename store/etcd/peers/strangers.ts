@@ -33,21 +33,21 @@ async function strangersOf(
 
 /**
  * Old data from before a restore matches the flags, but the peers refuse the member, which would wait forever for a leader.
- * So until there is a leader, it asks the peers for their cluster, and fails if that is another one. A member that
- * has never joined keeps waiting, because its peers may be replaced next. Returns a function that stops this.
+ * So until there is a leader, it asks the peers for their cluster, and fails if that is another one. A new member
+ * without data keeps waiting, because its peers may be replaced next. Returns a function that stops this.
  */
 export function failAmongStrangers(
   context: MemberContext,
   { dataDir, callPeer, fail }: { dataDir: string; callPeer: CallPeer | undefined; fail: (error: Error) => void },
 ): () => void {
   if (callPeer === undefined) return () => {};
-  const { clock, node, clusterId, log, arrival } = context;
+  const { clock, node, clusterId, log, arrival, restoredFor } = context;
   const ask = async (): Promise<void> => {
     if (node.status().leader !== '') return stop();
     const [other] = await strangersOf(context, callPeer);
     if (other === undefined) return;
     stop();
-    if (!arrival.isDone)
+    if (!arrival.isDone && restoredFor === undefined)
       return log.warn({ other }, 'the peers belong to another cluster; waiting for members of this one');
     const advice = 'bring back the data that belongs here, or put a new member in its place';
     fail(

@@ -1,0 +1,52 @@
+/** A suite of Go tests that others wrote, as `npm run peers` builds it. */
+export interface Suite {
+  readonly program: string;
+  /** its package, from the parent of the programs' folder; tests read files relative to it */
+  readonly folder: string;
+  /** the files of the tests to run */
+  readonly files: RegExp;
+  /** true if its tests take the folder with `etcd` as a flag; others search PATH */
+  readonly takesBinDir: boolean;
+  readonly env?: Readonly<Record<string, string>>;
+  /** tests that cannot pass; docs/store-suites.md gives the reasons */
+  readonly known: readonly string[];
+}
+
+export const suites: Readonly<Record<string, Suite>> = {
+  common: {
+    program: 'etcd-common.test',
+    folder: 'etcd-tests/common',
+    files: /^(?!integration_|unit_).*_test\.go$/,
+    takesBinDir: true,
+    env: { E2E_TEST_MINIMAL: 'true' },
+    known: ['TestKVGetStream', 'TestVerifyHashKVAfterCompactAndDefrag', 'TestAuthAlarm', 'TestAuthority'],
+  },
+  ctl: {
+    program: 'etcd-e2e.test',
+    folder: 'etcd-tests/e2e',
+    files: /^ctl_v3.*_test\.go$/,
+    takesBinDir: true,
+    known: [
+      'TestCtlV3SnapshotVersion',
+      'TestClusterVersion',
+      'TestCtlV3DefragOffline',
+      'TestRestoreCompactionRevBump',
+      'TestBreakConsistentIndexNewerThanSnapshot',
+    ],
+  },
+  robustness: {
+    program: 'etcd-robustness.test',
+    folder: 'etcd-tests/robustness',
+    files: /^main_test\.go$/,
+    takesBinDir: true,
+    env: { KUORUM_EXPORT_ETCD_WAL: '1' },
+    known: [],
+  },
+  kubernetes: {
+    program: 'kubernetes-storage.test',
+    folder: 'apiserver-tests/pkg/storage/etcd3',
+    files: /^(store|watcher|compact)_test\.go$/,
+    takesBinDir: false,
+    known: [],
+  },
+};
