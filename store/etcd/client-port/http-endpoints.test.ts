@@ -141,3 +141,50 @@ void t.test('listenMetricsUrls serve only health and metrics', async (t) => {
   t.match(await get(`${url}/readyz?verbose`), { status: 200, text: /linearizable_read ok/ });
   for (const path of ['/version', '/v3/kv/range', '/']) t.match(await get(`${url}${path}`), { status: 404 }, path);
 });
+
+void t.test('listenClientHttpUrls take over plain HTTP, and unclean paths are redirected', async (t) => {
+  const url = `http://127.0.0.1:${await freePort()}`;
+  const cluster = await TestCluster.start(1, { listenClientHttpUrls: [url] });
+  t.teardown(() => cluster.stop());
+  t.equal((await get(`${cluster.clientUrl(0)}/health`)).status, 404);
+  const post = (path: string, body: object) => fetch(`${url}${path}`, { method: 'POST', body: JSON.stringify(body) });
+  t.equal((await post('//v3/kv/put', { key: 'YQ==' })).status, 200);
+  t.equal((await post('/v3//kv/txn', { success: [{ request_range: { key: 'YQ==' } }] })).status, 200);
+  t.equal((await post('/v3/kv/deleterange', { key: 'YQ==' })).status, 200);
+  const moved = await fetch(`${url}//readyz?verbose`, { redirect: 'manual' });
+  t.strictSame([moved.status, moved.headers.get('location')], [307, '/readyz?verbose']);
+  t.strictSame(
+    (await get(`${url}/metrics`)).text.match(/^etcd_mvcc_\w+_total .*/gm),
+    ['put', 'delete', 'range', 'txn'].map((kind) => `etcd_mvcc_${kind}_total 1`),
+  );
+});
+
+void t.test('/readyz waits while the log is stuck, and /livez does not', async (t) => {
+  const { options, remove } = await reserveOptions(1);
+  let stuck: Promise<void> | undefined;
+  let release = (): void => {};
+  const member = await startEtcdMember(options[0]!, {
+    ...systemMemberPlatform,
+    openRaft: (raft) => openRaftNode(raft, { faultPoint: () => stuck }),
+  });
+  t.teardown(() => member.stop().then(remove));
+  await member.ready;
+  const [url] = member.clientUrls;
+  stuck = new Promise((resolve) => (release = resolve));
+  const put = fetch(`${url}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' });
+  await eventually('the write is in the log', () => member.status().lastIndex > member.status().durable);
+  const ready = get(`${url}/readyz`);
+  t.equal((await get(`${url}/livez`)).status, 200);
+  t.equal(await Promise.race([ready, sleep(200).then(() => 'waits')]), 'waits');
+  release();
+  t.strictSame([(await ready).status, (await put).status], [200, 200]);
+});
+
+void t.test('a leader has the metrics of the traffic to its peers', async (t) => {
+  const cluster = await TestCluster.start(2);
+  t.teardown(() => cluster.stop());
+  for (const name of ['sent_bytes_total', 'received_bytes_total', 'round_trip_time_seconds_count']) {
+    const positive = new RegExp(`^etcd_network_peer_${name}\\{(To|From)="[0-9a-f]+"\\} [1-9]`, 'm');
+    await t.resolves(eventually(name, () => cluster.running.some((member) => positive.test(member.metrics()))));
+  }
+});
