@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncToDisk, writeWholeSync } from '../../base/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
@@ -13,8 +13,12 @@ export type ReplicaRoles = Readonly<Record<string, ReplicaRole>>;
 const fileOf = (layout: Layout): string => join(layout.dataDir, 'membership.json');
 
 export function replicaRoles(layout: Layout): ReplicaRoles {
-  const path = fileOf(layout);
-  return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as ReplicaRoles) : {};
+  try {
+    return JSON.parse(readFileSync(fileOf(layout), 'utf8')) as ReplicaRoles;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return {};
+    throw error;
+  }
 }
 
 /** Undefined makes the replica an ordinary member. */
