@@ -38,6 +38,7 @@ const portBlocks = 26;
 /** Tests search for free ports elsewhere, so that a replica's ports stay free while it is down. */
 const firstPort = 30_000;
 const endPollMs = 20;
+const faultPointTimeoutMs = 10_000;
 
 /** Returns a configuration with free ports below the kernel's own range. */
 function configOf({ replicas, nodes, dataDir, random }: ChaosClusterOptions): Promise<ClusterConfig> {
@@ -265,7 +266,7 @@ export class ChaosCluster {
     const file = join(this.place(name).dir, addressFile);
     if (!existsSync(file)) throw new Error(`${name} serves no fault points`);
     const url = `http://${readFileSync(file, 'utf8').trim()}/${path}`;
-    const answer = await fetch(url, { ...request, signal: AbortSignal.timeout(2000) });
+    const answer = await fetch(url, { ...request, signal: AbortSignal.timeout(faultPointTimeoutMs) });
     const text = await answer.text();
     if (!answer.ok) throw new Error(`${url}: ${answer.status} ${text}`);
     return text;

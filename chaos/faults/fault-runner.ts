@@ -118,6 +118,11 @@ export class FaultRunner {
     } catch (error) {
       if (error instanceof NotNowError) {
         onSkipped(planned, error.message);
+        // a fault point may be set although its answer did not come
+        for (const victim of victims.filter((name) => cluster.isExpectedDown(name))) {
+          await cluster.kill(victim);
+          cluster.start(victim);
+        }
       } else {
         const { number, fault } = planned;
         const problem = `the fault could not be carried out: ${messageOf(error)}`;
