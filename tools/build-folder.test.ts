@@ -3,8 +3,8 @@ import { readFileSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
-
-const { filesIn, replaceFiles, withBuildLock } = await import(String('./build-folder.mjs'));
+// @ts-expect-error the build's scripts have no types
+import { filesIn, replaceFiles, withBuildLock } from './build-folder.mjs';
 
 void t.test('replaceFiles leaves the new files and the kept ones, and no leftovers', async (t) => {
   const folder = t.testdir({

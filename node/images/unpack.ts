@@ -10,7 +10,7 @@ import type { LayerRules } from './layer-entries.ts';
 const complaintBytesMax = 4096;
 
 /** The tar of BusyBox cannot set extended attributes, and that of BSD has other options. */
-const hasGnuTar = (): boolean => spawnSync('tar', ['--version']).stdout?.includes('GNU tar') === true;
+const hasGnuTar = (): boolean => String(spawnSync('tar', ['--version']).stdout).includes('GNU tar');
 
 function tarError(complaint: string, code: unknown): ImageError {
   const [first = `tar ended with ${String(code)}`] = complaint.trim().split('\n');
