@@ -3,7 +3,7 @@ import { isAbsolute, join } from 'node:path';
 
 /** Adds the folders of administrators' programs, which only root has in its PATH on Debian and others. */
 export const searchPath = (): string =>
-  `${process.env['PATH'] ?? '/usr/local/bin'}:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`;
+  `${process.env['PATH'] ?? '/usr/bin'}:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`;
 
 export const searchFolders = (): string[] => [...new Set(searchPath().split(':').filter(isAbsolute))];
 

@@ -3,6 +3,7 @@ import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dg
 import { connect, createServer, isIPv6, type Socket } from 'node:net';
 import { joinSockets } from '../../base/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
+import { searchPath } from '../../base/programs.ts';
 import { systemRandom } from '../../base/random.ts';
 import { hashOf } from './flow-slots.ts';
 import { forwardedPorts, type ForwardedPort, type Target } from './forwarded-ports.ts';
@@ -20,7 +21,7 @@ const keyOf = ({ protocol, host, port }: ForwardedPort): string => `${protocol} 
 function ip(lines: readonly string[]): Promise<void> {
   if (lines.length === 0) return Promise.resolve();
   return new Promise((resolve, reject) => {
-    const env = { ...process.env, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
+    const env = { ...process.env, PATH: searchPath() };
     const child = spawn('ip', ['-force', '-batch', '-'], { env, stdio: ['pipe', 'ignore', 'ignore'] });
     child.on('error', reject);
     child.on('close', () => resolve());
