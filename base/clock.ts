@@ -59,13 +59,16 @@ export function advanceWallClock(byMs: number): void {
   for (const listener of advanceListeners) listener(byMs);
 }
 
+/** 24 days. Node.js would run a longer timer at once. */
+const delayMsMax = 2 ** 31 - 1;
+
 /**
  * Node.js runs timers before it reads sockets, so after a stall a timeout would overtake an answer that has already arrived. This timer lets
  * the answer go first. With `holds`, it keeps the process alive.
  */
 export function startTimer(delayMs: number, action: () => void, holds = true): () => void {
   let due: NodeJS.Immediate | undefined;
-  const timer = setTimeout(() => (due = setImmediate(action)), delayMs);
+  const timer = setTimeout(() => (due = setImmediate(action)), Math.min(delayMs, delayMsMax));
   if (!holds) timer.unref();
   return () => {
     clearTimeout(timer);

@@ -1,8 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
 
-/** setTimeout fires at once for longer delays */
-const delayMsMax = 2 ** 31 - 1;
-
 /** Waits until the work ends, fails or takes too long, or until the signal aborts. The work itself continues. */
 export async function atMost(
   delayMs: number,
@@ -12,7 +9,7 @@ export async function atMost(
 ): Promise<void> {
   let stopWaiting = (): void => {};
   const late = new Promise<void>((resolve) => (stopWaiting = resolve));
-  const cancel = clock.after(Math.min(delayMsMax, Math.max(0, delayMs)), stopWaiting);
+  const cancel = clock.after(Math.max(0, delayMs), stopWaiting);
   signal?.addEventListener('abort', stopWaiting, { once: true });
   try {
     await Promise.race([work, late]);

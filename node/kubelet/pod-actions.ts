@@ -23,13 +23,13 @@ import type { EarlierContainer } from './earlier-containers.ts';
 import { StartError } from './image-puller.ts';
 import { runHook } from './lifecycle-hooks.ts';
 import type { LocalVolumes } from './local-volumes.ts';
-import { mountedVolumes } from './mounted-volumes.ts';
+import { containersOf, mountedVolumes } from './mounted-volumes.ts';
 import { newestOf } from './observed-pod.ts';
 import type { ObservedPod } from './observed-pod.ts';
 import type { Action, StopAction } from './plan.ts';
 import { podIpsOf, reportedIps } from './pod-ips.ts';
 import type { PodRecord } from './pod-record.ts';
-import { noteResources } from './resize.ts';
+import { allocatedPod, noteResources } from './resize.ts';
 import { nextBackoff } from './restart-backoff.ts';
 import { handlerFeatures } from './runtime-features.ts';
 import type { RuntimeConnection } from './runtime-connection.ts';
@@ -273,10 +273,11 @@ export class PodActions {
 
   async #start(record: PodRecord, observed: ObservedPod, action: Start): Promise<void> {
     const { clock, hostIps, restartDelayMsMax } = this.#options;
-    const { pod } = record;
+    const pod = record.pod && allocatedPod(record.pod, record.resizePending);
     const { signal } = record.deletion;
     if (pod === undefined || signal.aborted) return;
-    const { container, attempt, sandboxId, round, backsOff } = action;
+    const { attempt, sandboxId, round, backsOff } = action;
+    const container = containersOf(pod).find(({ name }) => name === action.container.name) ?? action.container;
     const sandbox = observed.sandboxes.find(({ id }) => id === sandboxId);
     const podIps = podIpsOf(pod, sandbox, hostIps);
     const event = this.#eventsOf(pod);

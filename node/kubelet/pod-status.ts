@@ -85,7 +85,7 @@ function podReady(pod: Pod, containers: Verdict): Verdict {
 }
 
 /** Returns true if a running container does not have the resources that the pod asks for now. */
-export const isResizing = (input: Pick<StatusInput, 'pod' | 'observed' | 'record'>): boolean =>
+const isResizing = (input: Pick<StatusInput, 'pod' | 'observed' | 'record'>): boolean =>
   [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers ?? [])].some((container) => {
     const found = newestOf(input.observed, container.name);
     return found !== undefined && isRunning(found) && resizeOf(input, container, found) !== undefined;
@@ -159,7 +159,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const phase = failure ? 'Failed' : isFinal ? before : phaseOf(pod, statuses, ending);
   const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);
   const podIps = ips.length > 0 ? ips : reportedIps(pod);
-  const resources = podResourcesNow(input, observed.containers.find(isRunning));
+  const resources = podResourcesNow(input, observed.containers.find(isRunning) ?? observed.containers[0]);
   const reason = failure?.reason ?? pod.status?.reason;
   const message = failure?.message ?? pod.status?.message;
   return {

@@ -24,9 +24,9 @@ import type { PodFiles } from './pod-files.ts';
 import { podIpsOf } from './pod-ips.ts';
 import { newRecord } from './pod-record.ts';
 import type { Failure, PodRecord } from './pod-record.ts';
-import { isResizing, podStatus } from './pod-status.ts';
+import { podStatus } from './pod-status.ts';
 import type { StatusInput } from './pod-status.ts';
-import { memoryInUse } from './resize.ts';
+import { allocatedPod, asksForResize, memoryInUse } from './resize.ts';
 import type { ResizePending } from './resize.ts';
 import type { ProbeManager } from './probe-manager.ts';
 import { statusPatch } from './status-patch.ts';
@@ -184,7 +184,7 @@ export class PodWorkers {
       this.#admit(record, pod, observed);
     }
     this.#enforceDeadline(record, pod);
-    const grows = isResizing({ pod, observed, record });
+    const grows = !isFinal(pod.status) && asksForResize({ pod, record }, observed);
     record.resizePending = grows
       ? (this.#options.resizePending(pod, this.#others(record)) ?? (await memoryInUse({ pod, record }, observed, cri)))
       : undefined;
@@ -235,7 +235,7 @@ export class PodWorkers {
   #others(record: PodRecord): Pod[] {
     return [...this.#records.values()]
       .filter((other) => other.admitted && other !== record && !other.finished && !other.failure && !other.deleted)
-      .flatMap((other) => (other.pod && !isFinal(other.pod.status) ? [other.pod] : []));
+      .flatMap((other) => (other.pod && !isFinal(other.pod.status) ? [allocatedPod(other.pod, other.resizePending)] : []));
   }
 
   /** Checks the admission of a new pod. Pods that ran before the kubelet's start are not checked again. */

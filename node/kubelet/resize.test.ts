@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Container, Pod, ResourceRequirements } from '../../api/types/core-v1.ts';
 import { newRecord } from './pod-record.ts';
-import { resizeCondition, resizeOf, resizePending } from './resize.ts';
+import { allocatedPod, resizeCondition, resizeOf, resizePending } from './resize.ts';
 
 const podOf = (...containers: Container[]): Pod => ({ metadata: { name: 'p' }, spec: { containers } });
 const limited = (cpu: string, memory = '1Mi', more: Partial<Container> = {}): Container => ({
@@ -43,4 +43,23 @@ void t.test('a resize waits for room, and is infeasible if the node is too small
   t.match(resizeCondition(undefined, true), { type: 'PodResizeInProgress' });
   t.equal(resizeCondition(undefined, false), undefined);
   t.end();
+});
+
+void t.test('a container without a limit follows that of its pod', async (t) => {
+  const container = { name: 'c', resizePolicy: [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }] };
+  const before = { limits: { cpu: '1', memory: '1Mi' } };
+  const record = { ...had({}), podResources: new Map([['id', before]]) };
+  const how = (resources: ResourceRequirements) =>
+    resizeOf({ pod: { spec: { containers: [container], resources } }, record }, container, { id: 'id' });
+  t.equal(how(before), undefined);
+  t.equal(how({ limits: { cpu: '2', memory: '1Mi' } }), 'update');
+  t.equal(how({ limits: { cpu: '1', memory: '2Mi' } }), 'restart');
+});
+
+void t.test('a pod whose resize waits holds the resources of its status', async (t) => {
+  const { resources } = limited('1');
+  const status = { name: 'c', resources, image: '', imageID: '', ready: true, restartCount: 0 };
+  const pod = { ...podOf(limited('1000')), status: { containerStatuses: [status] } };
+  t.strictSame(allocatedPod(pod, { reason: 'Infeasible', message: '' }).spec?.containers, [limited('1')]);
+  t.equal(allocatedPod(pod, undefined), pod);
 });

@@ -1,6 +1,7 @@
 /** Changes the resources of running containers: https://kep.k8s.io/1287 */
 import { amountOf, podRequests } from '../../api/pods/pod-resources.ts';
 import type { Amounts } from '../../api/pods/pod-resources.ts';
+import { isSidecar } from '../../api/pods/restart-policy.ts';
 import type { Container, Pod, PodCondition, ResourceRequirements } from '../../api/types/core-v1.ts';
 import type { CriClient } from '../cri/client.ts';
 import { isRunning, newestOf } from './observed-pod.ts';
@@ -49,7 +50,7 @@ export function noteResources(
   { resources = {} }: Container,
 ): void {
   record.resources.set(id, resources);
-  if (spec?.resources) record.podResources.set(id, spec.resources);
+  record.podResources.set(id, spec?.resources ?? {});
 }
 
 const isSame = (name: Resizable, a: ResourceRequirements, b: ResourceRequirements): boolean =>
@@ -57,15 +58,21 @@ const isSame = (name: Resizable, a: ResourceRequirements, b: ResourceRequirement
     (kind) => amountOf(name, a[kind]?.[name] ?? '0') === amountOf(name, b[kind]?.[name] ?? '0'),
   );
 
+/** A container without a limit has that of its pod. */
+const within = (ofPod: ResourceRequirements = {}, own: ResourceRequirements = {}): ResourceRequirements => ({
+  ...own,
+  limits: { ...ofPod.limits, ...own.limits },
+});
+
 /** Returns how to give a running container its pod's current resources. Undefined if it has them. */
 export function resizeOf(
   input: ResizeInput,
   container: Container,
   found: Pick<ObservedContainer, 'id'>,
 ): 'update' | 'restart' | undefined {
-  const now = resourcesNow(input, container, found);
-  const changed = resizable.filter((name) => !isSame(name, now, container.resources ?? {}));
   const ofPod = podResourcesNow(input, found) ?? {};
+  const now = within(ofPod, resourcesNow(input, container, found));
+  const changed = resizable.filter((name) => !isSame(name, now, within(input.pod.spec?.resources, container.resources)));
   const isPodSame = resizable.every((name) => isSame(name, ofPod, input.pod.spec?.resources ?? {}));
   if (changed.length === 0 && isPodSame) return undefined;
   const restarts = container.resizePolicy?.some(
@@ -73,6 +80,26 @@ export function resizeOf(
       restartPolicy === 'RestartContainer' && changed.some((name) => name === resourceName),
   );
   return restarts ? 'restart' : 'update';
+}
+
+/** Returns true if the pod asks for other resources than a container has, or had at its end. */
+export const asksForResize = (input: ResizeInput, observed: ObservedPod): boolean =>
+  [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers?.filter(isSidecar) ?? [])].some((container) => {
+    const found = newestOf(observed, container.name);
+    return found !== undefined && resizeOf(input, container, found) !== undefined;
+  });
+
+/** Returns the pod with the resources that it holds. While a resize waits, those of its status count for restarts and for other pods. */
+export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
+  const { spec, status = {} } = pod;
+  if (pending === undefined || spec === undefined) return pod;
+  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
+  const held = (container: Container): Container => ({
+    ...container,
+    resources: statuses.find(({ name }) => name === container.name)?.resources ?? container.resources,
+  });
+  const [containers, initContainers] = [spec.containers.map(held), spec.initContainers?.map(held)];
+  return { ...pod, spec: { ...spec, containers, initContainers, resources: status.resources ?? spec.resources } };
 }
 
 /** Returns why a growing pod must wait. Undefined if there is room. */
@@ -102,12 +129,11 @@ export async function memoryInUse(
   for (const container of [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers ?? [])]) {
     const found = newestOf(observed, container.name);
     if (found === undefined || !isRunning(found) || resizeOf(input, container, found) !== 'update') continue;
-    const limit = amountOf('memory', container.resources?.limits?.['memory'] ?? '0');
-    if (
-      limit === 0 ||
-      limit >= (amountOf('memory', resourcesNow(input, container, found).limits?.['memory'] ?? '0') || Infinity)
-    )
-      continue;
+    const [limit = 0, before = 0] = [
+      within(input.pod.spec?.resources, container.resources),
+      within(podResourcesNow(input, found), resourcesNow(input, container, found)),
+    ].map(({ limits }) => amountOf('memory', limits?.['memory'] ?? '0') || Infinity);
+    if (limit >= before) continue;
     const used =
       (await cri.call('ContainerStats', { containerId: found.id })).stats.memory?.workingSetBytes?.value ?? 0;
     if (used < limit) continue;
@@ -124,7 +150,7 @@ export function resizeCondition(
   pending: ResizePending | undefined,
   isResizing: boolean,
 ): Pick<PodCondition, 'type' | 'status' | 'reason' | 'message'> | undefined {
-  if (!isResizing) return undefined;
+  if (!isResizing && pending === undefined) return undefined;
   if (pending === undefined || pending.reason === 'Error')
     return { type: 'PodResizeInProgress', status: 'True', ...pending };
   return { type: 'PodResizePending', status: 'True', ...pending };

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isSidecar } from '../../api/pods/restart-policy.ts';
 import type { AppArmorProfile, Container, Pod, SeccompProfile } from '../../api/types/core-v1.ts';
-import { amountOf } from '../../api/pods/pod-resources.ts';
+import { amountOf, podRequests } from '../../api/pods/pod-resources.ts';
 import { qosClassOf } from '../../api/pods/qos-class.ts';
 import { namespaceMode, securityProfileType, supplementalGroupsPolicy } from '../cri/types.ts';
 import type {
@@ -112,6 +112,15 @@ function oomScoreAdjustOf(pod: Pod, memoryRequest: number, machineMemory: number
   return Math.min(999, Math.max(3, share));
 }
 
+/** Returns each container's share of the memory that only the whole pod requests. */
+function spareRequestOf(pod: Pod): number {
+  const { spec } = pod;
+  if (spec?.resources?.requests?.['memory'] === undefined) return 0;
+  const ofContainers = podRequests({ spec: { ...spec, resources: undefined, overhead: undefined } })['memory'] ?? 0;
+  const spare = amountOf('memory', spec.resources.requests['memory']) - ofContainers;
+  return Math.floor(spare / (spec.containers.length + (spec.initContainers?.length ?? 0)));
+}
+
 export function resourcesOf(pod: Pod, container: Container, machineMemory: number): LinuxContainerResources {
   const { requests, limits } = container.resources ?? {};
   const amount = (name: string, list: Record<string, string> | undefined): number =>
@@ -128,6 +137,6 @@ export function resourcesOf(pod: Pod, container: Container, machineMemory: numbe
     cpuQuota: cpuLimit > 0 ? Math.max(1000, (cpuLimit * cpuPeriodMicroseconds) / 1000) : 0,
     cpuShares: sharesOf(cpuRequest),
     memoryLimitInBytes: limitOf('memory'),
-    oomScoreAdj: oomScoreAdjustOf(pod, Math.max(amount('memory', requests), leastRequest), machineMemory),
+    oomScoreAdj: oomScoreAdjustOf(pod, Math.max(amount('memory', requests), leastRequest) + spareRequestOf(pod), machineMemory),
   };
 }
