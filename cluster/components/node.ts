@@ -49,6 +49,7 @@ const realNode = ({ config, pkiDir, runDir, dnsServiceAddresses }: Layout, { add
     // the authority's file shows the cluster's age
     ...(config.nodes.offline === 'simulate' && { simulatesOfflineSinceMs: statSync(join(pkiDir, 'ca.crt')).mtimeMs }),
     dataDir: '/var/lib/kubelet',
+    nodeLogs: '/var/log',
     images: { holder: dir, pullsThrough: socketIn(runDir, 'images') },
   }) as const;
 

@@ -146,6 +146,8 @@ export function nodeFirstScript({ name, cgroup, folder, files, kept, nameserver 
     resolver.after,
     `cd ${shellQuote(folder)}`,
     'set +e',
+    // log collectors read there
+    'mkdir -p /var/lib/kubelet/logs/pods /var/log/pods && mount --bind /var/lib/kubelet/logs/pods /var/log/pods',
     ownCgroups(cgroup, name), // which moves a mount, and so must come before mounts are shared
     // each mount by itself: what a container mounts for its node (mountPropagation: Bidirectional) appears there, and nowhere else
     'mount --make-rshared /',

@@ -187,6 +187,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
   );
   event('Normal', 'Created', `Created container: ${container.name}`);
   await step('RunContainerError', () => cri.call('StartContainer', { containerId }));
+  await files.logLinks?.add(sandboxConfig, config, containerId);
   event('Normal', 'Started', `Started container ${container.name}`);
   return containerId;
 }

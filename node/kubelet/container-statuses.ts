@@ -100,7 +100,12 @@ function stateOf(
   const failed = ending ? undefined : record.waiting.get(container.name);
   const latest = isNew ? before : found;
   // report a replaced container as running until the new one runs; otherwise, a pod that never restarts would count as ended
-  if (latest && record.replaced.has(latest.id) && !ending) {
+  if (
+    latest &&
+    record.replaced.has(latest.id) &&
+    !ending &&
+    !(isExited(latest) && crashLoop(input, container, latest))
+  ) {
     const state = failed ? waitingState(input, container) : { running: { startedAt: timeOf(latest.startedAt) } };
     return { state, lastState: {} };
   }

@@ -1,6 +1,7 @@
 import { get as httpGet } from 'node:http';
 import type { OutgoingHttpHeaders, RequestOptions } from 'node:http';
 import { get as httpsGet } from 'node:https';
+import { isIP } from 'node:net';
 import type { Container, HTTPGetAction } from '../../api/types/core-v1.ts';
 import { addToGroup } from '../../base/grouped.ts';
 import { hostPort } from '../../base/host-port.ts';
@@ -81,7 +82,12 @@ export async function getHttp(
   const port = portOf(action.port, target.container);
   const host = action.host || target.podIp;
   // As in Kubernetes, the certificate is not checked, and lines may end without a carriage return.
-  const lenient = { rejectUnauthorized: false, insecureHTTPParser: true, maxHeaderSize: headerBytesMax };
+  const lenient = {
+    rejectUnauthorized: false,
+    servername: isIP(host) ? '' : host,
+    insecureHTTPParser: true,
+    maxHeaderSize: headerBytesMax,
+  };
   const always = { ...lenient, headers: headersOf(action, purpose), signal, agent: false as const };
   let [isSecure, path, at] = [action.scheme === 'HTTPS', escaped(action.path ?? ''), port];
   const urlOf = (): string => `${isSecure ? 'https' : 'http'}://${hostPort(host, at)}${path}`;

@@ -34,6 +34,8 @@ export interface KubeletOptions {
   readonly podsEndWithinMs?: number;
   /** the folder for pods' volumes and logs, and the embedded runtime's state */
   readonly dataDir: string;
+  /** `/var/log`, if the node shows the logs of its pods there in `pods`. The kubelet then keeps links in `containers` */
+  readonly nodeLogs?: string;
   /** the common folder for persistent volumes of this machine's nodes. If absent, they are in `dataDir`, and only this node can use them */
   readonly sharedVolumesFolder?: string;
   /** the range of this node's pods; by default the node's spec.podCIDR */

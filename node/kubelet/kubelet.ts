@@ -98,7 +98,7 @@ class NodeKubelet implements Kubelet {
     this.#factory = new InformerFactory(client, { log, clock });
     this.#pods = this.#factory.informer(pods, { fieldSelector: `spec.nodeName=${nodeName}` });
     this.#recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log });
-    this.#files = new PodFiles(dataDir, options.clusterDomain ?? clusterDomainDefault);
+    this.#files = new PodFiles(dataDir, options.clusterDomain ?? clusterDomainDefault, options.nodeLogs);
     this.#probes = this.#makeProbes();
     const sources = apiPodSources(client, this.#factory.informer(services), clock);
     this.#missingImages = missingImagesFor(options, { cri: runtime.cri, sources, clock });

@@ -211,7 +211,11 @@ class Planner {
       id: found.id,
       name: container.name,
       ...fault,
-      replaced: this.isChanged(container, found) || resize === 'restart',
+      // A container that obeys SIGTERM with exit code 0 has failed all the same.
+      replaced:
+        this.isChanged(container, found) ||
+        resize === 'restart' ||
+        restartPolicyOf(container, pod.spec) === 'OnFailure',
     });
     return false;
   }

@@ -6,6 +6,7 @@ import type { ContainerStatus, Mount } from '../cri/types.ts';
 import { logPathOf } from './container-config.ts';
 import { DeletedLogs } from './deleted-logs/deleted-logs.ts';
 import { hostsFile } from './hosts-file.ts';
+import { LogLinks } from './log-links.ts';
 import { releaseDevices } from './loop-device.ts';
 import { unmountBelow } from './memory-volume.ts';
 import { containersOf } from './mounted-volumes.ts';
@@ -19,12 +20,15 @@ const lastWordsBytesMax = 2048;
 /** Manages the files that the kubelet keeps for pods in its data folder. */
 export class PodFiles {
   readonly deletedLogs: DeletedLogs;
+  readonly logLinks: LogLinks | undefined;
+  /** the folder for host paths that the node cannot create */
   readonly standIns: string;
   /** the folder of seccomp profiles of the type Localhost */
   readonly seccompFolder: string;
   readonly #dataDir: string;
   readonly #clusterDomain: string;
-  constructor(dataDir: string, clusterDomain: string) {
+  constructor(dataDir: string, clusterDomain: string, nodeLogs?: string) {
+    this.logLinks = nodeLogs === undefined ? undefined : new LogLinks(nodeLogs);
     this.#dataDir = dataDir;
     this.standIns = join(dataDir, 'host-paths');
     this.seccompFolder = join(dataDir, 'seccomp');
@@ -142,6 +146,7 @@ export class PodFiles {
     await rm(this.podDir(uid), { recursive: true, force: true });
     const deleted = pod ?? (await this.#podOfLogs(uid));
     if (deleted) await this.deletedLogs.keep(deleted, this.logDir(deleted));
+    await this.logLinks?.prune();
   }
 
   /** Returns what the log folder of a pod tells, for pods that were deleted while no kubelet ran. */

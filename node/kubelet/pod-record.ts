@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Pod, ResourceRequirements } from '../../api/types/core-v1.ts';
+import { containersOf } from './mounted-volumes.ts';
 import type { ResizePending } from './resize.ts';
 import type { BackoffEntry } from './restart-backoff.ts';
 
@@ -109,3 +111,15 @@ export const newRecord = (uid: string): PodRecord => ({
   endsAtMs: undefined,
   finished: false,
 });
+
+/** Compares a pod with its last version. A container with another image need not wait for the back-off of the old one. */
+export function noteEdits(record: PodRecord, pod: Pod): void {
+  if (record.pod === undefined) return;
+  const edits = ({ metadata }: Pod) => [metadata?.labels, metadata?.annotations, metadata?.generation];
+  record.isEdited ||= !isDeepStrictEqual(edits(record.pod), edits(pod));
+  const before = containersOf(record.pod);
+  for (const { name, image } of containersOf(pod)) {
+    if (before.some((each) => each.name === name && each.image === image)) continue;
+    for (const known of [record.waiting, record.pulls, record.restarts]) known.delete(name);
+  }
+}

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { parseTime } from '../../api/meta/time.ts';
 import type { Pod, PodStatus } from '../../api/types/core-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
@@ -22,7 +21,7 @@ import type { KubeletActivity } from './metrics/activity.ts';
 import type { PodActions } from './pod-actions.ts';
 import type { PodFiles } from './pod-files.ts';
 import { podIpsOf } from './pod-ips.ts';
-import { newRecord } from './pod-record.ts';
+import { newRecord, noteEdits } from './pod-record.ts';
 import type { Failure, PodRecord } from './pod-record.ts';
 import { podStatus } from './pod-status.ts';
 import type { StatusInput } from './pod-status.ts';
@@ -105,12 +104,7 @@ export class PodWorkers {
       record.returned = pod;
       return;
     }
-    const [before, now] = [record.pod?.metadata, pod.metadata].map((each) => [
-      each?.labels,
-      each?.annotations,
-      each?.generation,
-    ]);
-    record.isEdited ||= record.pod !== undefined && !isDeepStrictEqual(before, now);
+    noteEdits(record, pod);
     // without a mirror, only this kubelet knows the status
     record.pod = reportedAs === '' ? { ...pod, status: record.pod?.status ?? pod.status } : pod;
     record.reportedAs = reportedAs;
@@ -235,7 +229,9 @@ export class PodWorkers {
   #others(record: PodRecord): Pod[] {
     return [...this.#records.values()]
       .filter((other) => other.admitted && other !== record && !other.finished && !other.failure && !other.deleted)
-      .flatMap((other) => (other.pod && !isFinal(other.pod.status) ? [allocatedPod(other.pod, other.resizePending)] : []));
+      .flatMap((other) =>
+        other.pod && !isFinal(other.pod.status) ? [allocatedPod(other.pod, other.resizePending)] : [],
+      );
   }
 
   /** Checks the admission of a new pod. Pods that ran before the kubelet's start are not checked again. */

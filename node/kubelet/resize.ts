@@ -72,7 +72,9 @@ export function resizeOf(
 ): 'update' | 'restart' | undefined {
   const ofPod = podResourcesNow(input, found) ?? {};
   const now = within(ofPod, resourcesNow(input, container, found));
-  const changed = resizable.filter((name) => !isSame(name, now, within(input.pod.spec?.resources, container.resources)));
+  const changed = resizable.filter(
+    (name) => !isSame(name, now, within(input.pod.spec?.resources, container.resources)),
+  );
   const isPodSame = resizable.every((name) => isSame(name, ofPod, input.pod.spec?.resources ?? {}));
   if (changed.length === 0 && isPodSame) return undefined;
   const restarts = container.resizePolicy?.some(
@@ -83,11 +85,15 @@ export function resizeOf(
 }
 
 /** Returns true if the pod asks for other resources than a container has, or had at its end. */
-export const asksForResize = (input: ResizeInput, observed: ObservedPod): boolean =>
-  [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers?.filter(isSidecar) ?? [])].some((container) => {
+export function asksForResize(input: ResizeInput, observed: ObservedPod): boolean {
+  const { containers = [], initContainers = [] } = input.pod.spec ?? {};
+  return [...containers, ...initContainers].some((container) => {
     const found = newestOf(observed, container.name);
-    return found !== undefined && resizeOf(input, container, found) !== undefined;
+    if (found === undefined) return false;
+    const isDone = initContainers.includes(container) && !isSidecar(container) && !isRunning(found);
+    return !isDone && resizeOf(input, container, found) !== undefined;
   });
+}
 
 /** Returns the pod with the resources that it holds. While a resize waits, those of its status count for restarts and for other pods. */
 export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {

@@ -1,4 +1,5 @@
 /** Turns NetworkPolicies into rules of nftables for the nodes of the selected pods. */
+import { createHash } from 'node:crypto';
 import type { NetworkPolicy } from '../../api/types/networking-v1.ts';
 import type { Family } from './endpoint-places.ts';
 import {
@@ -13,7 +14,14 @@ import {
 } from './policy-allowances.ts';
 import { familyWords, type RulePart } from './rule-part.ts';
 
-const chainOf = (direction: Direction, { name }: AllowancesOfPolicy): string => `${direction}/${name}`;
+/** Names of nftables have at most 255 characters, and one that is too long would fail all policies of the node. */
+const nameCharsMax = 200;
+const shortened = (name: string): string =>
+  name.length <= nameCharsMax
+    ? name
+    : `${name.slice(0, nameCharsMax)}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`;
+
+const chainOf = (direction: Direction, { name }: AllowancesOfPolicy): string => `${direction}/${shortened(name)}`;
 
 /** Returns all parts for this node. Those of policies come first, because those of pods refer to them. */
 export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView): Map<string, RulePart> {
@@ -32,7 +40,7 @@ function podPart({ name: pod, address, policies }: SelectedPod, family: Family):
   for (const direction of ['ingress', 'egress'] as const) {
     const own = policies.filter(({ directions }) => directions.has(direction));
     if (own.length === 0) continue;
-    const name = `pod-${direction}/${pod}`;
+    const name = `pod-${direction}/${shortened(pod)}`;
     const self = `${ip} ${direction === 'ingress' ? 'saddr' : 'daddr'} ${address} accept`;
     chains[name] = [self, ...own.map((policy) => `jump ${chainOf(direction, policy)}`), 'drop'];
     elements.push([`${direction}-pods`, address, `goto ${name}`]);
