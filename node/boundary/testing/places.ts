@@ -85,7 +85,7 @@ const places: Readonly<Record<string, () => Promise<void>>> = {
       world: await Promise.all([80, 443, 61_441, 65_535, 81].map((port) => greetingOf({ host: world, port }))),
       worldV6: await Promise.all([80, 443, 61_441, 65_535, 81].map((port) => greetingOf({ host: worldV6, port }))),
       refused: await Promise.all(
-        ['169.254.169.254', '10.96.0.9', '10.244.9.9', 'fd00:10:96::9', 'fd00:10:244:9::9'].map((host) =>
+        ['169.254.7.7', '10.96.0.9', '10.244.9.9', 'fd00:10:96::9', 'fd00:10:244:9::9'].map((host) =>
           greetingOf({ host, port: 80 }),
         ),
       ),
