@@ -18,12 +18,12 @@ const cases: Readonly<Record<string, { differences: string[]; needs?: string; sa
 for (const [name, { differences, needs = 'nft', says = /Ready/ }] of Object.entries(cases)) {
   void t.test(`real containers run if ${name}`, { skip: otherMachineLacks(needs) }, async (t) => {
     const { isRight, output } = await onOtherMachine(differences);
-    t.ok(isRight, output);
+    t.ok(isRight, 'all steps pass', { output });
     t.match(output, says);
   });
 }
 
 void t.test('read-only holds with runc 1.4', { skip: otherMachineLacks() || lacking('runc-1.4') }, async (t) => {
   const { isRight, output } = await onOtherMachine(['without=crun', `program=runc:${findPeer('runc-1.4')}`]);
-  t.ok(isRight, output);
+  t.ok(isRight, 'all steps pass', { output });
 });

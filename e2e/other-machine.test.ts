@@ -8,7 +8,7 @@ void t.test(
   { skip: otherMachineLacks() },
   async (t) => {
     const { isRight, output } = await onOtherMachine(['docker', 'habits', 'nft-1.0.9', 'new-mount']);
-    t.ok(isRight, output);
+    t.ok(isRight, 'all steps pass', { output });
     t.match(output, /limits of CPU and memory do not hold, because/);
     t.notMatch(output, /rules were refused/);
   },
