@@ -16,12 +16,13 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { shellQuote } from '../../base/shell-quote.ts';
-import { kuorumProgram } from '../testing/local-cluster.ts';
 import { findPeer, lacking } from '../testing/peers.ts';
 import { type Suite, suites } from './suites.ts';
 
+const kuorum = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 const outputBytesMax = 256 * 1024 * 1024;
 
 const { values, positionals } = parseArgs({
@@ -36,9 +37,9 @@ function refuse(text: string): never {
 }
 
 /** Fills a folder with the programs that the suites call: `etcd` is Kuorum, and the clients are etcd's own. */
-function linkPrograms(bin: string): void {
-  const { command, args } = kuorumProgram(['etcd']);
-  const script = `#!/bin/sh\nKUORUM_NO_BUILD=1 exec ${[command, ...args].map(shellQuote).join(' ')} "$@"\n`;
+function linkPrograms(bin: string, { memberEnv = '' }: Suite): void {
+  const command = [process.execPath, kuorum, 'etcd'].map(shellQuote).join(' ');
+  const script = `#!/bin/sh\nKUORUM_NO_BUILD=1 ${memberEnv} exec ${command} "$@"\n`;
   writeFileSync(join(bin, 'etcd'), script, { mode: 0o755 });
   for (const name of ['etcdctl', 'etcdutl']) symlinkSync(findPeer(`${name}-3.7`)!, join(bin, name));
 }
@@ -55,7 +56,7 @@ function testsOf(suite: Suite): string[] {
 function runTest(suite: Suite, test: string, subtests: readonly string[]): string {
   const bin = mkdtempSync(join(tmpdir(), 'kuorum-suite-'));
   try {
-    linkPrograms(bin);
+    linkPrograms(bin, suite);
     const only = [`^${test}$`, ...subtests].join('/');
     const args = ['-test.v', '-test.timeout=30m', `-test.run=${only}`, ...(suite.takesBinDir ? ['-bin-dir', bin] : [])];
     const places = { PATH: `${bin}${delimiter}${process.env['PATH']}`, TMPDIR: bin, RESULTS_DIR: logs };

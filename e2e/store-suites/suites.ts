@@ -8,6 +8,8 @@ export interface Suite {
   /** true if its tests take the folder with `etcd` as a flag; others search PATH */
   readonly takesBinDir: boolean;
   readonly env?: Readonly<Record<string, string>>;
+  /** set by the script `etcd`, because etcd's tests do not pass their own environment on */
+  readonly memberEnv?: string;
   /** tests that cannot pass; docs/store-suites.md gives the reasons */
   readonly known: readonly string[];
 }
@@ -39,7 +41,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     folder: 'etcd-tests/robustness',
     files: /^main_test\.go$/,
     takesBinDir: true,
-    env: { KUORUM_EXPORT_ETCD_WAL: '1' },
+    memberEnv: 'KUORUM_EXPORT_ETCD_WAL=1',
     known: [],
   },
   kubernetes: {
