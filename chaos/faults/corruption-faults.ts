@@ -15,13 +15,17 @@ import { basename, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { recordHeaderBytes, segmentHeaderBytes } from '../../raft/runtime/wal/record.ts';
+import { arm } from './disk-faults.ts';
 import { NotNowError, victimOf } from './injector.ts';
 import type { Inject, Injected, Strike } from './injector.ts';
+import { partition } from './network-faults.ts';
 
 /** The most time until a damaged member refuses to start. */
 const refusalMs = 30_000;
 /** After this time, a member has shown that it does not need a damaged file. */
 const acceptanceMs = 2000;
+/** Under load, the leader cuts its log within this time. */
+const lagMs = 6000;
 /** The others may be electing a leader when a healing begins. */
 const healingMs = 60_000;
 
@@ -47,6 +51,17 @@ function flip(file: string, at: number, bit: number): void {
 const namesFileAndOffset = (words: string, file: string): boolean =>
   words.includes(basename(file)) && /corrupt at byte \d+/.test(words);
 
+/** A member deletes a snapshot once it is in place. So this cuts it off until it needs one, and ends it before it loads that. */
+async function endAmidSnapshot(strike: Strike, victim: string): Promise<void> {
+  const { cluster } = strike;
+  await arm(strike, victim, 'raftBeforeApplySnap', 'panic');
+  cluster.expectEnd(victim);
+  const cut = await partition(strike);
+  await sleep(lagMs);
+  await cut.heal();
+  if (!(await cluster.ended(victim, lagMs))) await cluster.kill(victim);
+}
+
 /** Stops a member and damages its newest file of a kind. If there is no such file yet, restarts the member and throws NotNowError. */
 async function damageStopped(
   strike: Strike,
@@ -56,8 +71,11 @@ async function damageStopped(
   const { cluster } = strike;
   const victim = victimOf(strike);
   const dir = join(cluster.place(victim).dir, 'raft', folder);
-  newest(dir, `.${folder}`);
-  await cluster.kill(victim);
+  if (folder === 'snap') await endAmidSnapshot(strike, victim);
+  else {
+    newest(dir, '.wal');
+    await cluster.kill(victim);
+  }
   try {
     return damage(victim, newest(dir, `.${folder}`));
   } catch (error) {

@@ -67,8 +67,8 @@ export const storeBugs: readonly Bug[] = [
     edits: [
       {
         file: machine,
-        find: 'putRecord: (record) => stage(recordKey(record), recordValue(record)),',
-        replace: 'putRecord: (record) => record.version > 0 && stage(recordKey(record), recordValue(record)),',
+        find: 'stage(recordKey(record), recordValue(record));',
+        replace: 'if (record.version > 0) stage(recordKey(record), recordValue(record));',
       },
     ],
   },
