@@ -110,7 +110,7 @@ for (let run = 1; run <= runs; run++) {
   note('first view, from the click on the link', await page.evaluate('first'));
   note(
     'all pods are checked',
-    await page.evaluate("shown(() => /(broken|well)$/.test(document.querySelector('.count').textContent))"),
+    await page.evaluate("shown(() => /(broken|well|warnings?)$/.test(document.querySelector('.count').textContent))"),
   );
   if (run === 1) print('first load', `${(await loadedKiB()).toFixed(1)} KiB`);
   await takeSteps(page);

@@ -45,7 +45,7 @@ const causes = [
   },
   {
     object: podOf('no-room', { resources: { requests: { cpu: '900' } } }),
-    says: /no-room cannot start: no node suits it/,
+    says: /no-room cannot start: it requests more \w+ than any node has/,
     shows: 'too little free cpu',
   },
   {
@@ -55,7 +55,7 @@ const causes = [
   },
   {
     object: podOf('no-label', {}, { spec: { nodeSelector: { disk: 'ssd' } } }),
-    says: /no-label cannot start: no node suits it/,
+    says: /no-label cannot start: no node has the label/,
     shows: 'not the labels that the pod wants',
   },
 ];

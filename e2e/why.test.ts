@@ -38,6 +38,7 @@ const healthy = [
   object('v1', 'ResourceQuota', 'quota/small', { spec: { hard: { pods: '1' } } }),
   deployment('default/web', {}, 2),
   deployment('default/db'),
+  deployment('default/alone'),
   service('good', 'web', 8080),
   service('db', 'db', 'http'),
 ];
@@ -134,9 +135,10 @@ void t.test('kuorum why names the problems of a cluster', async (t) => {
     code: 1,
     stdout: /^✗ deployment\/many cannot [^]* Do: +Raise the quota[^]*\n1 problem with deploy\/many\.\n$/,
   });
-  t.match(await why('deployment', 'web'), {
+  t.match(await why('deployment/web'), { code: 1, stdout: /service\/number sends[^]*\n2 problems with/ });
+  t.match(await why('deployment', 'alone'), {
     code: 0,
-    stdout: /^Nothing is wrong with deployment\/web\. `kuorum why -n default` shows 11 other problems/,
+    stdout: /^Nothing is wrong with deployment\/alone\. `kuorum why -n default` shows 11 other problems/,
   });
   t.match(await why('deployment/wbe'), {
     code: 2,

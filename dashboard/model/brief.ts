@@ -31,7 +31,12 @@ const numberOf = (value: unknown): number => (typeof value === 'number' ? value 
 function workloadBrief(object: AnyObject): Brief {
   const { spec = {}, status = {} } = object;
   const wanted = numberOf(status['desiredNumberScheduled'] ?? spec['replicas'] ?? 1);
-  const ready = numberOf(status['readyReplicas'] ?? status['numberReady']);
+  const isDelayed = numberOf(spec['minReadySeconds']) > 0;
+  const ready = numberOf(
+    isDelayed
+      ? (status['availableReplicas'] ?? status['numberAvailable'])
+      : (status['readyReplicas'] ?? status['numberReady']),
+  );
   const hasFailed =
     conditionOf(object, 'ReplicaFailure')?.status === 'True' || conditionOf(object, 'Progressing')?.status === 'False';
   const isRolling = object.kind === 'Deployment' && numberOf(status['updatedReplicas']) < wanted;

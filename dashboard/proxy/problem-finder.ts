@@ -5,7 +5,7 @@ import { problemsOf } from '../model/problems.ts';
 import type { Broken, Problem } from '../model/problems.ts';
 import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
 import { RecordView } from './record/record-view.ts';
-import type { Knows } from './record/record-view.ts';
+import type { Knows, Unpacked } from './record/record-view.ts';
 
 /** Some causes begin only because time passes: mostly within two minutes after a change. */
 const youngMs = 120_000;
@@ -41,13 +41,15 @@ export class ProblemFinder {
   async find(namespace: string, nowMs: number, atMs = Infinity): Promise<Findings> {
     const broken: Broken[] = [];
     const slices = new Slices();
+    const unpacked: Unpacked = new Map();
+    const view = (): RecordView => new RecordView(this.#record, this.#knows, nowMs, atMs, unpacked);
     let objects = 0;
     for (const recorded of this.#record.objects.values()) {
       const { link, needsCheck, lastChange, isDeleted } = recorded;
       if (!isDeleted && isInNamespace(link, namespace)) objects++;
       const hasChanged = (lastChange?.atMs ?? 0) > atMs;
       if (!hasChanged && (isDeleted || !(needsCheck || this.#record.events.warnsAbout(link.uid)))) continue;
-      const verdict = atMs === Infinity ? this.#now(recorded, nowMs) : this.#judge(recorded, nowMs, atMs);
+      const verdict = atMs === Infinity ? this.#now(recorded, nowMs, view) : this.#judge(recorded, view(), atMs);
       if (verdict.broken !== undefined) broken.push(verdict.broken);
       if (slices.isOver) await slices.next();
     }
@@ -58,12 +60,12 @@ export class ProblemFinder {
     return { problems, objects };
   }
 
-  #now(recorded: Recorded, nowMs: number): Verdict {
+  #now(recorded: Recorded, nowMs: number, view: () => RecordView): Verdict {
     const kept = this.#kept.get(recorded);
     const isYoung = nowMs - (recorded.lastChange?.atMs ?? recorded.createdMs) < youngMs;
     const isFresh = kept !== undefined && nowMs - kept.atMs < verdictMsMax[isYoung ? 'young' : 'old'];
     if (isFresh && kept.stamp === this.#stampOf(recorded, kept.read)) return kept;
-    const verdict = this.#judge(recorded, nowMs, Infinity);
+    const verdict = this.#judge(recorded, view(), Infinity);
     this.#kept.set(recorded, verdict);
     return verdict;
   }
@@ -76,13 +78,12 @@ export class ProblemFinder {
     return [version, ...stamps].join();
   }
 
-  #judge(recorded: Recorded, nowMs: number, atMs: number): Verdict {
-    const view = new RecordView(this.#record, this.#knows, nowMs, atMs);
+  #judge(recorded: Recorded, view: RecordView, atMs: number): Verdict {
     const object = this.#record.versionAt(recorded, atMs);
     const cause = object && causeOf(object, view);
     const owners = this.#record.ownersOf(recorded).map(({ link }) => link);
     const read = [...view.read];
     const broken = object && cause && { link: recorded.link, owners, cause, since: brokenSince(object) };
-    return { broken, read, stamp: this.#stampOf(recorded, read), atMs: nowMs };
+    return { broken, read, stamp: this.#stampOf(recorded, read), atMs: view.nowMs };
   }
 }

@@ -1,4 +1,6 @@
 import pLimit from 'p-limit';
+import { matcherOfSet } from '../../api/meta/labels.ts';
+import type { Service } from '../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../base/timeout.ts';
 import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
@@ -11,6 +13,7 @@ import { isFault } from '../model/problems.ts';
 import type { Problem } from '../model/problems.ts';
 import { ProblemFinder } from '../proxy/problem-finder.ts';
 import type { ClusterRecord } from '../proxy/record/cluster-record.ts';
+import { podsBelow } from '../proxy/record/pods-below.ts';
 import type { Reading } from './read-cluster.ts';
 
 const logLinesMax = 10;
@@ -58,7 +61,7 @@ export interface Diagnosis {
 export interface Scope {
   /** '' for all */
   readonly namespace: string;
-  /** only the problems of this object, and of those that it owns */
+  /** only the problems that concern this object */
   readonly uid?: string;
   /** problems that the API does not show, such as those of replicas */
   readonly more?: readonly Problem[];
@@ -113,6 +116,21 @@ async function findingOf(client: KubeClient, record: ClusterRecord, problem: Pro
   };
 }
 
+/** True for the object with `uid`, for those that it owns, for a Service of its pods, and for a namesake such as its autoscaler. */
+function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean {
+  const [target, other] = [record.objects.get(uid), record.objects.get(link.uid)];
+  if (target === undefined || other === undefined) return false;
+  if ([other, ...record.ownersOf(other)].includes(target)) return true;
+  if (link.namespace === '' || link.namespace !== target.link.namespace) return false;
+  if (link.name === target.link.name) return true;
+  const selector =
+    link.kind === 'services' ? (record.versionAt(other) as Service | undefined)?.spec?.selector : undefined;
+  return (
+    selector !== undefined &&
+    podsBelow(record, target.link).some(({ labels }) => matcherOfSet(selector).matches(labels))
+  );
+}
+
 /** Returns what the dashboard shows as wrong, with the evidence. */
 export async function diagnose(
   client: KubeClient,
@@ -122,14 +140,9 @@ export async function diagnose(
 ): Promise<Diagnosis> {
   const { namespace, uid, more = [] } = scope;
   const { problems, objects } = await new ProblemFinder(record, knows).find(namespace, nowMs);
-  const isOwn = (link: ObjectLink): boolean => {
-    const recorded = record.objects.get(link.uid);
-    return (
-      link.uid === uid || (recorded !== undefined && record.ownersOf(recorded).some((owner) => owner.link.uid === uid))
-    );
-  };
   const here = [...more, ...problems];
-  const chosen = uid === undefined ? here : here.filter(({ broken }) => broken.some(isOwn));
+  const chosen =
+    uid === undefined ? here : here.filter(({ broken }) => broken.some((link) => concerns(record, uid, link)));
   const findings = await pLimit(logsAtOnceMax).map(chosen, (problem) => findingOf(client, record, problem));
   return {
     problems: findings.filter(({ severity }) => severity !== 'note'),

@@ -33,7 +33,11 @@ const pathOf = ({ kind, name }: Named): string => `${kind.toLowerCase()}/${name}
 function affectedText(finding: Finding): string {
   const others = finding.affected.filter((each) => pathOf(each) !== pathOf(finding) && each.kind !== 'ReplicaSet');
   const pods = others.filter(({ kind }) => kind === 'Pod');
-  const rest = others.filter(({ kind }) => kind !== 'Pod').map(pathOf);
+  const rest = others
+    .filter(({ kind }) => kind !== 'Pod')
+    .map(
+      (each) => pathOf(each) + (each.namespace && each.namespace !== finding.namespace ? ` in ${each.namespace}` : ''),
+    );
   return [someOf(rest), pods.length > 1 ? counted(pods.length, 'pod') : pods.map(pathOf).join()]
     .filter(Boolean)
     .join(', ');

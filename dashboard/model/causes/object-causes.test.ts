@@ -151,6 +151,10 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [deployment({}, { volumes: [{ secret: { secretName: 'keys' } }] })],
     'wait web cannot start its next pod: the Secret keys does not exist',
   ],
+  'pods that are ready, but not for long enough': [
+    [deployment({ minReadySeconds: 9000 })],
+    'wait web counts a pod as available only after 9000 s',
+  ],
   'an optional Secret': [[deployment({}, { volumes: [{ secret: { secretName: 'keys', optional: true } }] })]],
   'a schedule without a date': [
     [cronJob({ schedule: '0 0 30 2 *' })],

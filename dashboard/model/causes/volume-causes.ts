@@ -171,6 +171,11 @@ const mountRules: readonly Rule[] = [
     'on its node, $1',
     'Create the path on the node, correct it, or use the type DirectoryOrCreate.',
   ],
+  [
+    /is not bound/,
+    'its claim has no volume',
+    'If the pod has a nodeName, use a nodeSelector instead: only the scheduler makes such a claim get its volume.',
+  ],
   [/driver name (\S+) not found/, 'the CSI driver $1 is not on its node', 'Install the driver, or correct its name.'],
   [
     /Multi-Attach/,

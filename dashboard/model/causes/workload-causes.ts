@@ -3,7 +3,7 @@ import type { Node, PodSpec, Service } from '../../../api/types/core-v1.ts';
 import { briefOf } from '../brief.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, lastEvent, note } from './cause.ts';
+import { bad, causeByRules, lastEvent, note, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
 import type { ClusterView, Reference, WithMetadata } from './cluster-view.ts';
@@ -217,6 +217,15 @@ export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | 
   if (object.kind === 'ReplicaSet' && object.metadata?.ownerReferences !== undefined) return undefined;
   if (object.spec?.['replicas'] === 0)
     return note('is scaled to 0', 'It runs no pods.', 'Raise spec.replicas to start it.', { field: 'spec.replicas' });
+  const { minReadySeconds = 0 } = (object as Deployment).spec ?? {};
+  if (!isWell && minReadySeconds > 0 && (object.status?.['readyReplicas'] ?? object.status?.['numberReady'])) {
+    return warning(
+      `counts a pod as available only after ${minReadySeconds} s`,
+      'Its pods have not been ready for so long.',
+      'Wait, or lower minReadySeconds.',
+      { field: 'spec.minReadySeconds', follows: [] },
+    );
+  }
   const own = ownCause(object, cluster);
   if (own !== undefined && own.level !== 'good') return own;
   return templateCause(object, (object as Deployment).spec?.template.spec, 'spec.template', cluster) ?? own;

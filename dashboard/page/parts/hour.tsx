@@ -11,7 +11,7 @@ export function Hour({ minutes }: { minutes: readonly Minute[] }) {
   const minuteOf = (at: string): string => at.slice(0, 16);
   return (
     <>
-      <p class="hour-axis">{most} changes a minute</p>
+      <p class="hour-axis">Changes a minute, 0 to {most}</p>
       <div class="hour" role="group" aria-label="Changes of the last hour, by minute">
         {minutes.map(({ at, intended, others }) => {
           const end = new Date(Date.parse(at) + 59_999).toISOString();

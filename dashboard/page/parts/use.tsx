@@ -44,7 +44,7 @@ function Curve({ title, values, text, unit, start }: CurveProps) {
     <figure>
       <figcaption>
         <span class="quiet">{title}</span> {text(now)}
-        {most > now && <small>at most {text(most)}</small>}
+        {text(most) !== text(now) && <small>at most {text(most)}</small>}
       </figcaption>
       <svg class="line" viewBox={box} role="img" aria-label={`${title}: ${text(now)}`}>
         <path class="axes" d={`M${width} 0H0V${height}H${width}`} />

@@ -198,10 +198,12 @@ export function ObjectView({ kind, namespace, name }: { kind: string; namespace:
       <header class="title">
         <Path view={view} kind={kind} />
         <h1>{name}</h1>
-        <p class={`state ${view.brief.level}`}>
-          <Mark level={view.brief.level} state={view.brief.text} />
-          {view.brief.text}
-        </p>
+        {view.brief.text !== '' && (
+          <p class={`state ${view.brief.level}`}>
+            <Mark level={view.brief.level} state={view.brief.text} />
+            {view.brief.text}
+          </p>
+        )}
         <p class="count">
           <Age since={view.createdAt} /> old
         </p>

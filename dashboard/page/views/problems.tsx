@@ -1,3 +1,4 @@
+import { counted } from '../../../base/counted.ts';
 import { countText } from '../../model/count-text.ts';
 import type { ProblemList } from '../../model/problem-list.ts';
 import { isFault } from '../../model/problems.ts';
@@ -11,9 +12,9 @@ const summary = ({ problems: all, isReady, pods, objects }: ProblemList): string
     return objects === 1 ? 'The only object is well' : `All ${countText(objects)} objects are well`;
   }
   const bad = problems.filter(({ cause }) => cause.level === 'bad').length;
-  const waiting = problems.length - bad;
+  const warnings = problems.length - bad;
   const checking = `checking ${pods > 0 ? `${countText(pods)} pods` : 'the cluster'}…`;
-  const parts = [bad > 0 && `${bad} broken`, waiting > 0 && `${waiting} waiting`, !isReady && checking];
+  const parts = [bad > 0 && `${bad} broken`, warnings > 0 && counted(warnings, 'warning'), !isReady && checking];
   return parts.filter(Boolean).join(', ');
 };
 

@@ -9,6 +9,9 @@ import type { ClusterRecord, Recorded } from './cluster-record.ts';
 /** Says whether a record has all objects of a kind in a namespace; '' means all namespaces. */
 export type Knows = (kind: string, namespace: string) => boolean;
 
+/** Views of the same moment can share the objects that they have read: each pending pod reads all nodes. */
+export type Unpacked = Map<string, unknown>;
+
 /** The record at one moment, as causes read it. */
 export class RecordView implements ClusterView {
   /** the kinds that were read through this view, and the uids whose events were */
@@ -17,9 +20,11 @@ export class RecordView implements ClusterView {
   readonly #record: ClusterRecord;
   readonly #knows: Knows;
   readonly #atMs: number;
+  readonly #unpacked: Unpacked;
 
   /** `atMs` is Infinity for the present. */
-  constructor(record: ClusterRecord, knows: Knows, nowMs: number, atMs = Infinity) {
+  constructor(record: ClusterRecord, knows: Knows, nowMs: number, atMs = Infinity, unpacked: Unpacked = new Map()) {
+    this.#unpacked = unpacked;
     this.#record = record;
     this.#knows = knows;
     this.#atMs = atMs;
@@ -39,7 +44,10 @@ export class RecordView implements ClusterView {
   get<T>(kind: string, namespace: string, name: string): T | undefined {
     this.read.add(kind);
     const recorded = this.#record.named({ kind, namespace, name });
-    return recorded && (this.#record.versionAt(recorded, this.#atMs) as T | undefined);
+    if (recorded === undefined) return undefined;
+    const key = `${recorded.link.uid} ${recorded.version} ${recorded.isDeleted}`;
+    if (!this.#unpacked.has(key)) this.#unpacked.set(key, this.#record.versionAt(recorded, this.#atMs));
+    return this.#unpacked.get(key) as T | undefined;
   }
 
   pods(namespace: string, selector: LabelMatcher): Pod[] {
