@@ -59,7 +59,7 @@ function helpOf(command: Command): string {
 void t.test('the help of every command has a description and examples', (t) => {
   const cluster = ['up', 'status', 'kill', 'pause', 'resume', 'stop', 'start', 'down', 'reset', 'doctor'];
   const habits = ['list', 'prune', 'version', 'completion'];
-  const look = ['kubeconfig', 'logs', 'url', 'chaos', 'image', 'dashboard', 'top'];
+  const look = ['kubeconfig', 'logs', 'url', 'chaos', 'image', 'dashboard', 'why', 'top'];
   const data = ['backup', 'snapshot', 'restore', 'verify', 'member', 'replace', 'recover'];
   const alone = [
     'etcd',

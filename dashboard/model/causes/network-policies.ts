@@ -1,7 +1,7 @@
 import { everything, matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
-import { bad, note, warning } from './cause.ts';
+import { note, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause, listOf, nameOf, namespaceOf, someOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
