@@ -25,6 +25,8 @@ function started(seed: number, members = 3): SimWorld {
   if (!world.runUntil(() => world.cluster.leader() !== undefined, 20_000)) {
     throw new Error(`seed ${seed}: no leader; ${JSON.stringify(world.failures)}`);
   }
+  // members hold calls back until they have joined
+  world.runFor(1000);
   return world;
 }
 

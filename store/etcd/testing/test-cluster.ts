@@ -51,8 +51,9 @@ export class TestCluster {
   static async start(size: number, more: Partial<EtcdMemberOptions> = {}): Promise<TestCluster> {
     const { options, remove } = await reserveOptions(size, more);
     const cluster = new TestCluster(options, remove);
-    await Promise.all(options.map((_, i) => cluster.startMember(i)));
+    const members = await Promise.all(options.map((_, i) => cluster.startMember(i)));
     await cluster.leader();
+    await Promise.all(members.map(({ ready }) => ready));
     return cluster;
   }
 
