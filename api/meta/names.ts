@@ -18,7 +18,7 @@ export const dns1123SubdomainMaxLength = 253;
 
 const alphanumericEnds = 'and must start and end with an alphanumeric character';
 
-const maxLenMessage = (length: number): string => `must be no more than ${length} characters`;
+const maxLenMessage = (length: number, unit = 'characters'): string => `must be no more than ${length} ${unit}`;
 export const rangeMessage = (low: number, high: number): string => `must be between ${low} and ${high}, inclusive`;
 
 /** Kubernetes' format, including the double space: `(e.g. 'a',  or 'b', regex used for validation is '…')` */
@@ -114,16 +114,16 @@ export function isQualifiedName(value: string): string[] {
   if (parts.length === 2) {
     const prefix = parts[0] as string;
     if (prefix === '') errors.push('prefix part must be non-empty');
-    else errors.push(...isDns1123Subdomain(prefix).map((m) => `prefix part ${m}`));
+    else errors.push(...isDns1123Subdomain(prefix).map((m) => `prefix part ${m.replace(/ characters$/, ' bytes')}`));
   }
   if (name === '') errors.push('name part must be non-empty');
-  else if (byteLength(name) > 63) errors.push(`name part ${maxLenMessage(63)}`);
+  else if (byteLength(name) > 63) errors.push(`name part ${maxLenMessage(63, 'bytes')}`);
   if (!qualifiedNameRegex.test(name)) errors.push(`name part ${message}`);
   return errors;
 }
 
 export function isLabelValue(value: string): string[] {
-  const errors = byteLength(value) > 63 ? [maxLenMessage(63)] : [];
+  const errors = byteLength(value) > 63 ? [maxLenMessage(63, 'bytes')] : [];
   if (labelValueRegex.test(value)) return errors;
   const what = `a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', ${alphanumericEnds}`;
   return [...errors, regexMessage(what, labelValue, 'MyValue', 'my_value', '12345')];

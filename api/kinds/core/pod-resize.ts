@@ -54,9 +54,8 @@ const sameContainer = (now: Container, before: Container): boolean => {
 function validateContainers(spec: PodSpec, old: PodSpec): FieldError[] {
   const errors: FieldError[] = [];
   const [starting, startingBefore] = [spec.initContainers ?? [], old.initContainers ?? []];
-  const isSidecar = (container: Container | undefined): boolean => container?.restartPolicy === 'Always';
   for (const [i, before] of startingBefore.entries()) {
-    if (isSidecar(before)) errors.push(...validateRemoved(starting[i], before, `spec.initContainers[${i}].resources`));
+    errors.push(...validateRemoved(starting[i], before, `spec.initContainers[${i}].resources`));
   }
   for (const [i, before] of old.containers.entries()) {
     errors.push(...validateRemoved(spec.containers[i], before, `spec.containers[${i}].resources`));
@@ -67,10 +66,13 @@ function validateContainers(spec: PodSpec, old: PodSpec): FieldError[] {
   for (const [i, now] of starting.entries()) {
     const before = startingBefore[i] as Container;
     if (semanticEqual(now, before)) continue;
-    if (!isSidecar(now)) errors.push(forbidden('spec', 'resources for non-sidecar init containers are immutable'));
-    else if (!sameContainer(now, before)) {
-      const why = 'only cpu and memory resources for sidecar containers are mutable';
-      errors.push(forbidden('spec', why));
+    const refuse = (why: string): void => void errors.push(forbidden(`spec.initContainers[${i}]`, why));
+    if (!sameContainer(now, before)) refuse('only cpu and memory resources for init or sidecar containers are mutable');
+    if (
+      now.restartPolicy !== 'Always' &&
+      now.resizePolicy?.some(({ restartPolicy }) => restartPolicy === 'RestartContainer')
+    ) {
+      refuse('non-sidecar init containers with a resize policy of RestartContainer cannot be resized');
     }
   }
   return errors;
