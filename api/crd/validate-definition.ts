@@ -258,7 +258,7 @@ function validateConverting({ spec }: Definition, old: Definition | undefined): 
 function validateStoredVersions({ spec, status }: Definition): FieldError[] {
   const path = 'status.storedVersions';
   const stored = status?.storedVersions ?? [];
-  if (stored.length === 0) return [invalid(path, stored, 'must have at least one stored version')];
+  if (stored.length === 0) return [invalid(path, null, 'must have at least one stored version')];
   const errors = spec.versions
     .filter(({ storage, name }) => storage && !stored.includes(name))
     .map(({ name }) => invalid(path, stored, `must have the storage version ${name}`));

@@ -193,13 +193,13 @@ void t.test('updates cannot change immutable fields', (t) => {
   const update = (apiVersion: string, kind: string, after: KubeObject, before: KubeObject): string[] =>
     validateUpdate(gvkOf(apiVersion, kind), { metadata, ...after }, { metadata, ...before }).map(errorText);
   t.same(update(storage, 'StorageClass', { provisioner: 'b' }, { provisioner: 'a' }), [
-    'provisioner: Invalid value: "b": field is immutable',
+    'provisioner: Invalid value: null: field is immutable',
   ]);
   t.same(update('scheduling.k8s.io/v1', 'PriorityClass', { value: 2 }, { value: 1 }), [
     'value: Forbidden: may not be changed in an update.',
   ]);
   t.same(update('node.k8s.io/v1', 'RuntimeClass', { handler: 'b' }, { handler: 'a' }), [
-    'handler: Invalid value: "b": field is immutable',
+    'handler: Invalid value: null: field is immutable',
   ]);
   const driver = (count: number, nodeID = 'a') => ({
     spec: { drivers: [{ name: 'd', nodeID, allocatable: { count } }] },

@@ -87,6 +87,7 @@ async function store(write: ObjectWrite, object: KubeObject): Promise<CachedObje
     const reserved = await allocator?.reserve(wanted, undefined);
     const stored = toStored(entry, wanted);
     if (dryRun) {
+      entry.custom?.kind.restore(stored); // as a reader would see it
       const taken = (await storage.store.read(key)) !== undefined;
       return taken ? undefined : new CachedObject(key, stored, 0, noLease);
     }

@@ -18,6 +18,7 @@ import { gangGroup } from './cases/gang-cases.ts';
 import { limitGroup } from './cases/limit-cases.ts';
 import { networkingGroup } from './cases/networking-cases.ts';
 import { newerGroup, olderGroup } from './cases/older-cases.ts';
+import { operatorGroup } from './cases/operator-cases.ts';
 import { podGroup } from './cases/pod-cases.ts';
 import { podCertificateGroup } from './cases/pod-certificate-cases.ts';
 import { podSecurityGroup } from './cases/pod-security-cases.ts';
@@ -45,6 +46,7 @@ export const allGroups: readonly KindGroup[] = [
   classGroup,
   definitionGroup,
   customGroup,
+  operatorGroup,
   accessGroup,
   certificateGroup,
   clusterClassGroup,

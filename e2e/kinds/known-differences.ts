@@ -7,11 +7,12 @@ const known: readonly (readonly [group: string, title: RegExp, why: string])[] =
   ['pods', /^ephemeral changes$/, 'a forbidden change is not shown as a difference of texts'],
   ['autoscaling', /^v1 as a table$/, "rows have the version's annotations"],
   ['custom', /^another version$/, 'a body of another version is not pruned first'],
+  ['operators', /^apply a null$/, 'an apply drops nulls, as other writes do'],
+  ['operators', /^a new finalizer after that$/, 'the cause is listed once'],
   ['workloads', /^daemonsets as a table$/, 'metadata in a row is whole'],
   ['access', /^role with an empty rule$|^binding of bad subjects$/, laterRules],
-  ['access', /^binding changes its role$/, 'words are those of 1.32'],
+  ['networking', /^ingress with an empty list of rules$/, 'an empty list is shown as a missing one'],
   ['certificates', /^request is approved and denied$|^request is denied after all$/, laterRules],
-  ['certificates', /^request that is/, 'bytes in an error are shown as 1.32 shows them'],
   ['certificates', /^request as a table$/, 'descriptions of columns are those of v1'],
   ['cluster-classes', /^attachment of nothing$|^attachment by a bad driver$/, laterRules],
   [
@@ -31,6 +32,4 @@ export const knownDifference = (group: string, title: string): string | undefine
 /** True for lines of `differences` that are never a mistake. */
 export const isKnownLine = (line: string): boolean =>
   // the models have no descriptions for fields with a model as their type
-  /columnDefinitions\[\d+\]\.description: "",/.test(line) ||
-  // for immutable fields, 1.37 compares pointers and prints them
-  /Invalid value: .*: field is immutable", expected ".*Invalid value: <value>: field is immutable/.test(line);
+  /columnDefinitions\[\d+\]\.description: "",/.test(line);

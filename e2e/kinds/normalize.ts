@@ -15,8 +15,9 @@ const texts: readonly (readonly [RegExp, string])[] = [
   [/\b[23]\d{4}\b(?=: provided port)/g, '<port>'],
 ];
 
-/** A struct of Kubernetes' internal types in an error message. We show the fields by their names in the API. */
-const internalStruct = /(?:Invalid|Unsupported|Duplicate) value: (?:\[?\{"[A-Z]|<value>)/;
+/** A struct of Kubernetes' internal types in an error message. We show the fields of the API, in their own order. */
+const internalStruct =
+  /(?:Invalid|Unsupported|Duplicate) value: (?:\[?\{.*"(?:[A-Z]\w+|managedFields|lastTransitionTime)":|<value>)/;
 const anyStruct = /((?:Invalid|Unsupported|Duplicate) value: )(?=[[{]|null|<value>)/;
 
 /** Returns the end of the value that begins at `from`, with balanced brackets and quotes. */

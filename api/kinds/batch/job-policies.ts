@@ -50,7 +50,7 @@ function validateExitCodes(
     const why = 'must be one of the container or initContainer names in the pod template';
     errors.push(invalid(`${path}.containerName`, containerName, why));
   }
-  if (values.length === 0) errors.push(invalid(at, rule.values ?? null, 'at least one value is required'));
+  if (values.length === 0) errors.push(invalid(at, values, 'at least one value is required'));
   else if (values.length > exitCodesMax) errors.push(tooMany(at, values.length, exitCodesMax));
   const seen = new Set<number>();
   for (const [i, value] of values.entries()) {

@@ -85,7 +85,8 @@ function validateCapacity(capacity: Record<string, string>): FieldError[] {
   const at = 'spec.capacity';
   const names = Object.keys(capacity);
   const errors = names.length === 0 ? [required(at)] : [];
-  if (!names.includes('storage') || names.length > 1) errors.push(notSupported(at, capacity, ['storage']));
+  if (!names.includes('storage') || names.length > 1)
+    errors.push(notSupported(at, names.length === 0 ? null : capacity, ['storage']));
   for (const name of names) {
     const text = capacity[name] as string;
     const quantity = parseQuantity(text);

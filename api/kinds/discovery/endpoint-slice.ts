@@ -126,7 +126,7 @@ const validateEndpointSliceUpdate = (slice: EndpointSlice, old: EndpointSlice): 
   ...validateObjectMetaUpdate(slice.metadata, old.metadata),
   ...validateSliceRest(slice),
   ...(semanticEqual(slice.endpoints, old.endpoints) ? [] : validateSliceEndpoints(slice)),
-  ...validateImmutable(slice.addressType, old.addressType, 'addressType'),
+  ...validateImmutable(slice.addressType, old.addressType, 'addressType', null),
 ];
 
 /** Drops a field of an older version. `nodeName` has replaced it. */

@@ -26,16 +26,14 @@ const validateIpAddress = (address: IPAddress): FieldError[] => [
   ...validateParent(address.spec?.parentRef),
 ];
 
-/** As Go prints it. An empty group equals an absent one. */
-function goParent(parent: ParentReference | undefined): object | null {
-  const { group = '', resource = '', namespace = '', name = '' } = parent ?? {};
-  return parent ? { Group: group, Resource: resource, Namespace: namespace, Name: name } : null;
-}
+/** An empty group equals an absent one. */
+const parentOf = ({ spec }: IPAddress): ParentReference | undefined =>
+  spec?.parentRef && { group: '', namespace: '', ...spec.parentRef };
 
 const validateIpAddressUpdate = (address: IPAddress, old: IPAddress): FieldError[] => [
   ...validateIpAddress(address),
   ...validateObjectMetaUpdate(address.metadata, old.metadata),
-  ...validateImmutable(goParent(address.spec?.parentRef), goParent(old.spec?.parentRef), 'spec.parentRef'),
+  ...validateImmutable(parentOf(address), parentOf(old), 'spec.parentRef', null),
 ];
 
 export const ipAddress = kind<IPAddress>({

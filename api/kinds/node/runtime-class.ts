@@ -40,7 +40,7 @@ export const runtimeClass = kind<RuntimeClass>({
   ],
   validateUpdate: (object, old) => [
     ...validateObjectMetaUpdate(object.metadata, old.metadata),
-    ...validateImmutable(object.handler, old.handler, 'handler'),
+    ...validateImmutable(object.handler, old.handler, 'handler', null),
   ],
   warnings: ({ scheduling }) =>
     Object.keys(scheduling?.nodeSelector ?? {}).flatMap((label) => {

@@ -1,5 +1,6 @@
 /** Rules that RoleBindings and ClusterRoleBindings share. */
 import { age, nameOf } from '../../columns/cell-text.ts';
+import { fieldImmutable } from '../../meta/object-meta.ts';
 import type { Columns } from '../../columns/columns.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain, nameIsPathSegment } from '../../meta/names.ts';
@@ -59,7 +60,7 @@ export function validateSameRole(
   const { roleRef: now } = binding;
   const { roleRef: before } = old;
   const same = now?.apiGroup === before?.apiGroup && now?.kind === before?.kind && now?.name === before?.name;
-  return same ? [] : [invalid('roleRef', now, 'cannot change roleRef')];
+  return same ? [] : [invalid('roleRef', now, fieldImmutable)];
 }
 
 const subjectNames = (subjects: readonly Subject[] | undefined, kind: string): string =>

@@ -17,7 +17,7 @@ function validateAggregation({ aggregationRule }: ClusterRole): FieldError[] {
     const at = `${path}[${index}]`;
     const errors = validateLabelSelector(selector, at);
     // a real server reports an invalid selector twice
-    const whole = invalid(at, selector, 'invalid label selector.');
+    const whole = invalid(at, null, 'invalid label selector.');
     return errors.length === 0 ? [] : [...errors, whole];
   });
 }

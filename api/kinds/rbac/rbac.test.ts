@@ -85,7 +85,7 @@ void t.test('an update of a binding cannot change its role', (t) => {
   const old = named({ roleRef });
   const other = named({ roleRef: { ...roleRef, name: 'edit' } });
   const messages = validateUpdate(gvk('RoleBinding'), other, old).map(errorText);
-  t.match(messages.at(-1), /^roleRef: Invalid value: .*: cannot change roleRef$/);
+  t.match(messages.at(-1), /^roleRef: Invalid value: .*: field is immutable$/);
   t.end();
 });
 

@@ -37,7 +37,7 @@ const validateClaim = ({ metadata, spec }: ResourceClaim): FieldError[] => [
 
 const validateClaimUpdate = (claim: ResourceClaim, old: ResourceClaim): FieldError[] => [
   ...validateObjectMetaUpdate(claim.metadata, old.metadata),
-  ...validateImmutable(claim.spec, old.spec, 'spec'),
+  ...validateImmutable(claim.spec, old.spec, 'spec', null),
 ];
 
 const validateConsumer = (consumer: ResourceClaimConsumerReference, path: string): FieldError[] =>
@@ -116,7 +116,7 @@ function validateClaimStatus(claim: ResourceClaim, old: ResourceClaim): FieldErr
   if (!allocation) return errors;
   if (!before) return [...errors, ...validateAllocation(allocation, requestNames(claim.spec?.devices))];
   if (semanticEqual(allocation, before)) return errors;
-  return [...errors, invalid('status.allocation', allocation, 'field cannot be modified once set')];
+  return [...errors, invalid('status.allocation', null, 'field cannot be modified once set')];
 }
 
 /** `pending`, or the states that apply: `deleted,allocated,reserved` */

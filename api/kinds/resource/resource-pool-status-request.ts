@@ -26,7 +26,7 @@ export const resourcePoolStatusRequest = kind<ResourcePoolStatusRequest>({
   ],
   validateUpdate: (request, old) => [
     ...validateObjectMetaUpdate(request.metadata, old.metadata),
-    ...validateImmutable(request.spec, old.spec, 'spec'),
+    ...validateImmutable(request.spec, old.spec, 'spec', null),
   ],
   validateStatusUpdate: validatePoolStatus,
   prepareForCreate(object) {

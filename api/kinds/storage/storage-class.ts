@@ -56,10 +56,10 @@ const validateStorageClass = (storageClass: StorageClass): FieldError[] => [
 
 const validateStorageClassUpdate = (storageClass: StorageClass, old: StorageClass): FieldError[] => [
   ...validateObjectMetaUpdate(storageClass.metadata, old.metadata),
-  ...validateImmutable(storageClass.parameters, old.parameters, 'parameters'),
-  ...validateImmutable(storageClass.provisioner, old.provisioner, 'provisioner'),
-  ...validateImmutable(storageClass.reclaimPolicy, old.reclaimPolicy, 'reclaimPolicy'),
-  ...validateImmutable(storageClass.volumeBindingMode, old.volumeBindingMode, 'volumeBindingMode'),
+  ...validateImmutable(storageClass.parameters, old.parameters, 'parameters', null),
+  ...validateImmutable(storageClass.provisioner, old.provisioner, 'provisioner', null),
+  ...validateImmutable(storageClass.reclaimPolicy, old.reclaimPolicy, 'reclaimPolicy', null),
+  ...validateImmutable(storageClass.volumeBindingMode, old.volumeBindingMode, 'volumeBindingMode', null),
 ];
 
 const defaultClassAnnotations = [

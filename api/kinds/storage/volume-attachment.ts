@@ -49,7 +49,7 @@ function validateAttachment({ metadata, spec, status }: VolumeAttachment): Field
 
 const validateAttachmentUpdate = (attachment: VolumeAttachment, old: VolumeAttachment): FieldError[] => [
   ...validateAttachment(attachment),
-  ...validateImmutable(attachment.spec, old.spec, 'spec'),
+  ...validateImmutable(attachment.spec, old.spec, 'spec', null),
 ];
 
 export const volumeAttachment = kind<VolumeAttachment>({

@@ -164,6 +164,26 @@ export const customGroup: KindGroup = {
     widgets.create('labels of another type', { ...body({ size: 1 }), metadata: { name: 'labels', labels: 1 } }),
     widgets.create('a name in capitals', { ...body({ size: 1 }), metadata: { name: 'Bad' } }),
     widgets.create('a list', [] as object),
+    widgets.create(
+      'finalizers without a slash',
+      body({ size: 1 }, { metadata: { finalizers: ['a.example.com', 'b'] } }),
+    ),
+    widgets.patch('patch a bad finalizer', 'minimal', { metadata: { finalizers: ['a b'] } }),
+    widgets.create('an empty owner', body({ size: 1 }, { metadata: { ownerReferences: [{}] } })),
+    widgets.create(
+      'an owner of a bad version',
+      body({ size: 1 }, { metadata: { ownerReferences: [{ apiVersion: 'a/b/c', kind: 'A', name: 'a', uid: 'a' }] } }),
+    ),
+    widgets.get(
+      'a table without objects',
+      'minimal?includeObject=None',
+      'application/json;as=Table;v=v1;g=meta.k8s.io',
+    ),
+    {
+      title: 'list at a version that is no number',
+      method: 'GET',
+      path: '/apis/custom.example.com/v1/namespaces/{ns}/widgets?resourceVersion=abc',
+    },
     widgets.get('get', 'all-of-it'),
     widgets.table('a table'),
     widgets.table('a table of one', 'all-of-it'),
