@@ -142,7 +142,7 @@ export function healthRoutes(options: HealthOptions): NonResourceRoute[] {
     {
       path: '/metrics/slis',
       match: 'exact',
-      handle: async (ctx) => void ctx.reply.send(200, registry.contentType, await registry.metrics()),
+      handle: async (ctx) => ctx.reply.send(200, registry.contentType, await registry.metrics()),
     },
   ];
 }

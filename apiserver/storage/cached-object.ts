@@ -94,7 +94,7 @@ export class CachedObject {
   }
 
   get object(): KubeObject {
-    return (this.#object ??= this.#packed?.deref() ?? (parseObject(this.json) as KubeObject));
+    return (this.#object ??= this.#packed?.deref() ?? parseObject(this.json));
   }
 
   /** Frees what nobody needs soon, and can be made again. A version whose JSON we have keeps only that, which takes a fifth of the memory. */

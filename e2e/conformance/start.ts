@@ -242,7 +242,11 @@ async function runSelected(program: string): Promise<number> {
   else if (flags.kubeconfig !== undefined) await runOn(program, flags.kubeconfig, names, record);
   else if (names.length > 0) {
     const cluster = await startWanted();
-    await runOn(program, cluster.kubeconfig, names, record).finally(() => cluster.close());
+    try {
+      await runOn(program, cluster.kubeconfig, names, record);
+    } finally {
+      await cluster.close();
+    }
   }
   for (const row of tableOf(tests, sets ? setOf : areaOf)) say(row);
   say(`written: ${out}`);
