@@ -35,7 +35,7 @@ export interface AttachOptions {
   readonly clock: Clock;
 }
 
-/** Connects a client with a container's first process until one of them ends. */
+/** Connects a client with a container's first process until one of them ends. If the container's input stays open, the end of the client's ends the connection. */
 export async function joinAttach(
   process: SupervisedProcess,
   streams: CommandStreams,
@@ -47,13 +47,15 @@ export async function joinAttach(
     if (stream !== undefined) await sendTo(stream, chunk, clock);
   };
   process.listeners.add(listener);
-  const left = new Promise<void>((resolve) => error.once('close', resolve));
+  let leave = (): void => {};
+  const left = new Promise<void>((resolve) => (leave = resolve));
+  error.once('close', leave);
   if (stdin !== undefined && hasInput) {
     const fd = openSync(join(folder, 'in'), constants.O_WRONLY | constants.O_NONBLOCK);
     const input = new Socket({ fd, readable: false, writable: true });
     void pipeline(stdin, input)
       .catch(() => {}) // the container may end first
-      .then(() => (inputEndsOnce ? process.endInput() : undefined));
+      .then(() => (inputEndsOnce ? process.endInput() : leave()));
   }
   if (resize !== undefined) void followSizes(resize, (size) => process.resize(size)).catch(() => {});
   try {

@@ -194,6 +194,23 @@ void t.test('clients join processes and ports of containers', { skip, timeout: 2
     t.match(heard[2], /^..HTTP.*staff:x:50:app/s);
   });
 
+  await t.test('attach ends with the input of its client if the input of the container stays open', async () => {
+    const other = await startContainer(
+      node.client,
+      { ...pod, metadata: { ...pod.metadata, name: 'open', uid: 'open' } },
+      containerOf('cat', { stdin: true }),
+    );
+    const asked = { containerId: other.containerId, stdin: true, stdout: true, stderr: false, tty: false };
+    const client = await connect((await node.client.call('Attach', asked)).url, command);
+    client.open('error');
+    const stdin = client.open('stdin');
+    client.open('stdout');
+    stdin.write(Buffer.from('a\n'));
+    await eventually('it is answered', () => client.heard['stdout'] === 'a\n');
+    stdin.end();
+    await eventually('it has ended', () => client.over.has('error'));
+  });
+
   await t.test('attach joins the first process, whose input ends with its client', async (t) => {
     const { url } = await node.client.call('Attach', {
       containerId,
