@@ -40,6 +40,8 @@ const images: readonly Image<typeof layers>[] = [
     layers: ['shell'],
     config: { Entrypoint: ['sh', '-c', "trap 'exit 0' TERM INT; sleep 2147483647 & wait"] },
   },
+  // the control plane's tests of DRA only use its shell
+  { names: ['registry.k8s.io/sig-storage/hostpathplugin:v1.17.1'], layers: ['shell'], config: { Cmd: ['sh'] } },
   { names: [ofTests('nonroot:1.5')], layers: ['shell', 'tools'], config: { User: '1234', Cmd: ['sh'] } },
   { names: [ofTests('nonewprivs:1.4')], layers: ['shell', 'nonewprivs'], config: { Cmd: ['nnp'] } },
   {
