@@ -6,7 +6,7 @@ import { writeWhole, writeWholeSync } from './write-whole.ts';
 for (const write of [writeWhole, writeWholeSync]) {
   void t.test(`${write.name} replaces a file and its mode, and leaves no other file`, async (t) => {
     const dir = t.testdir({ key: 'old and longer' });
-    await write(join(dir, 'key'), 'new');
+    await Promise.resolve(write(join(dir, 'key'), 'new'));
     t.equal(readFileSync(join(dir, 'key'), 'utf8'), 'new');
     t.equal(statSync(join(dir, 'key')).mode & 0o777, 0o600);
     t.strictSame(readdirSync(dir), ['key']);

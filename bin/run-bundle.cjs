@@ -39,7 +39,15 @@ const helpWords = ['--help', '-h', 'help', '--version', '-V', 'envtest'];
 const mayWantHelp = ([, , ...args]) => args.length === 0 || args.some((arg) => helpWords.includes(arg));
 
 /** Components load most of the whole program; other commands, and the front, would only pay for reading code they never run. */
-const componentCommands = ['host-cluster', 'etcd', 'apiserver', 'envtest-apiserver', 'controller-manager', 'scheduler', 'kubelet'];
+const componentCommands = [
+  'host-cluster',
+  'etcd',
+  'apiserver',
+  'envtest-apiserver',
+  'controller-manager',
+  'scheduler',
+  'kubelet',
+];
 const codeFor = ([, , command, component]) =>
   componentCommands.includes(command) || (command === 'component' && component !== 'front') ? 'components' : 'commands';
 

@@ -18,7 +18,7 @@ function held(stream: Stream, reach: Reach): Stream {
       if (before === undefined) return stream.send(message);
       const sent = before.then(() => {
         if (waiting === sent) waiting = undefined;
-        stream.send(message);
+        return void stream.send(message);
       });
       waiting = sent;
       return false;

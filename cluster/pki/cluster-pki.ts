@@ -127,12 +127,12 @@ function ensureTokenKeys(dir: string, isDurable: boolean): boolean {
   const isNew = !existsSync(keyFile);
   if (isNew) {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    writeWholeSync(keyFile, privateKey.export({ type: 'pkcs8', format: 'pem' }) as string, { isDurable });
+    writeWholeSync(keyFile, privateKey.export({ type: 'pkcs8', format: 'pem' }), { isDurable });
   }
   // a full disk or a power failure may have spoiled the second file
   if (isNew || !statSync(publicFile, { throwIfNoEntry: false })?.size) {
     const publicKey = createPublicKey(readFileSync(keyFile));
-    writeWholeSync(publicFile, publicKey.export({ type: 'spki', format: 'pem' }) as string, { mode: 0o644, isDurable });
+    writeWholeSync(publicFile, publicKey.export({ type: 'spki', format: 'pem' }), { mode: 0o644, isDurable });
   }
   return isNew;
 }

@@ -137,6 +137,10 @@ export function resourcesOf(pod: Pod, container: Container, machineMemory: numbe
     cpuQuota: cpuLimit > 0 ? Math.max(1000, (cpuLimit * cpuPeriodMicroseconds) / 1000) : 0,
     cpuShares: sharesOf(cpuRequest),
     memoryLimitInBytes: limitOf('memory'),
-    oomScoreAdj: oomScoreAdjustOf(pod, Math.max(amount('memory', requests), leastRequest) + spareRequestOf(pod), machineMemory),
+    oomScoreAdj: oomScoreAdjustOf(
+      pod,
+      Math.max(amount('memory', requests), leastRequest) + spareRequestOf(pod),
+      machineMemory,
+    ),
   };
 }
