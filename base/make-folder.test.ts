@@ -25,3 +25,9 @@ for (const [name, make] of Object.entries({
     await t.rejects(make('/proc/kuorum/data'), { code: 'ENOENT' });
   });
 }
+
+void t.test('several callers may create the same folders at once', async (t) => {
+  const top = t.testdir();
+  const paths = Array.from({ length: 200 }, (_, i) => join(top, String(i >> 3), 'a', 'b'));
+  await t.resolves(Promise.all(paths.map((path) => makeFolder(path))));
+});

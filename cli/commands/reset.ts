@@ -37,7 +37,7 @@ export async function deleteCluster(folder: string): Promise<void> {
   const kept = [...new Set([dataDir, ...projects])].flatMap(removeFolder);
   forgetGoneClusters();
   const stay = kept.length === 0 ? '' : `. Other files in that folder stay: ${kept.join(', ')}`;
-  print(`Deleted ${config.name} and all its data in ${folder}${stay}`);
+  print(`Deleted ${config.name} and all its data in ${dataDir}${stay}`);
 }
 
 /** Deletes the remains of a cluster that is not there, or that belongs to another project. Returns false if there are none. */
@@ -62,10 +62,10 @@ export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
   const { folder } = findFolder(place, 'project');
   if (await deleteRemains(folder)) return;
   // never delete a folder without our state file
-  const { config } = loadStateOrDefaults(dataBehind(folder));
+  const { config, dataDir } = loadStateOrDefaults(dataBehind(folder));
   // scripts need no confirmation
   if (!yes && canAsk()) {
-    const answer = await ask(`Delete the cluster ${config.name} with all its data in ${folder}? [y/N] `);
+    const answer = await ask(`Delete the cluster ${config.name} with all its data in ${dataDir}? [y/N] `);
     if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');
   }
   await deleteCluster(folder);
