@@ -338,6 +338,25 @@ void t.test('answers of custom resources', async (t) => {
     t.equal((await admin.request('PUT', `${path}/absent`, { body: cronTab('absent', {}) })).status, 404);
   });
 
+  await t.test('objects outside namespaces lose the namespace in their body', async (t) => {
+    const roles = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
+    const body = {
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'ClusterRole',
+      metadata: { name: 'r', namespace: 'n' },
+    };
+    const answers = [
+      await admin.request('POST', roles, { body }),
+      await admin.request('PUT', `${roles}/r`, { body }),
+      await admin.request('PATCH', `${roles}/r`, { ...merge, body }),
+      await admin.request('PATCH', `${roles}/r?fieldManager=m`, { contentType: 'application/apply-patch+yaml', body }),
+    ];
+    t.strictSame(
+      answers.map(({ status, json }) => json.metadata?.namespace ?? status),
+      [201, 200, 200, 200],
+    );
+  });
+
   await t.test('integers above 2^53 keep their digits', async (t) => {
     const [id, least] = ['9007199254740993', '-9223372036854775807'];
     t.strictSame(numbers(await apply('large', `  id: ${id}\n  any: [${least}]`)), [id, least]);

@@ -39,6 +39,7 @@ export async function changeObject(
     const large = options.isComplete !== true && isLarge(write, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
     const object = madeElsewhere ?? (await make(current));
+    if (!entry.info.namespaced) delete object.metadata?.namespace;
     options.accept?.(object, current);
     const prepared = madeElsewhere === undefined ? options : preparedLarge;
     const change = await nextVersion(write, { current, stored: stored.object }, object, prepared, large);

@@ -35,6 +35,7 @@ export interface Prepared {
 export function settleNamespace(entry: ResourceEntry, object: KubeObject, namespace: string): void {
   const metadata: ObjectMeta = { ...object.metadata };
   if (!entry.info.namespaced) {
+    delete metadata.namespace; // charts often give every object one
     object.metadata = metadata;
     return;
   }
