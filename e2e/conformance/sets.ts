@@ -31,6 +31,7 @@ const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
   [/\[Driver: nfs3?\]|\bNFS/, image('an NFS server')],
   [/working CockroachDB cluster/, image('CockroachDB')],
   [/invalid conntrack state bug/, image('regression-issue-74839')],
+  [/DNS should support configurable pod resolv.conf/, image('agnhost with CoreDNS')],
   [/TCP CLOSE_WAIT timeout/, image('distroless-iptables')],
   [/with a new image should .*(pull image \[|private registry)/, 'needs a registry that serves the original images'],
   [/\[Feature:SCTPConnectivity\]/, 'needs SCTP in the kernel'],
