@@ -194,7 +194,7 @@ void t.test('a body is read for the record if its sender may send one, and if it
   };
   t.same(requestObject('allow', 'data: {a: b}'), { data: { a: 'b' } });
   t.equal(requestObject('forbid', 'data: {a: b}'), undefined);
-  t.equal(requestObject('allow', `data: {a: ${'b'.repeat(600_000)}}`), undefined);
+  t.equal(requestObject('allow', `data: [${'b,'.repeat(600_000)}b]`), undefined);
   t.end();
 });
 
