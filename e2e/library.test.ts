@@ -79,6 +79,10 @@ void t.test('startCluster starts a cluster with manifests from a folder, and lea
 
   const unknown = { apiVersion: 'example.com/v2', kind: 'Book', metadata: { name: 'two' } };
   await t.rejects(cluster.apply(unknown), { message: 'Book two: the API has no Book in example.com/v2' });
+  const absent = { code: 404, message: /^deployments\.apps "late" not found$/ };
+  await t.rejects(cluster.get('deployment/late'), absent);
+  await t.rejects(cluster.patch('deployment/late', {}), absent);
+  await t.rejects(cluster.setStatus('deployment/late', {}), absent);
   await t.rejects(cluster.apply(join(folder, 'none')), { message: /none: no such file or folder/ });
   await cluster.stop();
   t.notOk(existsSync(cluster.dataDir));

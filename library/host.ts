@@ -256,7 +256,11 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
     return { id, value: await perform.apply(cluster, [...args]) };
   } catch (error) {
     const api = [error, (error as Error | undefined)?.cause].find((each) => each instanceof ApiError);
-    return { id, error: errorForPeople(error), refusal: api && { code: api.code, reason: api.reason } };
+    return {
+      id,
+      error: error instanceof ApiError ? error.message : errorForPeople(error),
+      refusal: api && { code: api.code, reason: api.reason },
+    };
   }
 }
 

@@ -31,6 +31,9 @@ void t.test('readManifests takes lists and JSON streams apart', async (t) => {
     'JSON stream': `${json('a')}\n${json('b')}\n`,
     'JSON without line ends': json('a') + json('b'),
     'JSON and YAML': `${json('a')}\n---\n${pod('b')}`,
+    'joined with marks': `\ufeff${pod('a')}---\r\n\ufeff${pod('b')}`,
+    'a mark before the dashes': `${pod('a')}\ufeff---\n\ufeff# b\n${pod('b')}`,
+    'JSON with marks': `\ufeff${json('a')}\ufeff${json('b')}`,
     'UTF-16': Buffer.from(`\ufeff${pod('a')}---\r\n${pod('b')}`, 'utf16le'),
   };
   const dir = t.testdir(cases);
@@ -44,6 +47,8 @@ void t.test('readManifests names the file that it refuses', async (t) => {
     empty: {},
     'comment.yaml': '# nothing\n',
     'kind.yaml': 'apiVersion: v1\nmetadata: {name: x}\n',
+    'second.yaml': `${pod('a')}---\na: b\n`,
+    'item.yaml': 'apiVersion: v1\nkind: List\nitems: [{kind: Pod}]',
     'broken.yaml': `${pod('a')}---\na: b: c\n`,
     'pasted.yaml': pod('a').replace(' ', '\u00a0'),
     'name.yaml': pod('no'),
@@ -53,14 +58,16 @@ void t.test('readManifests names the file that it refuses', async (t) => {
     none: /none: no such file or folder$/,
     empty: /empty has no \.yaml, \.yml or \.json files$/,
     'comment.yaml': /comment\.yaml: no objects to apply$/,
-    'kind.yaml': /kind\.yaml: apiVersion or kind is missing$/,
+    'kind.yaml': /kind\.yaml: kind is missing in the object x$/,
+    'second.yaml': /second\.yaml: document 2: apiVersion and kind are missing$/,
+    'item.yaml': /item\.yaml: item 1: apiVersion is missing$/,
     'broken.yaml': /broken\.yaml: yaml: line 5: /,
     'pasted.yaml': /pasted\.yaml: yaml: line 1: .* \(the file has non-breaking spaces\)$/,
     'name.yaml': /name\.yaml: Pod: metadata\.name means false; put it in quotes$/,
     'base.yaml': /base\.yaml: a Kustomization is built only from a file named kustomization\.yaml$/,
   };
   for (const [name, message] of Object.entries(cases)) await t.rejects(namesOf(join(dir, name)), { message }, name);
-  await t.rejects(namesOf({ kind: 'Pod' }), { message: 'apiVersion or kind is missing' });
+  await t.rejects(namesOf({ kind: 'Pod' }), { message: 'apiVersion is missing' });
 });
 
 void t.test('readManifests builds a kustomization', { skip: lacking('kubectl') }, async (t) => {

@@ -11,17 +11,23 @@ export interface ManifestObject {
   readonly metadata?: { readonly name?: string; readonly namespace?: string };
 }
 
-/** Takes a `List` or a list such as `PodList` apart, and refuses what is no object of the API. */
-export function objectsOf(value: unknown): ManifestObject[] {
+/** Takes a `List` or a list such as `PodList` apart, and refuses what is no object of the API. `place` begins an error. */
+export function objectsOf(value: unknown, place = ''): ManifestObject[] {
   if (value === null || value === undefined) return [];
-  const { apiVersion, kind, items } = value as Partial<ManifestObject> & { items?: unknown };
+  const { apiVersion, kind, metadata, items } = value as Partial<ManifestObject> & { items?: unknown };
   if (typeof apiVersion !== 'string' || typeof kind !== 'string') {
-    throw new UserError('apiVersion or kind is missing');
+    const missing = Object.entries({ apiVersion, kind }).filter(([, each]) => typeof each !== 'string');
+    const name = typeof metadata?.name === 'string' ? ` in the object ${metadata.name}` : '';
+    throw new UserError(
+      `${place}${missing.map(([key]) => key).join(' and ')} ${missing.length > 1 ? 'are' : 'is'} missing${name}`,
+    );
   }
   if (!kind.endsWith('List') || (items !== null && !Array.isArray(items))) return [value as ManifestObject];
   // the API leaves the type out of the items
   const type = kind === 'List' ? {} : { apiVersion, kind: kind.slice(0, -'List'.length) };
-  return (items ?? []).flatMap((item: unknown) => objectsOf(isObject(item) ? { ...type, ...item } : item));
+  return (items ?? []).flatMap((item: unknown, i) =>
+    objectsOf(isObject(item) ? { ...type, ...item } : item, `${place}item ${i + 1}: `),
+  );
 }
 
 /** Returns the offsets at which the JSON objects at the start of the text end. */
@@ -52,6 +58,9 @@ function documentsIn(text: string): ParsedYaml[] {
   });
 }
 
+/** Files that were joined keep their byte order marks: at the start of a line, or behind a JSON object without a line end. */
+const joinedMark = /^\ufeff|(?<=\})\ufeff(?=\{\s*")/gm;
+
 /** Frequent reasons why a file is no manifest, which the parser's words do not name. */
 const hints: readonly (readonly [RegExp, string])[] = [
   [/^```/m, 'the file has the ``` of Markdown'],
@@ -63,12 +72,12 @@ const hints: readonly (readonly [RegExp, string])[] = [
 /** Returns all objects of a file's text. `onDuplicate` hears of each key that a map has twice; without it, they are errors. */
 export function objectsIn(text: string, file: string, onDuplicate?: (text: string) => void): ManifestObject[] {
   try {
-    return documentsIn(text).flatMap(({ value, duplicates }) => {
+    return documentsIn(text.replaceAll(joinedMark, '')).flatMap(({ value, duplicates }, i, all) => {
       for (const duplicate of duplicates) {
         if (onDuplicate === undefined) throw new UserError(duplicate);
         onDuplicate(`${file}: ${duplicate}`);
       }
-      return objectsOf(value);
+      return objectsOf(value, all.length > 1 ? `document ${i + 1}: ` : '');
     });
   } catch (error) {
     if (!(error instanceof JsonSyntaxError || error instanceof UserError)) throw error;

@@ -13,6 +13,8 @@ function registerWhy(program: Command): void {
     .addOption(new Option('-A, --all-namespaces', 'all namespaces, which is the default').conflicts('namespace'))
     .option('-o, --output <format>', 'json (default: text)')
     .action(async (words: string[], flags: WhyFlags) => (await import('./why.ts')).why(words, flags));
+  // 1 means that there are problems
+  command.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
   examples(command, 'kuorum why\nkuorum why deployment/web -n shop\nkuorum why --context staging -o json');
 }
 

@@ -1,4 +1,5 @@
-import type { EventNote } from './causes/cause.ts';
+import type { Cause, EventNote } from './causes/cause.ts';
+import type { Mistake } from './mistakes/suspect.ts';
 import type { AnyObject, ObjectLink } from './object.ts';
 
 /** The details of a problem, which the page shows after a click. */
@@ -34,6 +35,7 @@ export interface Evidence {
   readonly excerptOf?: ObjectLink;
   readonly events?: readonly EventNote[];
   readonly log?: readonly string[];
+  readonly mistake?: Mistake;
   /** why there is no log */
   readonly logFailure?: string;
   readonly nodes?: readonly NodeVerdict[];
@@ -46,4 +48,18 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
   if (field === undefined || owner?.spec === undefined) return undefined;
   if ('template' in owner.spec) return `spec.template.${field}`;
   return 'jobTemplate' in owner.spec ? `spec.jobTemplate.spec.template.${field}` : undefined;
+}
+
+/** Returns a cause with the mistake that its container's log and settings reveal. */
+export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
+  if (mistake === undefined) return cause;
+  // the advice for a probe or a limit stays, because the mistake may be another matter
+  const isReplaced = cause.isVague === true || (cause.log === undefined && mistake.field !== undefined);
+  return {
+    ...cause,
+    why: isReplaced ? `${mistake.why} ${cause.why}` : `${cause.why.replace(/\.?\s*$/, '.')} ${mistake.why}`,
+    advice: isReplaced ? mistake.advice : `${mistake.advice} ${cause.advice}`,
+    field: isReplaced ? (mistake.field ?? cause.field) : cause.field,
+    isVague: false,
+  };
 }

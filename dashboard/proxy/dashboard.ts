@@ -68,7 +68,7 @@ const handlersOf = (
       };
       return problems(input, { ...exchange, send });
     },
-    evidence: showEvidence(api, record),
+    evidence: showEvidence(api, record, feed.knows),
     object: showObject(api, record, feed.knows),
     logs: showLogs(api, record),
     changes: showChanges(record, feed),

@@ -83,7 +83,7 @@ export class ProblemFinder {
     const cause = object && causeOf(object, view);
     const owners = this.#record.ownersOf(recorded).map(({ link }) => link);
     const read = [...view.read];
-    const broken = object && cause && { link: recorded.link, owners, cause, since: brokenSince(object) };
+    const broken = object && cause && { link: recorded.link, owners, cause, since: cause.since ?? brokenSince(object) };
     return { broken, read, stamp: this.#stampOf(recorded, read), atMs: view.nowMs };
   }
 }

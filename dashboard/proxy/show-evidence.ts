@@ -1,12 +1,17 @@
 import type { Pod } from '../../api/types/core-v1.ts';
+import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { fieldInTemplate } from '../model/evidence.ts';
 import type { Evidence, EvidenceRequest } from '../model/evidence.ts';
+import { excerptOfLog, readLinesMax } from '../model/mistakes/log-excerpt.ts';
 import type { AnyObject, ObjectLink } from '../model/object.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
+import { inspectContainer } from './inspect-container.ts';
 import { nodeVerdicts } from './node-verdicts.ts';
 import type { ClusterRecord } from './record/cluster-record.ts';
+import { RecordView } from './record/record-view.ts';
+import type { Knows } from './record/record-view.ts';
 import { excerptOf } from './yaml-lines.ts';
 
 const logLines = 30;
@@ -14,7 +19,7 @@ const logLines = 30;
 async function logOf(api: ApiAccess, { of, log }: EvidenceRequest): Promise<Evidence> {
   const query = new URLSearchParams({
     container: log?.container ?? '',
-    tailLines: String(logLines),
+    tailLines: String(readLinesMax),
     ...(log?.previous === true && { previous: 'true' }),
   });
   const path = `${await api.pathOf('pods', of.namespace, of.name, 'log')}?${query.toString()}`;
@@ -46,7 +51,7 @@ function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceReq
 
 /** Collects what proves a problem: the wrong field, events, the last log lines, and each node's reason. */
 export const showEvidence =
-  (api: ApiAccess, record: ClusterRecord): Handler<'evidence'> =>
+  (api: ApiAccess, record: ClusterRecord, knows: Knows): Handler<'evidence'> =>
   async (request, { send }) => {
     const { of, field, log, wantsNode = false, at } = request;
     const atMs = at === '' ? Infinity : Date.parse(at);
@@ -59,6 +64,12 @@ export const showEvidence =
     };
     await add(field === undefined ? {} : fieldLines(record, request, atMs));
     // the log of the past is gone with its pod
-    if (log !== undefined && atMs === Infinity) await add(await logOf(api, request));
+    if (of.kind === 'pods' && object !== undefined && atMs === Infinity) {
+      const read = log === undefined ? {} : await logOf(api, request);
+      const cluster = new RecordView(record, knows, systemClock.nowMs());
+      const { lines, mistake } = await inspectContainer(api.client, cluster, object as Pod, request, read.log ?? []);
+      const marked = mistake?.field === undefined ? {} : fieldLines(record, { ...request, field: mistake.field }, atMs);
+      await add({ ...read, ...(read.log && { log: excerptOfLog(lines, logLines) }), ...marked, mistake });
+    }
     if (wantsNode && object !== undefined) await add(await nodeVerdicts(record, object as Pod, atMs));
   };

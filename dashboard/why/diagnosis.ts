@@ -1,23 +1,25 @@
 import pLimit from 'p-limit';
 import { matcherOfSet } from '../../api/meta/labels.ts';
-import type { Service } from '../../api/types/core-v1.ts';
+import type { Pod, Service } from '../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../base/timeout.ts';
 import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { unknownId } from '../model/causes/cause.ts';
 import type { Cause, EventNote } from '../model/causes/cause.ts';
-import { logHint } from '../model/causes/log-hint.ts';
-import { fieldInTemplate } from '../model/evidence.ts';
+import { fieldInTemplate, withMistake } from '../model/evidence.ts';
+import { excerptOfLog, readLinesMax } from '../model/mistakes/log-excerpt.ts';
 import type { ObjectLink } from '../model/object.ts';
 import { isFault } from '../model/problems.ts';
 import type { Problem } from '../model/problems.ts';
+import { inspectContainer } from '../proxy/inspect-container.ts';
 import { ProblemFinder } from '../proxy/problem-finder.ts';
 import type { ClusterRecord } from '../proxy/record/cluster-record.ts';
 import { podsBelow } from '../proxy/record/pods-below.ts';
+import { RecordView } from '../proxy/record/record-view.ts';
 import type { Reading } from './read-cluster.ts';
 
 const logLinesMax = 10;
-const logBytesMax = 65_536;
+const logBytesMax = 262_144;
 const logsAtOnceMax = 4;
 /** The log of a node that does not answer must not hold up the report. */
 const logTimeoutMs = 5000;
@@ -72,11 +74,12 @@ export async function lastLines(
   client: KubeClient,
   pod: ObjectLink,
   { container, previous }: NonNullable<Cause['log']>,
+  count = logLinesMax,
 ): Promise<string[]> {
   const query = new URLSearchParams({
     container,
     previous: String(previous),
-    tailLines: String(logLinesMax),
+    tailLines: String(count),
     limitBytes: String(logBytesMax),
   });
   const path = `${resourcePath(pods, pod.namespace, pod.name, 'log')}?${query.toString()}`;
@@ -90,10 +93,20 @@ function named(record: ClusterRecord, { kind, namespace, name, uid }: ObjectLink
   return { kind: record.objects.get(uid)?.kindName ?? kind, namespace, name };
 }
 
-async function findingOf(client: KubeClient, record: ClusterRecord, problem: Problem): Promise<Finding> {
-  const { subject, cause, since, broken } = problem;
+async function findingOf(
+  client: KubeClient,
+  { record, knows }: Omit<Reading, 'unread'>,
+  problem: Problem,
+  nowMs: number,
+): Promise<Finding> {
+  const { subject, since, broken } = problem;
   const [first = subject] = broken;
-  const lines = cause.log && (await lastLines(client, first, cause.log));
+  const { log } = problem.cause;
+  const cluster = new RecordView(record, knows, nowMs);
+  const pod = first.kind === 'pods' ? cluster.get<Pod>('pods', first.namespace, first.name) : undefined;
+  const read = log === undefined ? [] : await lastLines(client, first, log, readLinesMax);
+  const { lines = read, mistake } = pod ? await inspectContainer(client, cluster, pod, problem.cause, read) : {};
+  const cause = withMistake(problem.cause, mistake);
   const top = record.objects.get(subject.uid);
   const isOwn = first.uid === subject.uid;
   const field = isOwn
@@ -106,13 +119,13 @@ async function findingOf(client: KubeClient, record: ClusterRecord, problem: Pro
     severity: severities[cause.level],
     what: cause.what,
     why: cause.why,
-    advice: [cause.advice, logHint(lines ?? [])].join(' ').trim(),
+    advice: cause.advice,
     field,
     since,
-    isCauseKnown: cause.id !== unknownId,
+    isCauseKnown: cause.id !== unknownId && cause.isVague !== true,
     affected: broken.map((link) => named(record, link)),
     events: record.events.about(first.uid),
-    log: cause.log && lines && { pod: first.name, container: cause.log.container, lines },
+    log: log && { pod: first.name, container: log.container, lines: excerptOfLog(lines, logLinesMax) },
   };
 }
 
@@ -143,7 +156,9 @@ export async function diagnose(
   const here = [...more, ...problems];
   const chosen =
     uid === undefined ? here : here.filter(({ broken }) => broken.some((link) => concerns(record, uid, link)));
-  const findings = await pLimit(logsAtOnceMax).map(chosen, (problem) => findingOf(client, record, problem));
+  const findings = await pLimit(logsAtOnceMax).map(chosen, (problem) =>
+    findingOf(client, { record, knows }, problem, nowMs),
+  );
   return {
     problems: findings.filter(({ severity }) => severity !== 'note'),
     notes: findings.filter(({ severity }) => severity === 'note'),

@@ -54,7 +54,7 @@ export function findingText(finding: Finding, nowMs: number, paint = (line: stri
     ...facts.flatMap(([label, text]) =>
       text ? `${`${label}:`.padEnd(9)}${clean(text.replaceAll(/\s*\n\s*/g, ' '))}` : [],
     ),
-    ...section('Events', isCauseKnown ? [] : eventLines(events, nowMs)),
+    ...section('Events', isCauseKnown || log?.lines.length ? [] : eventLines(events, nowMs)),
     ...section(`Log of ${log?.pod}/${log?.container}`, log?.lines ?? []),
   ];
   const head = paint(clean(`${marks[severity]} ${pathOf(finding)} ${what}`));

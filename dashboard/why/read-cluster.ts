@@ -13,8 +13,8 @@ import type { Knows } from '../proxy/record/record-view.ts';
 
 const pageItems = 500;
 const listsAtOnceMax = 8;
-/** Causes need only their names and finalizers, so their contents stay in the cluster. */
-const namesOnly = new Set(['secrets', 'configmaps', 'controllerrevisions.apps']);
+/** Causes need only their names and finalizers. Only the Secrets of a failing container are read whole, with its log. */
+const namesOnly = new Set(['secrets', 'controllerrevisions.apps']);
 
 /** A cluster, read once. */
 export interface Reading {

@@ -15,6 +15,10 @@ export interface Cause {
   readonly field?: string;
   /** the container whose last lines tell more */
   readonly log?: { readonly container: string; readonly previous: boolean };
+  /** it only says that a program has failed; its log and its settings may say why */
+  readonly isVague?: boolean;
+  /** RFC 3339; when it began, if the object's conditions do not tell */
+  readonly since?: string;
   /** a pod that waits for a node: each node's reason tells more */
   readonly wantsNode?: boolean;
   /** Marks a symptom. The object joins the problem of an object that it owns, or of one of these uids, if there is one. */

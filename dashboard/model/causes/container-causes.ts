@@ -25,6 +25,8 @@ const startMsMax = 60_000;
 /** A restarted container counts as crashing until it has lived twice as long as before, or this long. */
 const stableMs = 120_000;
 const crashMsMax = 600_000;
+/** The kubelet's pause before a restart doubles from 10 s to this. */
+const pauseMsMax = 300_000;
 
 /** Fields are paths in the container. */
 const startRules: readonly Rule[] = [
@@ -121,7 +123,24 @@ function hookCause({ container, path }: PodContainer, why: string): Cause {
   });
 }
 
-function exitCause(own: PodContainer): Cause {
+/**
+ * Returns when a container began to crash. A status keeps only the last run, and conditions change with each one. So this is the pod's
+ * start if the restarts can fill the time since then, and otherwise an estimate from their pauses.
+ */
+function crashingSince({ pod, status }: PodContainer): string | undefined {
+  const { startedAt, finishedAt } = status.state?.terminated ?? status.lastState?.terminated ?? {};
+  const livedMs = Date.parse(startedAt ?? '') > 0 ? msBetween(startedAt, finishedAt) : 0;
+  if (!finishedAt || livedMs >= crashMsMax) return finishedAt ?? undefined;
+  const { restartCount } = status;
+  const start = pod.status?.startTime;
+  if (start && msBetween(start, finishedAt) <= (restartCount + 1) * (livedMs + pauseMsMax + startMsMax)) return start;
+  const pausesMs = Math.max(10_000 * (2 ** Math.min(restartCount, 5) - 1), (restartCount - 4) * pauseMsMax);
+  return new Date(Date.parse(finishedAt) - pausesMs).toISOString().replace(/\.\d+/, '');
+}
+
+const exitCause = (own: PodContainer): Cause => ({ ...lastExitCause(own), since: crashingSince(own) });
+
+function lastExitCause(own: PodContainer): Cause {
   const { pod, container, path, status, cluster } = own;
   const { exitCode = 0, reason = '', message = '' } = status.state?.terminated ?? status.lastState?.terminated ?? {};
   const { name } = container;
@@ -157,7 +176,10 @@ function exitCause(own: PodContainer): Cause {
   const verb = restartPolicyOf(container, pod.spec) === 'Never' ? 'has failed' : 'keeps crashing';
   const what = path.includes('init') ? `cannot start: its init container ${name} ${verb}` : verb;
   const why = [`${subject} ended.`, exitMeanings[exitCode], message.trim(), restarts.trim()].filter(Boolean).join(' ');
-  return bad(`${what} with exit code ${exitCode}`, why, 'Its last log lines usually name the reason.', { log });
+  return bad(`${what} with exit code ${exitCode}`, why, 'Its last log lines usually name the reason.', {
+    log,
+    isVague: true,
+  });
 }
 
 function runningCause(own: PodContainer): Cause | undefined {

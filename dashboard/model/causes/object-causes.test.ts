@@ -1,7 +1,6 @@
 import t from 'tap';
 import { ago, eventOf, objectOf, ownedBy, problemsIn } from '../../testing/problems-in.ts';
 import type { AnyObject } from '../object.ts';
-import { logHint } from './log-hint.ts';
 
 const condition = (type: string, status: string, more = {}) => ({ conditions: [{ type, status, ...more }] });
 const labels = { app: 'web' };
@@ -201,11 +200,4 @@ void t.test('causeOf names what is wrong between objects, and nothing else', asy
       name,
     );
   }
-});
-
-void t.test('logHint explains the last line that names a common failure', (t) => {
-  const denied = 'pods is forbidden: User "system:serviceaccount:shop:web" cannot list resource "pods"';
-  t.match(logHint(['connection refused', denied, 'bye']), /The ServiceAccount web may not list pods\./);
-  t.equal(logHint(['listening on 8080']), undefined);
-  t.end();
 });

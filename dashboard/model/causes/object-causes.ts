@@ -15,6 +15,7 @@ import { podCause } from './pod-causes.ts';
 import { gatewayCause, ingressCause } from './route-causes.ts';
 import { autoscalerCause, budgetCause } from './scaling-causes.ts';
 import { serviceCause } from './service-causes.ts';
+import { podSizeCause, sizeCause } from './size-causes.ts';
 import { claimCause, waitsForPod } from './volume-causes.ts';
 import { workloadCause } from './workload-causes.ts';
 
@@ -24,7 +25,9 @@ const readyMsMax = 300_000;
 /** By group and kind. Each function takes the type of its kind. */
 const checks: Readonly<Record<string, (object: never, cluster: ClusterView) => Cause | undefined>> = {
   '/Node': nodeCause,
-  '/PersistentVolumeClaim': claimCause,
+  '/PersistentVolumeClaim': (claim: PersistentVolumeClaim, cluster) =>
+    claimCause(claim, cluster) ??
+    sizeCause('storage request', claim.spec?.resources?.requests?.['storage'], 'spec.resources.requests.storage'),
   '/Pod': podCause,
   '/ReplicationController': workloadCause,
   '/Service': serviceCause,
@@ -55,6 +58,7 @@ const typeOf = (object: AnyObject): string => `${groupOf(object)}/${object.kind}
 export function needsCheck(object: AnyObject): boolean {
   if (briefOf(object).level !== 'good') return true;
   if (typeOf(object) !== '/Pod') return typeOf(object) in checks;
+  if (podSizeCause((object as Pod).spec) !== undefined) return true;
   const { containerStatuses = [], initContainerStatuses = [] } = (object as Pod).status ?? {};
   return [...containerStatuses, ...initContainerStatuses].some(({ restartCount }) => restartCount > 0);
 }

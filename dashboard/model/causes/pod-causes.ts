@@ -9,6 +9,7 @@ import type { ClusterView } from './cluster-view.ts';
 import { containerCause } from './container-causes.ts';
 import { simulationCause } from './image-causes.ts';
 import { schedulingCause } from './scheduling-causes.ts';
+import { podSizeCause } from './size-causes.ts';
 import { containersIn, requiredBy } from './spec-references.ts';
 import { mountCause, podClaimCause } from './volume-causes.ts';
 
@@ -172,8 +173,17 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   return containersCause(pod, cluster) ?? runningCause(pod, cluster) ?? simulationCause(pod, cluster);
 }
 
+/** A size without its unit explains a lack of memory or disk. A runtime may also ignore it, and then the pod runs. */
+function withSizeCause(cause: Cause | undefined, { spec, status }: Pod): Cause | undefined {
+  const size = status?.phase === 'Succeeded' ? undefined : podSizeCause(spec);
+  if (size === undefined || cause?.level !== 'bad') return cause?.level === 'wait' ? cause : (size ?? cause);
+  const isEffect =
+    /memory|disk|sandbox|code 137|create its container/.test(cause.what) && !size.field?.includes('requests');
+  return isEffect ? { ...size, level: 'bad', why: `${size.why} The pod ${cause.what}.`, since: cause.since } : cause;
+}
+
 /** Returns why a pod does not work; undefined if it does, or if the cause is unknown. */
 export function podCause(pod: Pod, cluster: ClusterView): Cause | undefined {
-  const cause = currentCause(pod, cluster);
+  const cause = withSizeCause(currentCause(pod, cluster), pod);
   return cause && withOutdatedAdvice(cause, pod, cluster);
 }

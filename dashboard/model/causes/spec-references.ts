@@ -8,14 +8,14 @@ export const containersIn = (spec: PodSpec | undefined): (readonly [Container, s
   );
 
 /** Returns the objects without which a pod cannot start. Fields are paths in the pod. */
-export function requiredBy(spec: PodSpec | undefined, namespace: string): Reference[] {
+export function requiredBy(spec: PodSpec | undefined, namespace: string, withOptional = false): Reference[] {
   const found: Reference[] = [];
   const add = (
     kind: Reference['kind'],
     field: string,
     { name, optional }: { name?: string; optional?: boolean } = {},
   ) => {
-    if (name && optional !== true) found.push({ kind, namespace, name, field });
+    if (name && (withOptional || optional !== true)) found.push({ kind, namespace, name, field });
   };
   for (const [{ env = [], envFrom = [] }, path] of containersIn(spec)) {
     for (const [i, { configMapRef, secretRef }] of envFrom.entries()) {

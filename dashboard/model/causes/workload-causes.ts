@@ -8,7 +8,9 @@ import type { Cause, Rule } from './cause.ts';
 import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
 import type { ClusterView, Reference, WithMetadata } from './cluster-view.ts';
 import { selectionCause, taintCause } from './scheduling-causes.ts';
+import { podSizeCause } from './size-causes.ts';
 import { containersIn, requiredBy, servicesIn, settingsOf } from './spec-references.ts';
+import { podSubPathCause } from './sub-path-causes.ts';
 
 /** Rollouts do not replace one pod this often. */
 const replacementsMax = 10;
@@ -121,6 +123,8 @@ export function templateCause(
     missingCause('cannot start its next pod', each, cluster),
   );
   if (missing !== undefined) return { ...missing, level: 'wait', field: `${path}.${missing.field}`, follows: [] };
+  const slip = podSizeCause(spec) ?? podSubPathCause(spec, namespace, cluster);
+  if (slip !== undefined) return { ...slip, field: `${path}.${slip.field}`, follows: [] };
   const callee = firstCause(containersIn(spec), ([container, field]) =>
     firstCause(servicesIn(settingsOf(container)), (each) =>
       missingCause('names an address that does not resolve', { ...each, field: `${path}.${field}` }, cluster),

@@ -1,5 +1,5 @@
-import { logHint } from '../../model/causes/log-hint.ts';
 import type { Evidence, NodeVerdict } from '../../model/evidence.ts';
+import { withMistake } from '../../model/evidence.ts';
 import type { Problem } from '../../model/problems.ts';
 import { kindNamed } from '../kinds.ts';
 import { moment, objectHref } from '../route.ts';
@@ -55,13 +55,12 @@ export function EvidenceOf({ problem }: { problem: Problem }) {
   const { field, log, wantsNode } = cause;
   const request = { of, root: subject, field, log, wantsNode, at: moment.value };
   const { value } = useTopic('evidence', request, `${of.uid} ${cause.id} ${moment.value}`);
-  const { excerpt = [], excerptOf: place = of, events = [], nodes } = value.value ?? {};
+  const { excerpt = [], excerptOf: place = of, events = [], nodes, mistake } = value.value ?? {};
+  const { why, advice } = withMistake(cause, mistake);
   return (
     <div class="evidence">
-      <p class="why">{cause.why}</p>
-      <p class="advice">
-        {cause.advice} {logHint(value.value?.log ?? [])}
-      </p>
+      <p class="why">{why}</p>
+      <p class="advice">{advice}</p>
       {excerpt.length > 0 && (
         <section>
           <h3>

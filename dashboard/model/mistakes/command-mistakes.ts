@@ -1,0 +1,97 @@
+import { says, variablesOf, wordsOf } from './suspect.ts';
+import type { Mistake, Suspect } from './suspect.ts';
+
+const shell = /(^|\/)(ba|a|da|z|k)?sh$/;
+const withShell = 'command: ["sh", "-c", "THE WHOLE LINE"]';
+
+/** Returns mistakes in the way that a command line is split into items. */
+export function splitMistakes(suspect: Suspect): Mistake[] {
+  const { container, path } = suspect;
+  const words = wordsOf(container);
+  const [program = '', flag = '', script = '', next] = words;
+  const field = `${path}.${container.args?.length ? 'args' : 'command'}`;
+  if (/\s/.test(program) && says(suspect, /executable file.*not found|no such file/i) && container.command?.length) {
+    const advice = `Make each argument an item of its own, or use ${withShell}.`;
+    return [
+      { why: 'The first item of command holds the program and its arguments.', advice, field: `${path}.command` },
+    ];
+  }
+  if (shell.test(program)) {
+    if (/^-\w*c$/.test(flag) && /^[\w./-]+$/.test(script) && next !== undefined) {
+      const why = `The shell runs only the item after ${flag}, which is "${script}", without the later ones.`;
+      return [{ why, advice: `Put the whole line into one item: ${withShell}.`, field }];
+    }
+    if (!/^[^-].*\s/.test(flag) || !says(suspect, /can(no|')t open|no such file/i)) return [];
+    return [
+      { why: 'The shell takes the command line for the name of a file.', advice: `Add -c: ${withShell}.`, field },
+    ];
+  }
+  const joined = words.find((word) => /^--?[\w.-]+ \S/.test(word) && says(suspect, word.replace(/^-+/, '')));
+  if (joined !== undefined) {
+    const why = `"${joined}" is one item, so the program gets it as one argument.`;
+    return [{ why, advice: 'Make the option and its value two items, or join them with =.', field }];
+  }
+  const operator = words.find((word) => /^(\|\|?|&&|2?>>?|2>&1|<)$/.test(word));
+  if (operator === undefined || words.some((word) => shell.test(word))) return [];
+  const why = `No shell reads the command, so the program gets ${operator} as an argument.`;
+  return [{ why, advice: `Use ${withShell}.`, field }];
+}
+
+/** Returns the references to variables that reach the program as they are written. */
+export function referenceMistakes(suspect: Suspect): Mistake[] {
+  const { container, path } = suspect;
+  const variables = variablesOf(suspect);
+  const words = wordsOf(container);
+  const field = `${path}.${container.args?.length ? 'args' : 'command'}`;
+  const hasShell = words.some((word) => shell.test(word));
+  const texts = [
+    ...variables.filter(({ from }) => !from).map((each) => ({ ...each, at: variables.indexOf(each) })),
+    ...words.map((value) => ({ name: '', value, field, at: variables.length })),
+  ];
+  return texts.flatMap(({ name: holder, value = '', field, at }) =>
+    [...value.matchAll(/(?<!\$)\$(?:\((\w+)\)|\{(\w+)\}|([A-Z_][A-Z\d_]+))/g)].flatMap(
+      ([text, own, ...others]): Mistake | [] => {
+        const name = own ?? others.find(Boolean) ?? '';
+        const index = variables.findIndex((each) => each.name === name);
+        const place = holder === '' ? 'the command' : `the variable ${holder}`;
+        const isShown = says(suspect, text);
+        if (name === holder && index === at) {
+          const why = `The variable ${name} refers to itself, but ${text} does not get the value that the image has.`;
+          return { why, advice: 'Write the whole value.', field };
+        }
+        if (own === undefined) {
+          const isPlain = holder !== '' || (!hasShell && !/\s/.test(value));
+          // the log may quote a script, which reads its own variables
+          if (!isPlain || !(isShown || index >= 0)) return [];
+          const advice = `Write $(${name}), and define ${name} ${holder ? 'above it ' : ''}in env.`;
+          return { why: `${text} in ${place} is not replaced, because no shell reads it.`, advice, field };
+        }
+        if (index >= at) {
+          const why = `${text} in ${place} is not replaced, because ${name} is not defined before it.`;
+          return { why, advice: `Move ${name} above ${holder} in env.`, field };
+        }
+        if (index >= 0 || !(isShown || (name === name.toUpperCase() && says(suspect, `${name}: `)))) return [];
+        const why = `${text} in ${place} is not replaced, because the pod defines no variable ${name}.`;
+        return {
+          why,
+          advice: `Define ${name} in env or envFrom, or correct its name. Variables of the image do not count.`,
+          field,
+        };
+      },
+    ),
+  );
+}
+
+/** Returns why a container that should keep running ends without an error. */
+export function endMistakes({ pod, container, path }: Suspect): Mistake[] {
+  const status = pod.status?.containerStatuses?.find(({ name }) => name === container.name);
+  if ((status?.state?.terminated ?? status?.lastState?.terminated)?.exitCode !== 0) return [];
+  const line = wordsOf(container).join(' ').trim();
+  const field = `${path}.command`;
+  if (shell.test(line))
+    return [{ why: 'A shell without input ends at once.', advice: 'Run a server, or `sleep infinity`.', field }];
+  const isDetached = /[^&]&$|--daemon(ize)?\b|\bservice \S+ start$/.test(line) || /(^|[ /])nginx$/.test(line);
+  if (!isDetached) return [];
+  const why = 'The command starts the program in the background, and the container ends with the command.';
+  return [{ why, advice: 'Run the program in the foreground.', field }];
+}

@@ -1,0 +1,97 @@
+import { closest } from '../../../base/suggest.ts';
+import { subPathCause } from '../causes/sub-path-causes.ts';
+import { mountedFilesOf, mountsOf, originOf, says, wordsOf } from './suspect.ts';
+import type { Mistake, Suspect } from './suspect.ts';
+
+const absence = /no such file|ENOENT|not found|not exist|(cannot|can't|could not|unable to) (find|open|access)/i;
+const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+
+/** Returns mistakes in mounted scripts that the command or the log names. */
+export function scriptMistakes(suspect: Suspect): Mistake[] {
+  const words = wordsOf(suspect.container);
+  const isShell = /(^|\/)(ba|a|da|z|k)?sh$/.test(words[0] ?? '');
+  return mountedFilesOf(suspect).flatMap((file): Mistake | [] => {
+    const { name, value = '', field } = file;
+    const isProgram = words[0] === name || says(suspect, `exec ${name}:`);
+    const isNamed = words.some((word) => word.includes(baseOf(name))) || says(suspect, name);
+    const isForShell = /\.(ba)?sh$|\.env$/.test(name) || /^#!.*sh\b/.test(value) || (isShell && words[1] === name);
+    const showsReturn = says(suspect, /\r.|\\r|\^M/);
+    const script = `The script ${name}${originOf(file)}`;
+    if (value.includes('\r\n') && (isProgram || (isForShell && (isNamed || showsReturn)) || (isNamed && showsReturn))) {
+      const advice = 'Save it with LF line endings (dos2unix, or eol=lf in .gitattributes), and apply it again.';
+      return { why: `${script} has Windows line endings (CRLF).`, advice, field };
+    }
+    if (!isProgram || value === '') return [];
+    if (!value.startsWith('#!') && says(suspect, /exec format error/i)) {
+      const advice = 'Make #!/bin/sh its first line, with no empty line, space or byte order mark before it.';
+      return { why: `${script} does not begin with #!.`, advice, field };
+    }
+    if (!says(suspect, `exec ${name}: no such file`)) return [];
+    const advice = 'Name one that the image has. Small images often have /bin/sh, but no bash.';
+    return { why: `${script} exists, but the image lacks the interpreter that its first line names.`, advice, field };
+  });
+}
+
+export const subPathMistakes = (suspect: Suspect): Mistake[] =>
+  mountsOf(suspect).flatMap(({ mount, files, title, field }) =>
+    (files && subPathCause(mount, title, files.map(({ name }) => name), field)) ?? []).map(({ why, advice, field }) => ({ why, advice, field }));
+
+/** Returns the absolute paths in the lines that say that something is absent. */
+function absentPaths({ lines, container }: Suspect): string[] {
+  const paths = lines
+    .filter((line) => absence.test(line))
+    // `/run.sh: line 3: jq: not found` names a script that exists
+    .map((line) => line.replaceAll(/\S+:( line)? ?\d+\b/g, ''))
+    .flatMap((line) => line.match(/(?<![\w:/.])\.?\/[\w./@+-]*\w/g) ?? []);
+  return paths.map((path) => (path.startsWith('.') ? (container.workingDir ?? '.') + path.slice(1) : path));
+}
+
+/** Returns mistakes of mounts at or above a path that the log names. */
+export function mountMistakes(suspect: Suspect): Mistake[] {
+  const absent = absentPaths(suspect);
+  const isInInner = (path: string, outer: string): boolean =>
+    mountsOf(suspect).some(({ mount: { mountPath } }) => mountPath.length > outer.length && `${path}/`.startsWith(`${mountPath}/`));
+  return mountsOf(suspect).flatMap(({ mount: { mountPath, subPath }, files, title, field, volume }): Mistake | [] => {
+    const names = files?.map(({ name }) => name);
+    const isFileName = /\w\.(?!d$)\w+$/.test(mountPath) || names?.includes(baseOf(mountPath));
+    if (!subPath && names && isFileName && says(suspect, /is a directory|EISDIR|not a directory/i)) {
+      const advice = `To mount one file, add subPath: ${closest(baseOf(mountPath), names) ?? names[0]}.`;
+      return { why: `${mountPath} is a folder with the files of ${title}, not a file.`, advice, field };
+    }
+    const isBelow = (line: string): boolean => line.includes(`${mountPath}/`);
+    if (names && suspect.lines.some((line) => /read-only file system/i.test(line) && isBelow(line))) {
+      const advice = 'Write elsewhere, or let an init container copy the files to an emptyDir.';
+      return { why: `The program writes to ${mountPath}, but ${title} is always mounted read-only.`, advice, field };
+    }
+    if (
+      volume?.persistentVolumeClaim &&
+      suspect.lines.some((line) => /permission denied/i.test(line) && line.includes(mountPath))
+    ) {
+      const advice = "Set the pod's securityContext.fsGroup, or runAsUser to the owner of the files.";
+      return { why: `The user of the container may not use ${title} at ${mountPath}.`, advice, field };
+    }
+    const path = absent.find((each) => each.startsWith(`${mountPath}/`) && !isInInner(each, mountPath));
+    const inside = path?.slice(mountPath.length + 1) ?? '';
+    if (path === undefined || names?.includes(inside)) return [];
+    const similar = names && closest(inside, names);
+    if (similar)
+      return { why: `${path} does not exist: ${title} has ${similar}.`, advice: 'Correct the path or the key.', field };
+    return {
+      why: `${path} is not in ${title}, which is mounted at ${mountPath} and hides the files that the image has there.`,
+      advice: 'Mount the volume in another folder, mount single files with subPath, or put the file into the volume.',
+      field: `${field}.mountPath`,
+    };
+  });
+}
+
+/** Returns a mistake if the program misses a file that is mounted elsewhere. */
+export function placeMistakes(suspect: Suspect): Mistake[] {
+  const files = mountedFilesOf(suspect);
+  const absent = absentPaths(suspect).filter((path) => !files.some(({ name }) => name === path));
+  return absent.flatMap((path) => {
+    const file = files.find(({ name }) => baseOf(name) === baseOf(path));
+    if (file === undefined) return [];
+    const why = `The program looks for ${path}, but the file is mounted as ${file.name}.`;
+    return { why, advice: 'Correct mountPath, or the path that the program uses.', field: `${file.field}.mountPath` };
+  });
+}

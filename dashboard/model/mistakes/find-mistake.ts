@@ -1,0 +1,38 @@
+import { plainText } from '../log-colors.ts';
+import { connectionMistakes, hostMistakes } from './address-mistakes.ts';
+import { endMistakes, referenceMistakes, splitMistakes } from './command-mistakes.ts';
+import { mountMistakes, placeMistakes, scriptMistakes, subPathMistakes } from './file-mistakes.ts';
+import { isStackFrame } from './log-excerpt.ts';
+import { logMistakes } from './log-mistakes.ts';
+import type { Mistake, Suspect } from './suspect.ts';
+import { absenceMistakes, linkMistakes, valueMistakes } from './variable-mistakes.ts';
+
+/** Older lines are rarely about the failure. */
+const linesMax = 30;
+const lineMax = 1000;
+
+/** The most certain first. */
+const checks = [
+  scriptMistakes,
+  subPathMistakes,
+  linkMistakes,
+  splitMistakes,
+  placeMistakes,
+  mountMistakes,
+  absenceMistakes,
+  hostMistakes,
+  connectionMistakes,
+  referenceMistakes,
+  endMistakes,
+];
+
+/** Returns the mistake that best explains why a container fails. A value that only looks wrong comes with what the log says. */
+export function findMistake(whole: Suspect, hasStarted: boolean): Mistake | undefined {
+  const lines = whole.lines.filter((line) => !isStackFrame(line)).slice(-linesMax);
+  const suspect = { ...whole, lines: lines.map((line) => plainText(line.slice(0, lineMax))) };
+  const [certain] = checks.flatMap((check) => check(suspect));
+  if (certain !== undefined || !hasStarted) return certain;
+  const [[value], [logged]] = [valueMistakes(suspect), logMistakes(suspect)];
+  if (value === undefined || logged === undefined) return value ?? logged;
+  return { ...value, why: `${value.why} ${logged.why}`, advice: `${value.advice} Otherwise: ${logged.advice}` };
+}

@@ -1,0 +1,13 @@
+/** The reason of a crash often stands above a long stack trace. */
+export const readLinesMax = 200;
+
+const errorLine = /^\S*(Error|Exception)\b|^(Caused by|Exception in|panic|fatal error)\b|\b(FATAL|ERROR|emerg)\b/;
+
+export const isStackFrame = (line: string): boolean => /^\s+(at |File "|from |\.\.\. \d+ )|^\t\//.test(line);
+
+/** Returns the last lines of a log, at most `count`. If the last error is above them, they begin with it. */
+export function excerptOfLog(lines: readonly string[], count: number): readonly string[] {
+  const at = lines.findLastIndex((line) => errorLine.test(line));
+  if (at < 0 || at >= lines.length - count) return lines.slice(-count);
+  return [...lines.slice(at, at + 3), '…', ...lines.slice(4 - count)];
+}

@@ -1,0 +1,123 @@
+import type { Container, Pod, Volume, VolumeMount } from '../../../api/types/core-v1.ts';
+import type { ClusterView } from '../causes/cluster-view.ts';
+
+/** A ConfigMap or Secret with its decoded values. */
+export interface Source {
+  readonly kind: 'ConfigMap' | 'Secret';
+  readonly name: string;
+  readonly values: ReadonlyMap<string, string>;
+}
+
+/** A container that fails, and all that may tell why. It holds values of Secrets, so it never goes to the page. */
+export interface Suspect {
+  readonly pod: Pod;
+  readonly container: Container;
+  /** `spec.containers.0` */
+  readonly path: string;
+  /** the end of its log, and the runtime's message; without values of Secrets */
+  readonly lines: readonly string[];
+  /** those that could be read */
+  readonly sources: readonly Source[];
+  readonly cluster: ClusterView;
+}
+
+/** A mistake that explains why a container fails. Its texts never hold a Secret's value. */
+export interface Mistake {
+  readonly why: string;
+  readonly advice: string;
+  /** a path in the pod */
+  readonly field?: string;
+}
+
+/** A variable or a mounted file. */
+export interface Setting {
+  /** of the variable, or the file's path */
+  readonly name: string;
+  /** undefined if it is not known */
+  readonly value: string | undefined;
+  readonly field: string;
+  readonly from?: { readonly source: Source; readonly key: string };
+}
+
+const sourceOf = ({ sources }: Suspect, kind: Source['kind'], name: string | undefined): Source | undefined =>
+  sources.find((source) => source.kind === kind && source.name === name);
+
+const settingIn = (source: Source | undefined, key: string, name: string, field: string): Setting => ({
+  name,
+  field,
+  value: source?.values.get(key),
+  from: source && { source, key },
+});
+
+/** ` (key password of the Secret db)`, or nothing */
+export const originOf = ({ from }: Setting): string =>
+  from === undefined ? '' : ` (key ${from.key} of the ${from.source.kind} ${from.source.name})`;
+
+/** Returns the variables that the pod sets. Of two with one name, the later one counts. */
+export function variablesOf(suspect: Suspect): Setting[] {
+  const { container, path } = suspect;
+  const taken = (container.envFrom ?? []).flatMap(({ configMapRef, secretRef, prefix = '' }, i) => {
+    const source = sourceOf(suspect, secretRef ? 'Secret' : 'ConfigMap', (secretRef ?? configMapRef)?.name);
+    return [...(source?.values.keys() ?? [])].map((key) =>
+      settingIn(source, key, prefix + key, `${path}.envFrom.${i}`),
+    );
+  });
+  const own = (container.env ?? []).map(({ name, value = '', valueFrom }, i): Setting => {
+    const field = `${path}.env.${i}`;
+    if (valueFrom === undefined) return { name, value, field };
+    const ref = valueFrom.secretKeyRef ?? valueFrom.configMapKeyRef;
+    const source = sourceOf(suspect, valueFrom.secretKeyRef ? 'Secret' : 'ConfigMap', ref?.name);
+    return settingIn(source, ref?.key ?? '', name, field);
+  });
+  return [...new Map([...taken, ...own].map((each) => [each.name, each])).values()];
+}
+
+export interface Mount {
+  readonly mount: VolumeMount;
+  readonly field: string;
+  /** `the ConfigMap settings`, or `the volume data` */
+  readonly title: string;
+  /** by their paths in the volume; undefined unless all of them are known */
+  readonly files: readonly Setting[] | undefined;
+  readonly volume: Volume | undefined;
+}
+
+function filesOf(suspect: Suspect, volume: Volume | undefined, field: string): Setting[] | undefined {
+  const { configMap, secret, projected } = volume ?? {};
+  const parts = projected?.sources ?? [{ configMap, secret: secret && { ...secret, name: secret.secretName } }];
+  const lists = parts.map((part) => {
+    const ref = part.secret ?? part.configMap;
+    const source = sourceOf(suspect, part.secret ? 'Secret' : 'ConfigMap', ref?.name);
+    const items = ref?.items?.length
+      ? ref.items
+      : [...(source?.values.keys() ?? [])].map((key) => ({ key, path: key }));
+    return source && items.map(({ key, path }) => settingIn(source, key, path, field));
+  });
+  return lists.every((list) => list !== undefined) ? lists.flat() : undefined;
+}
+
+export const mountsOf = (suspect: Suspect): Mount[] =>
+  (suspect.container.volumeMounts ?? []).map((mount, i) => {
+    const field = `${suspect.path}.volumeMounts.${i}`;
+    const volume = suspect.pod.spec?.volumes?.find(({ name }) => name === mount.name);
+    const title = volume?.configMap
+      ? `the ConfigMap ${volume.configMap.name}`
+      : volume?.secret
+        ? `the Secret ${volume.secret.secretName}`
+        : `the volume ${mount.name}`;
+    const mountPath = mount.mountPath.replace(/\/$/, '');
+    return { mount: { ...mount, mountPath }, field, title, volume, files: filesOf(suspect, volume, field) };
+  });
+
+/** Returns the files of ConfigMaps and Secrets, by their paths in the container. */
+export const mountedFilesOf = (suspect: Suspect): Setting[] =>
+  mountsOf(suspect).flatMap(({ mount: { mountPath, subPath }, files = [] }) =>
+    subPath
+      ? files.filter(({ name }) => name === subPath).map((file) => ({ ...file, name: mountPath }))
+      : files.map((file) => ({ ...file, name: `${mountPath}/${file.name}` })),
+  );
+
+export const wordsOf = ({ command = [], args = [] }: Container): string[] => [...command, ...args];
+
+export const says = ({ lines }: Suspect, text: string | RegExp): boolean =>
+  lines.some((line) => (typeof text === 'string' ? line.includes(text) : text.test(line)));

@@ -1,0 +1,97 @@
+import type { Service } from '../../../api/types/core-v1.ts';
+import { closest } from '../../../base/suggest.ts';
+import { kindIds, namespaceOf } from '../causes/cluster-view.ts';
+import { mountedFilesOf, originOf, says, variablesOf } from './suspect.ts';
+import type { Mistake, Suspect } from './suspect.ts';
+
+/** Returns a mistake if the log shows a variable that Kubernetes sets for a Service, such as `SHOP_PORT=tcp://10.96.0.7:80`. */
+export function linkMistakes(suspect: Suspect): Mistake[] {
+  const { pod, cluster } = suspect;
+  if (pod.spec?.enableServiceLinks === false || !says(suspect, /(tcp|udp):\/\/|_PORT\b/)) return [];
+  const own = new Set(variablesOf(suspect).map(({ name }) => name));
+  return cluster.links(kindIds.Service, namespaceOf(pod)).flatMap(({ namespace, name }) => {
+    const { clusterIP, ports: [first] = [] } = cluster.get<Service>(kindIds.Service, namespace, name)?.spec ?? {};
+    const variable = `${name.toUpperCase().replaceAll('-', '_')}_PORT`;
+    const value = `${(first?.protocol ?? 'TCP').toLowerCase()}://${clusterIP}:${first?.port}`;
+    const isShown = suspect.lines.some(
+      (line) =>
+        (line.includes(value) && !/connect|dial/i.test(line)) ||
+        (new RegExp(`\\b${variable}\\b`).test(line) && /invalid|pars|number|integer|NaN/i.test(line)),
+    );
+    if (!isShown || own.has(variable) || !clusterIP || clusterIP === 'None') return [];
+    return {
+      why: `Kubernetes sets ${variable}=${value} for the Service ${name}, and the program reads it as its own setting.`,
+      advice: `Set enableServiceLinks: false in the pod's spec, or set ${variable} in env.`,
+      field: 'spec.enableServiceLinks',
+    };
+  });
+}
+
+const variable = String.raw`["'\x60$]?\b([A-Z][A-Z\d]*(?:_[A-Z\d]+)+|(?!ERROR|FATAL|WARN|INFO)[A-Z]{4,})\b["'\x60]?`;
+const absences = [
+  String.raw`${variable}:? (?:env\w* )?(?:var\w* )?(?:is |was )?(?:not (?:set|defined|specified|provided)|unset|undefined|missing|required|empty|must be (?:set|defined|provided)|parameter (?:null or )?not set|unbound variable)`,
+  String.raw`(?:[Mm]issing|[Uu]ndefined|[Uu]nset|KeyError|[Mm]ust (?:set|specify)|[Pp]lease set)(?: (?:required|env\w*|var\w*|the|config\w*|key))*:? ${variable}`,
+].map((text) => new RegExp(text));
+
+/** Returns the variables that the log calls missing. */
+export function absenceMistakes(suspect: Suspect): Mistake[] {
+  const variables = variablesOf(suspect);
+  const names = suspect.lines.filter((line) => !/warn|default|skip/i.test(line)).flatMap((line) => absences.flatMap((pattern) => pattern.exec(line)?.[1] ?? []));
+  return names.reverse().flatMap((name): Mistake | [] => {
+    const set = variables.find((each) => each.name === name);
+    if (set?.value === '')
+      return { why: `The variable ${name}${originOf(set)} is empty.`, advice: 'Give it a value.', field: set.field };
+    if (set !== undefined) return [];
+    const similar = closest(
+      name,
+      variables.map((each) => each.name),
+    );
+    return {
+      why: `The program needs the variable ${name}, which the pod does not set.${similar ? ` It sets ${similar}.` : ''}`,
+      advice: similar ? `Rename ${similar}, or add ${name} to env.` : `Add ${name} to env.`,
+      field: variables.find((each) => each.name === similar)?.field ?? `${suspect.path}.env`,
+    };
+  });
+}
+
+/** Random tokens are base64 too, but they do not decode to text. */
+function isEncodedText(value: string): boolean {
+  if (value.length < 8 || value.length % 4 !== 0 || !/^[A-Za-z\d+/]+={0,2}$/.test(value)) return false;
+  return /^[ -~\r\n]+$/.test(atob(value)) && btoa(atob(value)) === value;
+}
+
+/** Returns values that look wrong. The container may fail for another reason. */
+export function valueMistakes(suspect: Suspect): Mistake[] {
+  const variables = variablesOf(suspect);
+  const files = mountedFilesOf(suspect).filter(({ from }) => from?.source.kind === 'Secret');
+  return [...variables, ...files].flatMap((setting): Mistake | [] => {
+    const { name, value = '', from, field } = setting;
+    const isVariable = variables.includes(setting);
+    const isSecret = from?.source.kind === 'Secret';
+    const subject = `The ${isVariable ? 'variable' : 'file'} ${name}${originOf(setting)}`;
+    if (isSecret && isEncodedText(value.trim()) && !/b(ase)?64/i.test(name + from.key)) {
+      const advice = 'Encode a value in data only once. stringData and --from-literal take the plain value.';
+      return { why: `${subject} seems to be encoded with base64 twice.`, advice, field };
+    }
+    if (!isVariable) return [];
+    // texts of several lines, such as certificates, end with a newline by right
+    if (/^[^\r\n]+[\r\n]+$/.test(value) && !/^[{[]/.test(value)) {
+      const fix = isSecret
+        ? 'Encode the value with `echo -n`, or use stringData'
+        : 'Remove it (in YAML, write |- for |)';
+      const end = value.includes('\r') ? 'a Windows line ending' : 'a newline';
+      return {
+        why: `${subject} ends with ${end}, which the program gets as part of the value.`,
+        advice: `${fix}, and restart the pods.`,
+        field,
+      };
+    }
+    if (from === undefined || !/^("[^"\n]*"|'[^'\n]*'|\S+ +| +\S+)$/.test(value)) return [];
+    const advice = 'Remove them, and restart the pods. --from-env-file keeps them.';
+    return {
+      why: `${subject} has quotes or spaces around it, which the program gets as part of the value.`,
+      advice,
+      field,
+    };
+  });
+}

@@ -1,0 +1,78 @@
+import type { ConfigMap, Pod } from '../../api/types/core-v1.ts';
+import { timeoutSignal } from '../../base/timeout.ts';
+import { configMaps, resourcePath, secrets } from '../../client/resources.ts';
+import type { KubeClient } from '../../client/types.ts';
+import type { Cause } from '../model/causes/cause.ts';
+import { namespaceOf } from '../model/causes/cluster-view.ts';
+import type { ClusterView } from '../model/causes/cluster-view.ts';
+import { containersIn, requiredBy } from '../model/causes/spec-references.ts';
+import { findMistake } from '../model/mistakes/find-mistake.ts';
+import type { Mistake, Source } from '../model/mistakes/suspect.ts';
+
+const sourcesMax = 20;
+const timeoutMs = 5000;
+/** Shorter values are parts of too many words. */
+const hiddenLengthMin = 4;
+
+const decoded = (data: Readonly<Record<string, string>> = {}): [string, string][] =>
+  Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]);
+
+/** Returns none if the object is absent, or the user may not read it. */
+async function readSource(
+  client: KubeClient,
+  namespace: string,
+  kind: Source['kind'],
+  name: string,
+): Promise<Source[]> {
+  const path = resourcePath(kind === 'Secret' ? secrets : configMaps, namespace, name);
+  const object = await client.request<ConfigMap>('GET', path, undefined, timeoutSignal(timeoutMs)).catch(() => {});
+  if (object === undefined) return [];
+  const { data = {}, binaryData } = object;
+  const entries = kind === 'Secret' ? decoded(data) : [...Object.entries(data), ...decoded(binaryData)];
+  return [{ kind, name, values: new Map(entries) }];
+}
+
+function withoutSecrets(lines: readonly string[], sources: readonly Source[]): string[] {
+  const values = sources
+    .flatMap(({ kind, values }) => (kind === 'Secret' ? [...values.values()] : []))
+    .map((value) => value.trim())
+    .filter((value) => value.length >= hiddenLengthMin)
+    .sort((a, b) => b.length - a.length);
+  return lines.map((line) => values.reduce((text, value) => text.replaceAll(value, '(hidden)'), line));
+}
+
+/**
+ * Looks for the mistake behind a cause in the container's log, ConfigMaps and Secrets. Values of the Secrets do not leave this function:
+ * it returns the log without them.
+ */
+export async function inspectContainer(
+  client: KubeClient,
+  cluster: ClusterView,
+  pod: Pod,
+  { log, field = '' }: Pick<Cause, 'log' | 'field'>,
+  logged: readonly string[],
+): Promise<{ readonly lines: readonly string[]; readonly mistake?: Mistake }> {
+  const [container, path = ''] =
+    containersIn(pod.spec).find(([{ name }, at]) =>
+      log ? name === log.container : `${field}.`.startsWith(`${at}.`),
+    ) ?? [];
+  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+  const { state, lastState } = statuses.find(({ name }) => name === container?.name) ?? {};
+  const refusal = [state?.waiting, state?.terminated, lastState?.terminated].find((each) =>
+    /^(StartError|ContainerCannotRun|(Run|Create)ContainerError)$/.test(each?.reason ?? ''),
+  )?.message;
+  if (container === undefined || (log === undefined && refusal === undefined)) return { lines: logged };
+  const namespace = namespaceOf(pod);
+  const mounted = pod.spec?.volumes?.filter(({ name }) => container.volumeMounts?.some((each) => each.name === name));
+  const references = requiredBy({ containers: [container], volumes: mounted }, namespace, true);
+  const distinct = new Map(references.map((each) => [`${each.kind}/${each.name}`, each]));
+  const reads = [...distinct.values()]
+    .slice(0, sourcesMax)
+    .flatMap(({ kind, name }) =>
+      kind === 'Secret' || kind === 'ConfigMap' ? [readSource(client, namespace, kind, name)] : [],
+    );
+  const sources = (await Promise.all(reads)).flat();
+  const lines = withoutSecrets(logged, sources);
+  const said = log === undefined ? withoutSecrets([refusal ?? ''], sources) : lines;
+  return { lines, mistake: findMistake({ pod, container, path, lines: said, sources, cluster }, log !== undefined) };
+}
