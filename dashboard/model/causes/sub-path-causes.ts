@@ -7,7 +7,12 @@ import type { ClusterView } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
 /** Returns a cause if a mount's subPath is none of the volume's files. `title` is such as `the ConfigMap settings`. */
-export function subPathCause({ subPath, mountPath }: VolumeMount, title: string, files: readonly string[], field: string): Cause | undefined {
+export function subPathCause(
+  { subPath, mountPath }: VolumeMount,
+  title: string,
+  files: readonly string[],
+  field: string,
+): Cause | undefined {
   const wanted = subPath?.replaceAll(/^\.(\/|$)|\/$/g, '');
   if (!wanted || files.some((name) => `${name}/`.startsWith(`${wanted}/`))) return undefined;
   const similar = closest(wanted, files);
@@ -20,13 +25,19 @@ export function subPathCause({ subPath, mountPath }: VolumeMount, title: string,
 }
 
 /** Checks the mounts of ConfigMaps. Fields are paths in the pod. */
-export const podSubPathCause = (spec: PodSpec | undefined, namespace: string, cluster: ClusterView): Cause | undefined =>
+export const podSubPathCause = (
+  spec: PodSpec | undefined,
+  namespace: string,
+  cluster: ClusterView,
+): Cause | undefined =>
   firstCause(containersIn(spec), ([{ volumeMounts }, path]) =>
     firstCause(volumeMounts, (mount, i) => {
       const { name = '', items, optional } = spec?.volumes?.find((each) => each.name === mount.name)?.configMap ?? {};
       const found = mount.subPath && name && !optional && cluster.get<ConfigMap>(kindIds.ConfigMap, namespace, name);
       if (!found) return undefined;
-      const files = items?.length ? items.map((item) => item.path) : Object.keys({ ...found.data, ...found.binaryData });
+      const files = items?.length
+        ? items.map((item) => item.path)
+        : Object.keys({ ...found.data, ...found.binaryData });
       return subPathCause(mount, `the ConfigMap ${name}`, files, `${path}.volumeMounts.${i}`);
     }),
   );

@@ -33,8 +33,19 @@ export function scriptMistakes(suspect: Suspect): Mistake[] {
 }
 
 export const subPathMistakes = (suspect: Suspect): Mistake[] =>
-  mountsOf(suspect).flatMap(({ mount, files, title, field }) =>
-    (files && subPathCause(mount, title, files.map(({ name }) => name), field)) ?? []).map(({ why, advice, field }) => ({ why, advice, field }));
+  mountsOf(suspect)
+    .flatMap(
+      ({ mount, files, title, field }) =>
+        (files &&
+          subPathCause(
+            mount,
+            title,
+            files.map(({ name }) => name),
+            field,
+          )) ??
+        [],
+    )
+    .map(({ why, advice, field }) => ({ why, advice, field }));
 
 /** Returns the absolute paths in the lines that say that something is absent. */
 function absentPaths({ lines, container }: Suspect): string[] {
@@ -50,7 +61,9 @@ function absentPaths({ lines, container }: Suspect): string[] {
 export function mountMistakes(suspect: Suspect): Mistake[] {
   const absent = absentPaths(suspect);
   const isInInner = (path: string, outer: string): boolean =>
-    mountsOf(suspect).some(({ mount: { mountPath } }) => mountPath.length > outer.length && `${path}/`.startsWith(`${mountPath}/`));
+    mountsOf(suspect).some(
+      ({ mount: { mountPath } }) => mountPath.length > outer.length && `${path}/`.startsWith(`${mountPath}/`),
+    );
   return mountsOf(suspect).flatMap(({ mount: { mountPath, subPath }, files, title, field, volume }): Mistake | [] => {
     const names = files?.map(({ name }) => name);
     const isFileName = /\w\.(?!d$)\w+$/.test(mountPath) || names?.includes(baseOf(mountPath));

@@ -126,7 +126,7 @@ void t.test('diagnose blames no setting that is right', async (t) => {
     { ...config({ mountPath: '/c/a', subPath: 'a' }), objects: [] },
     secret('-----BEGIN KEY-----\nabc\n-----END KEY-----\n'),
     secret('password'),
-{ log: 'WARN LOG_LEVEL is not set' },
+    { log: 'WARN LOG_LEVEL is not set' },
     secret('9f86d081884c7d659a2feaa0c55ad015'),
     command('sh', '-c', 'echo $HOME $(date) | wc'),
     env({ HOST: 'db', URL: 'http://$(HOST)' }, ['$(URL)', '$$(X)']),
@@ -143,12 +143,21 @@ void t.test('diagnose blames no setting that is right', async (t) => {
 });
 
 void t.test('diagnose warns of a wrong subPath of a workload that runs', async (t) => {
-  for (const [subPath, wanted] of [['config.yml', ['gets an empty folder at /c']], ['config.yaml', []]] as const) {
+  for (const [subPath, wanted] of [
+    ['config.yml', ['gets an empty folder at /c']],
+    ['config.yaml', []],
+  ] as const) {
     const { container, spec, objects = [] } = config({ mountPath: '/c', subPath });
     const template = { spec: { ...spec, containers: [container] } };
-    const web = objectOf('apps/v1/Deployment', 'web', { spec: { template }, status: { readyReplicas: 1, updatedReplicas: 1 } });
+    const web = objectOf('apps/v1/Deployment', 'web', {
+      spec: { template },
+      status: { readyReplicas: 1, updatedReplicas: 1 },
+    });
     const findings = await findingsOf({ status: running, objects: [...objects, web] });
-    t.strictSame(findings.map(({ what }) => what), wanted);
+    t.strictSame(
+      findings.map(({ what }) => what),
+      wanted,
+    );
   }
 });
 

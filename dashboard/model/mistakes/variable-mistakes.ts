@@ -36,7 +36,9 @@ const absences = [
 /** Returns the variables that the log calls missing. */
 export function absenceMistakes(suspect: Suspect): Mistake[] {
   const variables = variablesOf(suspect);
-  const names = suspect.lines.filter((line) => !/warn|default|skip/i.test(line)).flatMap((line) => absences.flatMap((pattern) => pattern.exec(line)?.[1] ?? []));
+  const names = suspect.lines
+    .filter((line) => !/warn|default|skip/i.test(line))
+    .flatMap((line) => absences.flatMap((pattern) => pattern.exec(line)?.[1] ?? []));
   return names.reverse().flatMap((name): Mistake | [] => {
     const set = variables.find((each) => each.name === name);
     if (set?.value === '')
