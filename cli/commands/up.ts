@@ -112,7 +112,7 @@ async function prepare(options: UpOptions, place: FoundFolder, dataDir: string):
   const components = componentOptionsOf(config);
   if (components.flags) {
     const { checkClusterFlags } = await import('../components/cluster-flags.ts');
-    for (const note of checkClusterFlags(layoutOf(config), components)) print(note);
+    for (const note of await checkClusterFlags(layoutOf(config), components)) print(note);
   }
   const cluster = await Cluster.prepare(await onWantedPorts(config, options), print);
   noteOrigin(dataDir, origin);

@@ -47,6 +47,9 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
     const ingress = await ifFound(client.resource(ingresses).get(name, namespace));
     if (ingress === undefined && isIngress) throw new UserError(`there is no Ingress ${namespace}/${name}`);
     if (ingress === undefined) throw new UserError(await missingText(client, name, namespace));
+    const paths = (ingress.spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ path = '/' }) => path);
+    const hasRoot = ingress.spec?.defaultBackend !== undefined || paths.includes('/') || paths.length === 0;
+    if (!hasRoot) process.stderr.write(`kuorum: its rules answer only below ${[...new Set(paths)].join(', ')}\n`);
     // the plain name belongs to a Service, if there is one
     return { urls: [`http://${service === undefined ? '' : 'ingress.'}${name}.${namespace}.localhost:${namesPort}`] };
   }

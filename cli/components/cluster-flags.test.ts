@@ -4,7 +4,8 @@ import { silentLog } from '../../base/log.ts';
 import type { ComponentFlags } from '../../cluster/components/component-options.ts';
 import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
 import { layoutOf } from '../../cluster/layout/layout.ts';
-import { readClusterFlags } from './cluster-flags.ts';
+import { ensurePki } from '../../cluster/pki/cluster-pki.ts';
+import { checkClusterFlags, readClusterFlags } from './cluster-flags.ts';
 
 const read = (flags: ComponentFlags): object =>
   readClusterFlags(layoutOf(parseClusterConfig('', 'test')), { flags }, silentLog);
@@ -25,6 +26,24 @@ void t.test('the flags of a cluster change only what they name', (t) => {
   );
   t.strictSame(read({}), { loops: { controllerSettings: {} } });
   t.end();
+});
+
+void t.test('a flag of the API server leaves its way to the nodes alone', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'test'), dataDir: t.testdir() });
+  await ensurePki(layout, false);
+  const { apiServer } = readClusterFlags(layout, { flags: { 'kube-apiserver': { 'event-ttl': '5m' } } }, silentLog);
+  t.strictSame(Object.keys(apiServer ?? {}), ['authorizers', 'eventTtlSeconds']);
+});
+
+void t.test('wrong values are refused before the cluster has its files', async (t) => {
+  const check = (flags: ComponentFlags) => checkClusterFlags(layoutOf(parseClusterConfig('', 'test')), { flags });
+  await t.rejects(
+    check({ 'kube-controller-manager': { controllers: '*,-cronjobs' } }),
+    /"cronjobs" is not in the list/,
+  );
+  await t.rejects(check({ 'kube-apiserver': { 'enable-admission-plugins': 'AlwaysPullImage' } }), /AlwaysPullImage/);
+  await t.rejects(check({ 'kube-apiserver': { 'audit-policy-file': '/no.yaml', 'audit-log-path': '-' } }), /no\.yaml/);
+  t.strictSame(await check({ 'kube-apiserver': { 'service-account-issuer': 'https://a', 'event-ttl': '5m' } }), []);
 });
 
 void t.test('a cluster takes the file of its scheduler, except for what it sets itself', (t) => {

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
-import { UserError } from '../../base/user-error.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
 import type { ComponentOptions, ComponentSettings, Flags } from '../../cluster/components/component-options.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
 import { readSchedulerFile } from '../../cluster/layout/scheduler-configuration.ts';
@@ -69,8 +69,9 @@ function apiserverOptions(layout: Layout, options: ComponentOptions, log: Log): 
   const settings = apiserverFlagsOf(layout, options);
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
-  const changed = Object.entries(serverSettings(settings, log)).filter(
-    ([name, value]) => !isDeepStrictEqual(value, before[name]),
+  const changed = Object.entries(serverSettings(settings, log)).filter(([name, value]) =>
+    // two of these never compare equal, and the cluster's own reaches the nodes
+    name === 'egress' ? settings.given.has('egress-selector-config-file') : !isDeepStrictEqual(value, before[name]),
   );
   return Object.fromEntries(changed);
 }
@@ -98,9 +99,24 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
 }
 
 /** Refuses unknown flags and invalid values before the cluster has its files. Returns a text for each flag without an effect. */
-export function checkClusterFlags(layout: Layout, options: ComponentOptions): string[] {
-  readClusterFlags(layout, { flags: { ...options.flags, 'kube-apiserver': undefined } }, silentLog);
+export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {
+  const { loops } = readClusterFlags(layout, { flags: { ...options.flags, 'kube-apiserver': undefined } }, silentLog);
+  if (loops?.controllers) {
+    const { controllerNames } = await import('../../controllers/manager/controller-manager.ts');
+    const { chosenControllers } = await import('../../controllers/manager/controller-names.ts');
+    try {
+      chosenControllers(loops.controllers, controllerNames);
+    } catch (error) {
+      throw new UserError(`flags.kube-controller-manager: ${messageOf(error)}`, 1, { cause: error });
+    }
+  }
   const { notices } = apiserverFlagsOf(layout, options);
+  const own = wordsOf({ 'etcd-servers': 'http://127.0.0.1:2379', 'authorization-mode': 'Node,RBAC' });
+  // flags for tokens and kubelets complete the cluster's own, whose files may not exist yet
+  const users = wordsOf(options.flags?.['kube-apiserver'] ?? {}).filter(
+    (word) => !/^--(service-account|kubelet)-/.test(word),
+  );
+  serverSettings(readApiserverFlags([...own, ...users]));
   return notices.map(({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`);
 }
 

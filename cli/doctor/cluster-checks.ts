@@ -1,6 +1,7 @@
 import { checkDataVersion } from '../../store/etcd/machine/data-version.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { clusterStatus } from '../../cluster/status/cluster-status.ts';
+import { componentsOf } from '../../cluster/layout/layout.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
 import { portAdvice, takenPorts } from '../../cluster/processes/ports.ts';
 import { everyComponent, stateOf, stopReasonOf } from '../../cluster/processes/processes.ts';
@@ -87,19 +88,22 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const components = everyComponent(layout);
   const states = components.map((component) => stateOf(layout, component));
   const findings: Finding[] = [];
+  const running = states.filter(({ state }) => state === 'running').length;
   for (const { component, state } of states) {
     if (state === 'paused') findings.push(warning('processes', `${component} is paused`, `kuorum resume ${component}`));
     const reason = stopReasonOf(layout, component);
-    if (reason?.startsWith('ended by itself') !== true) continue;
-    findings.push(fault('processes', `${component} ${reason}`, `kuorum start ${component}`));
+    const start = `kuorum start ${component}`;
+    if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${component} ${reason}`, start));
+    else if (reason !== undefined && running > 0 && componentsOf(layout).includes(component)) {
+      findings.push(warning('processes', `${component} does not run: ${reason}`, start));
+    }
   }
-  if (states.some(({ state }) => state === 'running')) {
+  if (running > 0) {
     const { replicas } = await clusterStatus(layout);
     for (const { name, problems } of replicas)
       for (const problem of problems)
         findings.push(warning('processes', `${name}: ${problem}`, `kuorum logs ${name} --tail 50`));
   }
-  const running = states.filter(({ state }) => state === 'running').length;
   return findings.length > 0
     ? findings
     : [ok('processes', `${running} of ${components.length} are running, none has crashed`)];

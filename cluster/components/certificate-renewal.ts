@@ -27,6 +27,13 @@ async function renew({ dataDir }: Layout, log: Log): Promise<void> {
 
 /** Renews the certificates of a running cluster. Only the front does this, because there is one. */
 export function certificateRenewal(layout: Layout, log: Log, everyMs = periodMs): Part {
-  const cancel = systemClock.every(everyMs, () => void renew(layout, log));
-  return { name: 'renewal of the certificates', stop: () => Promise.resolve(cancel()) };
+  let renewing: Promise<void> | undefined;
+  const cancel = systemClock.every(everyMs, () => {
+    renewing ??= renew(layout, log).finally(() => (renewing = undefined));
+  });
+  const stop = async (): Promise<void> => {
+    cancel();
+    await renewing;
+  };
+  return { name: 'renewal of the certificates', stop };
 }

@@ -17,6 +17,11 @@ export interface NodeGroup extends NodeMarks {
 class GroupError extends Error {}
 
 const keys = ['nodes', 'labels', 'taints'];
+const examples: Readonly<Record<string, string>> = {
+  nodes: '[2, 4-6]',
+  labels: '[disk=ssd]',
+  taints: '[gpu=true:NoSchedule]',
+};
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 /** The nodes set these themselves. */
 const ownLabel = /^((beta\.)?kubernetes\.io\/(hostname|os|arch)|kuorum\.dev\/.*)$/;
@@ -28,7 +33,7 @@ function itemsOf(name: string, value: Written = []): string[] {
   if (name === 'labels' && isWrittenMap(value) && pairs.every(([, text]) => typeof text === 'string')) {
     return pairs.map(([key, text]) => `${key}=${text as string}`);
   }
-  throw new GroupError(`${name} must be a list of texts, not ${JSON.stringify(value)}`);
+  throw new GroupError(`${name} must be a list such as ${examples[name]}, not ${JSON.stringify(value)}`);
 }
 
 function rangeOf(item: string): [number, number] {

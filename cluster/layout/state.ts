@@ -144,11 +144,12 @@ export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void 
       ? []
       : [['network.podCidr', podCidr, wanted.network.podCidr] as const]),
   ];
-  for (const [key, is, wants] of fixed) {
-    if (is === wants) continue;
-    throw new UserError(
-      `the cluster in ${existing.dataDir} was created with ${key} ${String(is)}, which cannot change to ${String(wants)}. ` +
-        'Keep the old value, create another cluster with --data-dir, or delete this one with `kuorum reset`',
-    );
-  }
+  const changes = fixed.flatMap(([key, is, wants]) =>
+    is === wants ? [] : [`with ${key} ${String(is)}, which cannot change to ${String(wants)}`],
+  );
+  if (changes.length === 0) return;
+  throw new UserError(
+    `the cluster in ${existing.dataDir} was created ${changes.join(', and ')}. ` +
+      'Keep the old value, create another cluster with --data-dir, or delete this one with `kuorum reset`',
+  );
 }

@@ -101,19 +101,28 @@ function staticPodFolder(node: NodePlace): string[] {
   return [statSync(path).isDirectory() ? path : dirname(path)];
 }
 
+/** Refuses paths for real containers that this machine does not have. */
+export function checkMachinePaths({ nodes }: Layout['config']): void {
+  if (nodes.runtime !== 'auto' && nodes.runtime !== 'oci') return;
+  for (const key of ['writablePaths', 'readablePaths'] as const) {
+    const missing = nodes[key].find((path) => !existsSync(path));
+    if (missing === undefined) continue;
+    throw new UserError(
+      `nodes.${key} names ${missing}, which does not exist. Create it, or remove it from cluster.yaml`,
+    );
+  }
+}
+
 /** Starts a component in the background. It outlives this process. A node with real containers gets its namespaces. */
 export async function startComponent(layout: Layout, component: string): Promise<void> {
   if (component === boundaryName) return ensureBoundary(layout);
   const node = layout.nodes.find(({ name }) => name === component);
   if (node !== undefined) keepKubeletConfiguration(layout, node);
+  if (node !== undefined) checkMachinePaths(layout.config);
   const runtime = node && (await chosenRuntime(layout, node));
   if (node === undefined || runtime?.endpoint !== 'oci') {
     startProcess(layout, component);
     return;
-  }
-  for (const key of ['writablePaths', 'readablePaths'] as const) {
-    const missing = layout.config.nodes[key].find((path) => !existsSync(path));
-    if (missing !== undefined) throw new UserError(`nodes.${key} names ${missing}, which does not exist`);
   }
   const { log, logBytes } = openLogToStart(layout, component);
   closeSync(log);

@@ -16,6 +16,7 @@ import { keepSchedulerFile, readSchedulerFile } from '../layout/scheduler-config
 import { checkSameCluster, findState, saveState } from '../layout/state.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { everyComponent, stateOf } from '../processes/processes.ts';
+import { checkMachinePaths } from '../processes/real-nodes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
 import { chooseRuntime } from '../runtime/choose-runtime.ts';
 import { checkLoopback } from './loopback.ts';
@@ -32,6 +33,7 @@ async function checkConfig(config: ClusterConfig, existing: Layout | undefined, 
       `nodes.kubeletConfig and flags.kubelet have no effect on more than ${nodesApartMax} nodes, which have no kubelets`,
     );
   }
+  checkMachinePaths(config);
   const lastOfGroups = Math.max(0, ...config.nodes.groups.flatMap(({ nodes }) => nodes.map(([, last]) => last)));
   if (lastOfGroups > count)
     say(`nodes.groups names node-${lastOfGroups}, but the cluster has ${counted(count, 'node')}`);

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { access, stat, writeFile } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { HostPathVolumeSource } from '../../api/types/core-v1.ts';
 import { makeFolder } from '../../base/make-folder.ts';
 import { PathRules } from '../runtime/hiding/path-rules.ts';
@@ -55,13 +55,20 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
 /** Returns the place of a path of the machine, after it has checked the type. Creates the path if the type allows that. */
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;
+  if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; write the whole path, from /`);
   // the runtime checks it too, but only after this has created the path
   const rules = await PathRules.ofThisNode();
   await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
   const located = await locate(path, type, join(place.standIns, resolve('/', path)));
   const found = await statOf(located);
   const [name, matches] = types[type] ?? ['path', () => true];
-  if (!found || !matches(found)) throw new MissingSourceError(`hostPath type check failed: ${path} is not a ${name}`);
+  if (!found || !matches(found)) {
+    const isOwn = !found && place.isSimulated !== true && /^\/(tmp|run)\//.test(path);
+    const note = isOwn
+      ? ". A node has its own /tmp and /run; to use the machine's, list the path in nodes.readablePaths"
+      : '';
+    throw new MissingSourceError(`hostPath type check failed: ${path} is not a ${name}${note}`);
+  }
   if (place.isReadOnly || place.isSimulated) return located;
   const advice = 'add it to nodes.writablePaths in cluster.yaml';
   if (located !== path) {
