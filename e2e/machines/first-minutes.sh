@@ -45,6 +45,7 @@ kuorum image load six.tar || fail 'the image is refused'
 until_prints default kubectl get serviceaccounts
 
 kubectl create -f - >/dev/null <<END
+---
 { apiVersion: v1, kind: ConfigMap, metadata: { name: settings }, data: { color: green } }
 ---
 { apiVersion: v1, kind: Service, metadata: { name: site }, spec: { selector: { app: web }, ports: [{ port: 80, targetPort: 8080 }] } }
