@@ -35,7 +35,7 @@ async function readSource(
 function withoutSecrets(lines: readonly string[], sources: readonly Source[]): string[] {
   const values = sources
     .flatMap(({ kind, values }) => (kind === 'Secret' ? [...values.values()] : []))
-    .map((value) => value.trim())
+    .flatMap((value) => value.split('\n').map((line) => line.trim()))
     .filter((value) => value.length >= hiddenLengthMin)
     .sort((a, b) => b.length - a.length);
   return lines.map((line) => values.reduce((text, value) => text.replaceAll(value, '(hidden)'), line));

@@ -10,6 +10,15 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   const words = wordsOf(container);
   const [program = '', flag = '', script = '', next] = words;
   const field = `${path}.${container.args?.length ? 'args' : 'command'}`;
+  if (container.command?.[0]?.startsWith('-')) {
+    const why = `command replaces the program of the image, so ${program} is taken for a program.`;
+    return [{ why, advice: 'Move the options to args.', field: `${path}.command` }];
+  }
+  const pasted = words.find((word) => /^[–—“‘]\S/.test(word));
+  if (pasted !== undefined)
+    return [
+      { why: `${pasted} begins with a typographic dash or quote.`, advice: 'Type it again, with - or ".', field },
+    ];
   if (/\s/.test(program) && says(suspect, /executable file.*not found|no such file/i) && container.command?.length) {
     const advice = `Make each argument an item of its own, or use ${withShell}.`;
     return [
@@ -49,7 +58,7 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
     ...words.map((value) => ({ name: '', value, field, at: variables.length })),
   ];
   return texts.flatMap(({ name: holder, value = '', field, at }) =>
-    [...value.matchAll(/(?<!\$)\$(?:\((\w+)\)|\{(\w+)\}|([A-Z_][A-Z\d_]+))/g)].flatMap(
+    [...value.matchAll(/(?<!\$)\$(?:\((\w+)\)|\{(\w+)\}|([A-Z_][A-Z\d_]*)\b)/g)].flatMap(
       ([text, own, ...others]): Mistake | [] => {
         const name = own ?? others.find(Boolean) ?? '';
         const index = variables.findIndex((each) => each.name === name);

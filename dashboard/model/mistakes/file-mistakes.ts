@@ -1,4 +1,5 @@
 import { closest } from '../../../base/suggest.ts';
+import { containersIn } from '../causes/spec-references.ts';
 import { subPathCause } from '../causes/sub-path-causes.ts';
 import { mountedFilesOf, mountsOf, originOf, says, wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
@@ -97,14 +98,37 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
   });
 }
 
-/** Returns a mistake if the program misses a file that is mounted elsewhere. */
+/** Returns a mistake if the program misses a file that is mounted elsewhere, or nowhere. */
 export function placeMistakes(suspect: Suspect): Mistake[] {
   const files = mountedFilesOf(suspect);
   const absent = absentPaths(suspect).filter((path) => !files.some(({ name }) => name === path));
+  const { spec } = suspect.pod;
+  const used = containersIn(spec).flatMap(([{ volumeMounts = [] }]) => volumeMounts.map(({ name }) => name));
+  const unused = spec?.volumes?.find(({ name }) => !used.includes(name));
   return absent.flatMap((path) => {
     const file = files.find(({ name }) => baseOf(name) === baseOf(path));
-    if (file === undefined) return [];
+    if (file === undefined) {
+      if (unused === undefined) return [];
+      const why = `${path} does not exist, and no container mounts the volume ${unused.name}.`;
+      return { why, advice: 'Add the volume to volumeMounts.', field: suspect.path };
+    }
     const why = `The program looks for ${path}, but the file is mounted as ${file.name}.`;
     return { why, advice: 'Correct mountPath, or the path that the program uses.', field: `${file.field}.mountPath` };
   });
 }
+
+/** Returns a mistake if the mode of a mounted file keeps the program from using it. */
+export const modeMistakes = (suspect: Suspect): Mistake[] =>
+  mountsOf(suspect).flatMap(({ mount: { mountPath }, title, volume }) => {
+    const type = (['configMap', 'secret'] as const).find((each) => volume?.[each] !== undefined);
+    const isDenied = suspect.lines.some((line) => /permission denied/i.test(line) && line.includes(mountPath));
+    if (volume === undefined || type === undefined || !isDenied) return [];
+    const mode = volume[type]?.defaultMode ?? 0o644;
+    const isDecimal = [400, 440, 444, 500].includes(mode);
+    return {
+      why: `The files of ${title} have the mode 0${mode.toString(8)}${isDecimal ? `, because ${mode} without a leading 0 is decimal` : ''}.`,
+      advice:
+        'Set defaultMode: 0755 for scripts, or 0444 for files that a user other than root reads. Nobody can write there.',
+      field: `spec.volumes.${suspect.pod.spec?.volumes?.indexOf(volume)}.${type}`,
+    };
+  });

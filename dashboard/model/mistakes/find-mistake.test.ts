@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { KubeClient } from '../../../client/types.ts';
-import { ago, nowMs, objectOf, recordOf } from '../../testing/problems-in.ts';
+import { ago, eventOf, nowMs, objectOf, recordOf } from '../../testing/problems-in.ts';
 import { diagnose } from '../../why/diagnosis.ts';
 import type { Finding } from '../../why/diagnosis.ts';
 import type { AnyObject } from '../object.ts';
@@ -56,6 +56,12 @@ const service = (name: string, namespace = 'shop') => ({
   ],
 });
 const refused = (message: string) => ({ status: ended(128, { reason: 'StartError', message }) });
+const probed = (log: string): Case => ({
+  container: { readinessProbe: { httpGet: { port: 8080 } } },
+  status: { ...running, ready: false },
+  objects: [eventOf('Pod/web', 'Unhealthy', 'Readiness probe failed: connection refused')],
+  log,
+});
 const noFile = 'exec /s/run.sh: no such file or directory';
 
 const mistakes: readonly (readonly [RegExp, Case])[] = [
@@ -88,6 +94,16 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/is one item/, { ...command('web', '--port 80'), log: 'flag provided but not defined: -port 80' }],
   [/Write \$\(PORT\)/, env({ PORT: 80 }, ['--port=$PORT'])],
   [/PATH refers to itself/, env({ PATH: '/opt:$PATH' })],
+  [/Write \$\(T\)/, env({ T: 1 }, ['$T'])],
+  [/Move the options to args/, { ...command('--port=80'), ...refused('executable file not found') }],
+  [/typographic dash/, command('web', '–port')],
+  [/listens on port 3000, but the probe asks port 8080/, probed('Server listening on port 3000')],
+  [/listens on 127\.0\.0\.1, which/, probed(' * Running on http://127.0.0.1:8080')],
+  [/refused Check that the program listens/, probed('started at 12:30:45\nlistening on :8080')],
+  [/the mode 0644.*0755/, { ...script('#!/bin/sh\n'), ...refused('exec: "/s/run.sh": permission denied') }],
+  [/no container mounts the volume v/, { ...config({}), container: {}, log: 'open /c/a: no such file or directory' }],
+  [/cannot parse/, { log: 'yaml: line 3: did not find expected key' }],
+  [/ended/, { ...secret('user=a\nhunter2\n'), log: 'hunter2: connection refused' }],
   [/Move HOST above URL/, env({ URL: 'http://$(HOST)', HOST: 'db' })],
   [/defines no variable PROT/, { ...env({ PORT: 80 }, ['$(PROT)']), log: 'bad port $(PROT)' }],
   [/needs the variable DB_URL.*It sets DB_URI/, { ...env({ DB_URI: 'x' }), log: "KeyError: 'DB_URL'" }],

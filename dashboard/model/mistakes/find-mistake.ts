@@ -1,9 +1,10 @@
 import { plainText } from '../log-colors.ts';
 import { connectionMistakes, hostMistakes } from './address-mistakes.ts';
 import { endMistakes, referenceMistakes, splitMistakes } from './command-mistakes.ts';
-import { mountMistakes, placeMistakes, scriptMistakes, subPathMistakes } from './file-mistakes.ts';
+import { modeMistakes, mountMistakes, placeMistakes, scriptMistakes, subPathMistakes } from './file-mistakes.ts';
 import { isStackFrame } from './log-excerpt.ts';
 import { logMistakes } from './log-mistakes.ts';
+import { portMistakes } from './port-mistakes.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 import { absenceMistakes, linkMistakes, valueMistakes } from './variable-mistakes.ts';
 
@@ -20,6 +21,8 @@ const checks = [
   placeMistakes,
   mountMistakes,
   absenceMistakes,
+  portMistakes,
+  modeMistakes,
   hostMistakes,
   connectionMistakes,
   referenceMistakes,

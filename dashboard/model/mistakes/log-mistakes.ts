@@ -100,6 +100,16 @@ const rules: readonly Rule[] = [
     'The interpreter or loader of $1 is missing.',
     'A script may have Windows line endings, or name a shell that the image lacks. A binary may need another C library.',
   ],
+  [
+    /uninitialized and .*password.* not specified/i,
+    'The database needs a password for its first start.',
+    'Set the variable that the log names.',
+  ],
+  [
+    /yaml: (line \d+|unmarshal)|YAMLException|yaml\.\w+\.\w+Error|JSONDecodeError|in JSON at position|not valid JSON|unknown directive/,
+    'The program cannot parse a file or a value.',
+    'Correct the syntax of its configuration.',
+  ],
   [/is a directory|EISDIR/i, 'The program finds a folder where it expects a file.', 'Check mountPath and subPath.'],
   [/: (command )?not found$/, 'The image lacks a command.', 'Correct the command, or use an image that has it.'],
   [

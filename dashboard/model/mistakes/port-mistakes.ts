@@ -1,0 +1,27 @@
+import type { Mistake, Suspect } from './suspect.ts';
+
+const announcement =
+  /\b(?:listen(?:s|ing)?|running|serving|started|bound)\b.{0,40}?(?:([\w.]*):|\bport:? )(\d{2,5})\b(?!:)/i;
+
+/** Returns a mistake if a probe fails to connect, and the log says that the program listens elsewhere. */
+export function portMistakes({ pod, container, path, lines, cluster }: Suspect): Mistake[] {
+  const places = lines.flatMap((line) => {
+    const [, host = '', port] = announcement.exec(line) ?? [];
+    return port === undefined || /^\d+$/.test(host) ? [] : { host, port: Number(port) };
+  });
+  const failure = cluster.events(pod).findLast(({ reason }) => reason === 'Unhealthy')?.message ?? '';
+  const kind = (['startup', 'liveness', 'readiness'] as const).find((each) => failure.toLowerCase().startsWith(each));
+  const { httpGet, tcpSocket, grpc } = (kind && container[`${kind}Probe`]) ?? {};
+  const asked = (httpGet ?? tcpSocket ?? grpc)?.port;
+  const port = container.ports?.find(({ name }) => name === asked)?.containerPort ?? asked;
+  if (places[0] === undefined || typeof port !== 'number' || !/refused/i.test(failure)) return [];
+  const hosts = places.filter((place) => place.port === port).map(({ host }) => host);
+  const field = `${path}.${kind}Probe`;
+  if (hosts.length === 0) {
+    const why = `The log says that the program listens on port ${places[0].port}, but the probe asks port ${port}.`;
+    return [{ why, advice: 'Use the same port in both.', field }];
+  }
+  if (!hosts.every((host) => host === '127.0.0.1' || host === 'localhost')) return [];
+  const why = `The log says that the program listens on ${hosts[0]}, which only its own pod reaches.`;
+  return [{ why, advice: 'Make it listen on 0.0.0.0.', field }];
+}
