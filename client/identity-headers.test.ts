@@ -44,12 +44,12 @@ void t.test('kubeconfig: credentials become request headers', async (t) => {
   });
 
   await t.test('impersonation', async (t) => {
-    const user = 'as: jane, as-uid: "7", as-groups: [a, b], as-user-extra: {example.com/team: [x, y]}';
+    const user = 'as: jane, as-uid: "7", as-groups: [a, b], as-user-extra: {example.com/team: [x, z]}';
     t.same(headersOf(user)(), {
       'impersonate-user': 'jane',
       'impersonate-uid': '7',
       'impersonate-group': ['a', 'b'],
-      'impersonate-extra-example.com%2Fteam': ['x', 'y'],
+      'impersonate-extra-example.com%2Fteam': ['x', 'z'],
     });
     t.throws(() => headersOf('as-groups: [a]'), { message: /user "u": .* need "as"/ });
   });
