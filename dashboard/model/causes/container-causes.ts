@@ -3,7 +3,7 @@ import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1
 import { counted } from '../../../base/counted.ts';
 import { ageText } from '../age.ts';
 import { bad, causeByRules, lastEvent, warning } from './cause.ts';
-import type { Cause, Rule } from './cause.ts';
+import type { Cause, EventNote, Rule } from './cause.ts';
 import { msSince, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { imageCause, imageReasons } from './image-causes.ts';
@@ -157,6 +157,11 @@ function lastExitCause(own: PodContainer): Cause {
       field,
     });
   }
+  if (reason === 'Unknown' || reason === 'ContainerStatusUnknown') {
+    const why = `${subject} was lost, as happens when its node stops or loses power.`;
+    if (restartPolicyOf(container, pod.spec) === 'Never') return bad('ended with its node', why, 'Start it again.');
+    return warning('starts again after a stop of its node', why, 'Wait; the node starts it again.');
+  }
   if (reason === 'StartError' || reason === 'ContainerCannotRun') return startCause(own, message);
   const hook = container.lifecycle?.postStart && lastEvent(events, 'FailedPostStartHook');
   if (hook) return hookCause(own, hook.message);
@@ -182,6 +187,8 @@ function lastExitCause(own: PodContainer): Cause {
   });
 }
 
+const isProbeKill = ({ reason, message }: EventNote): boolean => reason === 'Killing' && message.includes(' failed');
+
 function runningCause(own: PodContainer): Cause | undefined {
   const { pod, container, path, status, cluster } = own;
   const runsMs = msSince(status.state?.running?.startedAt, cluster);
@@ -191,8 +198,9 @@ function runningCause(own: PodContainer): Cause | undefined {
   const events = cluster.events(pod);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
-    // a container that ends after a long life was rather stopped with its node
-    const hasCrashed = livedMs < crashMsMax || last.reason === 'OOMKilled';
+    // a container that ends after a long life, or as after SIGTERM, was rather stopped with its node
+    const wasAsked = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
+    const hasCrashed = (livedMs < crashMsMax && !wasAsked) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);
   }
   if (path.includes('init') && container.restartPolicy !== 'Always') {

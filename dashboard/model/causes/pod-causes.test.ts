@@ -197,6 +197,14 @@ const cases: readonly Case[] = [
     last: ended(1),
     what: 'keeps crashing with exit code 1',
   },
+  { name: 'a power cut of the node', state: ended(137, 'Unknown'), what: 'starts again after a stop of its node' },
+  {
+    name: 'a restart of the cluster is no crash, even while the pod is not ready',
+    state: { running: { startedAt: ago(2) } },
+    restarts: 2,
+    last: { terminated: { exitCode: 0, reason: 'Completed', startedAt: ago(90), finishedAt: ago(20) } },
+    what: 'has not been ready for 1h, cause unknown',
+  },
   {
     name: 'an eviction for disk use',
     pod: {
