@@ -103,6 +103,8 @@ async function inEmulator(release: string, system: string): Promise<void> {
     const machine = new Machine(folder, values.accel);
     try {
       await machine.logIn('user', 10 * minuteMs);
+      // the disk image rounds the times of files, so the command would build again, which takes very long there
+      await machine.run('export KUORUM_NO_BUILD=1', minuteMs);
       await play(machine, steps, release);
     } finally {
       await machine.kill();
