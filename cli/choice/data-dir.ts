@@ -5,7 +5,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { ClusterFolder } from '../../cluster/changes/cluster-folder.ts';
 import { loadDescription } from '../../cluster/config/cluster-config.ts';
 import { homePath } from '../../cluster/config/home-path.ts';
-import { dataBehind } from '../../cluster/folders/linked-folder.ts';
+import { dataBehind, hasCluster } from '../../cluster/folders/linked-folder.ts';
 import { originalOf } from '../../cluster/project/origin.ts';
 
 export interface ClusterPlace {
@@ -25,8 +25,6 @@ export interface FoundFolder extends ClusterFolder {
   /** the configuration file that names this folder */
   readonly file?: string | undefined;
 }
-
-export const hasCluster = (folder: string): boolean => existsSync(join(folder, 'cluster.json'));
 
 /** Returns the project's cluster.yaml, with a path as short as the user would write it. */
 export function fileIn(project: string): string | undefined {

@@ -5,7 +5,7 @@ import { UserError } from '../../base/user-error.ts';
 import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { deleteLeftFolders } from '../../cluster/folders/left-files.ts';
-import { dataBehind, linkTarget } from '../../cluster/folders/linked-folder.ts';
+import { dataBehind, hasCluster, linkTarget } from '../../cluster/folders/linked-folder.ts';
 import { removeMerged } from '../../cluster/kubeconfig/merged-contexts.ts';
 import { loadStateOrDefaults } from '../../cluster/layout/state.ts';
 import { removeFolder, removeLinks } from '../../cluster/project/links.ts';
@@ -13,7 +13,7 @@ import { originOf, originalOf } from '../../cluster/project/origin.ts';
 import { forgetGoneClusters } from '../../cluster/project/state-home.ts';
 import { removeLeftCgroups } from '../../node/ground/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
-import { findFolder, hasCluster } from '../choice/data-dir.ts';
+import { findFolder } from '../choice/data-dir.ts';
 import type { ClusterPlace } from '../choice/data-dir.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);

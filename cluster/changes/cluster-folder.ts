@@ -6,7 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import { copyAsRoot, removeAsRoot } from '../../node/ground/container-files.ts';
 import { namesIn } from '../folders/folder-content.ts';
-import { dataBehind, linkTarget } from '../folders/linked-folder.ts';
+import { dataBehind, hasCluster, linkTarget } from '../folders/linked-folder.ts';
 import { clusterFolderFault, refuse } from '../folders/refuse-folder.ts';
 import { isOfCluster } from '../layout/layout.ts';
 import { loadState } from '../layout/state.ts';
@@ -85,7 +85,6 @@ export async function withClusterFolder<T>(
   const dataDir = dataDirFor(place);
   refuse(clusterFolderFault(folder));
   const isLinked = dataDir !== folder;
-  const exists = (): boolean => existsSync(join(dataDir, 'cluster.json'));
   const inFolder = async (): Promise<T> => {
     try {
       if (isLinked) {
@@ -94,8 +93,8 @@ export async function withClusterFolder<T>(
       } else if (hasLostProject(dataDir)) noteOrigin(dataDir, { links: undefined }); // the user wants it without its project
       return await work(dataDir);
     } finally {
-      if (isLinked && exists()) linkTo(dataDir, folder);
-      else if (exists()) {
+      if (isLinked && hasCluster(dataDir)) linkTo(dataDir, folder);
+      else if (hasCluster(dataDir)) {
         ignoreInGit(folder, isDefault);
         rememberCluster(folder);
         renewLinks(dataDir);
@@ -110,6 +109,6 @@ export async function withClusterFolder<T>(
   try {
     return await aloneAtWork(dataDir, inFolder, waitMs, waiting);
   } finally {
-    if (!exists()) for (const each of [dataDir, folder]) removeFolder(each);
+    if (!hasCluster(dataDir)) for (const each of [dataDir, folder]) removeFolder(each);
   }
 }

@@ -1,5 +1,7 @@
-import { readlinkSync, statSync } from 'node:fs';
+import { existsSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+
+export const hasCluster = (folder: string): boolean => existsSync(join(folder, 'cluster.json'));
 
 /** Returns the folder that the link `cluster.json` points into. Undefined if there is no such link. */
 export function linkTarget(folder: string): string | undefined {

@@ -5,6 +5,7 @@ import { makeFolderSync } from '../../base/make-folder.ts';
 import { isSameFile } from '../../base/same-file.ts';
 import { homePath } from '../config/home-path.ts';
 import { namesIn } from '../folders/folder-content.ts';
+import { hasCluster } from '../folders/linked-folder.ts';
 import { isLink } from './links.ts';
 
 /** The user's clusters: a data folder for each project, and a link to each cluster whose data is elsewhere. */
@@ -26,8 +27,6 @@ export function hasStateHome(): boolean {
     return false;
   }
 }
-
-const hasCluster = (folder: string): boolean => existsSync(join(folder, 'cluster.json'));
 
 /** Returns a name such as `shop-1a2b3c` for /home/me/shop/.kuorum. It is short, because the paths of sockets have a limit. */
 function nameFor(folder: string): string {
