@@ -9,7 +9,7 @@ name: kuorum
 # Fixed once the cluster has data.
 replicas: 3
 
-# A replica whose data is damaged or lost joins as a new member, if the others are healthy (docs/recovery.md).
+# A replica whose data is damaged or lost joins as a new member, if the others are healthy (docs/guides/recovery.md).
 # With false, it stays down until you run `kuorum replace`.
 healReplicas: true
 
@@ -19,12 +19,12 @@ healReplicas: true
 port: 6443
 
 # Folder for all data of the cluster: databases, logs, certificates, kubeconfig. With this default, the data is in
-# ~/.local/state/kuorum, and .kuorum has links to it (docs/projects.md).
+# ~/.local/state/kuorum, and .kuorum has links to it (docs/guides/projects.md).
 dataDir: .kuorum
 
 # What gives Services of type LoadBalancer their addresses:
 #   local       this machine: each gets an address of its own in 127.0.0.0/8
-#   a file      your provider, such as ./my-provider.ts (docs/cloud-providers.md)
+#   a file      your provider, such as ./my-provider.ts (docs/guides/cloud-providers.md)
 #   external    a cloud controller manager that you run yourself
 cloud: local
 
@@ -33,7 +33,7 @@ schedulerConfig: ''
 
 apiServer:
   # Features of Kubernetes that are off by default, as with kube-apiserver's --feature-gates: [GenericWorkload=true] for
-  # gangs of pods (docs/gang-scheduling.md).
+  # gangs of pods (docs/guides/gang-scheduling.md).
   featureGates: []
   # API versions to serve beside the stable ones, as with --runtime-config: [scheduling.k8s.io/v1beta1=true].
   runtimeConfig: []
@@ -66,7 +66,7 @@ nodes:
   offline: simulate
   # Folders of this machine in which pods with real containers may write through hostPath volumes, such as [/srv/data].
   # They can read all others, except for the dot entries of your home and Kuorum's own keys, stores and images
-  # (docs/security.md). /tmp, /run, /var/log and /var/lib/kubelet are the node's own.
+  # (docs/reference/security.md). /tmp, /run, /var/log and /var/lib/kubelet are the node's own.
   writablePaths: []
   # Hidden files and folders that pods may read nevertheless, such as [~/.m2].
   readablePaths: []
@@ -76,13 +76,13 @@ nodes:
   kubeletConfig: ''
 
 network:
-  # Ranges for Services, pods and nodes, which must not overlap. For IPv6 or both families see docs/operations.md.
+  # Ranges for Services, pods and nodes, which must not overlap. For IPv6 or both families see docs/guides/operations.md.
   serviceCidr: 10.96.0.0/16
   podCidr: 10.244.0.0/16
   nodeCidr: 10.95.0.0/24
   # What makes Services answer on nodes with real containers:
   #   builtin    Kuorum's proxy
-  #   external   a proxy that you install, such as kube-proxy (docs/operations.md)
+  #   external   a proxy that you install, such as kube-proxy (docs/guides/operations.md)
   proxy: builtin
   # TCP ports of this machine's localhost that pods may reach at host.kuorum.internal or host.docker.internal, such as [5432].
   sharedPorts: []
@@ -109,7 +109,7 @@ tls:
   # Names and addresses to add to the API servers' certificates, besides localhost and 127.0.0.1.
   extraNames: []
 
-# Logs can go to an OpenTelemetry Collector, or to any other receiver of OTLP over HTTP (docs/logs.md).
+# Logs can go to an OpenTelemetry Collector, or to any other receiver of OTLP over HTTP (docs/guides/logs.md).
 otlp:
   # Its URL, such as http://127.0.0.1:4318. If it is empty, OTEL_EXPORTER_OTLP_ENDPOINT in the environment counts.
   endpoint: ''

@@ -1,15 +1,15 @@
-/** docs/api-machinery.md: its code is that of the files, and its requests are answered as it says. */
+/** docs/internals/api-machinery.md: its code is that of the files, and its requests are answered as it says. */
 import { existsSync, readFileSync } from 'node:fs';
 import t from 'tap';
 import { startTestServer } from './testing/test-server.ts';
 
 const root = new URL('..', import.meta.url);
 const textOf = (path: string): string => readFileSync(new URL(path, root), 'utf8');
-const page = textOf('docs/api-machinery.md');
+const page = textOf('docs/internals/api-machinery.md');
 const blocks = (language: string): string[] =>
   [...page.matchAll(new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\`$`, 'gm'))].map(([, block]) => block ?? '');
 
-void t.test('docs/api-machinery.md quotes the current code', (t) => {
+void t.test('docs/internals/api-machinery.md quotes the current code', (t) => {
   const files = [...page.matchAll(/`((?:api|apiserver)\/[a-z./-]+\.ts)`/g)].map(([, path]) => textOf(path ?? ''));
   const code = blocks('ts');
   t.equal(code.length, 1);
@@ -21,7 +21,7 @@ void t.test('docs/api-machinery.md quotes the current code', (t) => {
   t.end();
 });
 
-void t.test('the requests in docs/api-machinery.md have the documented answers', async (t) => {
+void t.test('the requests in docs/internals/api-machinery.md have the documented answers', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const exchanges = blocks('http')
@@ -39,7 +39,8 @@ void t.test('the requests in docs/api-machinery.md have the documented answers',
   }
 });
 
-void t.test('every folder in the links of docs/api-machinery.md exists', (t) => {
-  for (const [, path = ''] of page.matchAll(/\]\(\.\.\/([\w./-]+)\)/g)) t.ok(existsSync(new URL(path, root)), path);
+void t.test('every folder in the links of docs/internals/api-machinery.md exists', (t) => {
+  for (const [, path = ''] of page.matchAll(/\]\(\.\.\/\.\.\/([\w./-]+)\)/g))
+    t.ok(existsSync(new URL(path, root)), path);
   t.end();
 });

@@ -1,4 +1,4 @@
-/** A short run of `kuorum chaos` on real processes; long ones are run by hand (docs/chaos.md). */
+/** A short run of `kuorum chaos` on real processes; long ones are run by hand (docs/guides/chaos.md). */
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

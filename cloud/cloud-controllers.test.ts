@@ -18,7 +18,7 @@ const context: ProviderContext = { clusterName: 'test', log: silentLog, services
 const node1: Node = { metadata: { name: 'node-1' } };
 
 void t.test('the provider in the docs conforms, and is quoted correctly', async (t) => {
-  const page = readFileSync('docs/cloud-providers.md', 'utf8');
+  const page = readFileSync('docs/guides/cloud-providers.md', 'utf8');
   const shown = /```ts\n(import .*?)```/s.exec(page)?.[1] ?? '';
   const source = readFileSync('cloud/example/my-provider.ts', 'utf8');
   t.equal(shown.replaceAll('./kuorum/api/', '../../api/').replaceAll('./kuorum/cloud/', '../'), source);

@@ -49,7 +49,9 @@ void t.test('etcdctl on the whole cluster, by http:// URLs', { skip }, async (t)
   t.teardown(() => cluster.stop());
   for (const program of programs) {
     if (program === findPeer('etcdctl') && grpcServerFrom(process.env) === 'grpc-js') {
-      t.pass(`skipped: ${program} makes the URL its :authority, which Node.js' HTTP/2 refuses (docs/divergence.md)`);
+      t.pass(
+        `skipped: ${program} makes the URL its :authority, which Node.js' HTTP/2 refuses (docs/reference/divergence.md)`,
+      );
       continue;
     }
     const run = runner({ ETCDCTL_ENDPOINTS: cluster.urls.join(',') });

@@ -1,4 +1,4 @@
-/** `cloud: external`, as docs/cloud-providers.md tells authors of providers to try it. */
+/** `cloud: external`, as docs/guides/cloud-providers.md tells authors of providers to try it. */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ void t.test(
     const taintsOf = async (name: string): Promise<(string | undefined)[]> =>
       ((await get<Node>(`node ${name}`)).spec?.taints ?? []).map(({ key }) => key);
     const provider = join(cluster.dataDir, 'my-provider.ts');
-    const shown = /```ts\n(import .*?)```/s.exec(readFileSync('docs/cloud-providers.md', 'utf8'))?.[1] ?? '';
+    const shown = /```ts\n(import .*?)```/s.exec(readFileSync('docs/guides/cloud-providers.md', 'utf8'))?.[1] ?? '';
     writeFileSync(provider, shown);
     const startManager = (): (() => Promise<void>) => {
       const flags = [`--kubeconfig=${cluster.kubeconfig}`, `--cloud-provider=${provider}`];

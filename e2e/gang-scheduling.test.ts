@@ -1,4 +1,4 @@
-/** Runs the example of docs/gang-scheduling.md, and compares what is printed with what the page says. */
+/** Runs the example of docs/guides/gang-scheduling.md, and compares what is printed with what the page says. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,9 +9,9 @@ import { lacking } from './testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
-void t.test('the example of docs/gang-scheduling.md', { skip: lacking('kubectl') }, async (t) => {
+void t.test('the example of docs/guides/gang-scheduling.md', { skip: lacking('kubectl') }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-gang-'));
-  const page = readFileSync('docs/gang-scheduling.md', 'utf8');
+  const page = readFileSync('docs/guides/gang-scheduling.md', 'utf8');
   for (const [, name = '', text = ''] of page.matchAll(/```yaml\n# (\S+\.yaml)\n([\s\S]*?)```/g)) {
     writeFileSync(join(folder, name), text);
   }

@@ -1,4 +1,4 @@
-/** Runs the commands that docs/operations.md shows, in order, and compares what is printed with what the page says. */
+/** Runs the commands that docs/guides/operations.md shows, in order, and compares what is printed with what the page says. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,10 +15,10 @@ const withPorts = (text: string, cluster: number, store: number): string =>
     .replaceAll(/(?<=127\.0\.0\.1:)64(\d\d)\b/g, (_, port) => String(cluster + Number(port) - 43))
     .replaceAll(/:(\d?)23(79|80)\b/g, (_, member, port) => `:${store + 10 * Number(member) + Number(port) - 79}`);
 
-void t.test('the commands of docs/operations.md', { skip: lacking('kubectl', 'etcdctl', 'curl') }, async (t) => {
+void t.test('the commands of docs/guides/operations.md', { skip: lacking('kubectl', 'etcdctl', 'curl') }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-operations-'));
   const port = await freePortBlock(3);
-  const page = readFileSync('docs/operations.md', 'utf8');
+  const page = readFileSync('docs/guides/operations.md', 'utf8');
   const steps = sessionOf(withPorts(page, port, await freePortBlock(3)));
   t.ok(steps.length > 40, 'the page shows commands');
   const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.mjs')}`;

@@ -191,8 +191,8 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
   });
 });
 
-void t.test('docs/cli.md names every field of status -o json', (t) => {
-  const documented = readFileSync('docs/cli.md', 'utf8');
+void t.test('docs/reference/cli.md names every field of status -o json', (t) => {
+  const documented = readFileSync('docs/reference/cli.md', 'utf8');
   const source = readFileSync('cluster/status/cluster-status.ts', 'utf8');
   const fields = [...source.matchAll(/^ {2}readonly (\w+): /gm)].map((match) => match[1] ?? '');
   t.ok(fields.length > 20);

@@ -1,4 +1,4 @@
-/** Runs the commands that docs/users-and-roles.md shows, in order, and compares what is printed with what the page says. */
+/** Runs the commands that docs/guides/users-and-roles.md shows, in order, and compares what is printed with what the page says. */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { patternOf, sessionOf } from './testing/documented-session.ts';
@@ -8,8 +8,8 @@ import { lacking } from './testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
-void t.test('the commands of docs/users-and-roles.md', { skip: lacking('etcdctl') }, async (t) => {
-  const steps = sessionOf(readFileSync('docs/users-and-roles.md', 'utf8'));
+void t.test('the commands of docs/guides/users-and-roles.md', { skip: lacking('etcdctl') }, async (t) => {
+  const steps = sessionOf(readFileSync('docs/guides/users-and-roles.md', 'utf8'));
   t.ok(steps.length > 20, 'the page shows commands');
   // of several members one may hear a moment later that users are asked for their names
   const { urls, stop } = await startEtcd({ program: 'kuorum' });

@@ -1,4 +1,4 @@
-/** The order of the project's folders. docs/architecture.md shows the same tables: change both together. */
+/** The order of the project's folders. docs/internals/architecture.md shows the same tables: change both together. */
 
 /** The longest matching folder decides. A folder may always import itself and base/. */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {

@@ -36,9 +36,9 @@ function problemOf({ file, specifier, target }: Import): string | undefined {
   return `${home}/ may not import ${folder}/ (${specifier})`;
 }
 
-/** The first cells of the table below a heading of docs/architecture.md. */
+/** The first cells of the table below a heading of docs/internals/architecture.md. */
 function documented(heading: string): string[] {
-  const text = readFileSync('docs/architecture.md', 'utf8');
+  const text = readFileSync('docs/internals/architecture.md', 'utf8');
   const [, section = ''] = text.split(`\n${heading}\n`);
   const end = section.search(/\n#+ /);
   return [...section.slice(0, end < 0 ? undefined : end).matchAll(/^\| `([\w/-]+)` /gm)].map(([, name]) => name ?? '');
@@ -48,12 +48,12 @@ function documentationProblems(): string[] {
   const top = documented('## Folders and their imports');
   const problems = Object.keys(mayImport)
     .filter((folder) => !top.includes(folder) && !['base', 'bench', 'e2e', 'tools'].includes(folder))
-    .map((folder) => `docs/architecture.md: the table of folders lacks ${folder}`);
+    .map((folder) => `docs/internals/architecture.md: the table of folders lacks ${folder}`);
   for (const [folder, order] of Object.entries(rooms)) {
     const shown = documented(`### Inside \`${folder}\``);
     if (shown.join() !== order.join()) {
       problems.push(
-        `docs/architecture.md: the rooms of ${folder}/ are ${order.join(', ')}, and it shows ${shown.join(', ')}`,
+        `docs/internals/architecture.md: the rooms of ${folder}/ are ${order.join(', ')}, and it shows ${shown.join(', ')}`,
       );
     }
   }

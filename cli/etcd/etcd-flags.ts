@@ -118,7 +118,7 @@ const features: readonly TableFlag[] = [
 ];
 
 const unsafe: readonly TableFlag[] = [
-  toggle('force-new-cluster', 'start a new cluster with only this member and its data (see docs/recovery.md)'),
+  toggle('force-new-cluster', 'start a new cluster with only this member and its data (see docs/guides/recovery.md)'),
   toggle('unsafe-no-fsync', 'acknowledge writes before they are on disk; a crash loses data'),
 ];
 

@@ -28,7 +28,7 @@ import { hasBoundary } from '../processes/own-components.ts';
 import { stateOf, stopReasonOf } from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
 
-/** The output of `kuorum status -o json`, which docs/cli.md describes. Later versions only add fields. Sizes are in bytes, and times in RFC 3339. */
+/** The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions only add fields. Sizes are in bytes, and times in RFC 3339. */
 export interface ClusterStatus {
   readonly name: string;
   readonly dataDir: string;

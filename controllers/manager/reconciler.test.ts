@@ -70,7 +70,7 @@ void t.test('the example of the docs gives each team a quota, and replaces a del
 
 void t.test('docs and code quote the example as it is', async (test) => {
   const example = readFileSync('controllers/manager/example/team-quota-controller.ts', 'utf8');
-  test.ok(readFileSync('docs/architecture.md', 'utf8').includes(`\`\`\`ts\n${example}\`\`\``));
+  test.ok(readFileSync('docs/internals/architecture.md', 'utf8').includes(`\`\`\`ts\n${example}\`\`\``));
   const comment = readFileSync('controllers/manager/reconciler.ts', 'utf8').replaceAll(/^ \* {5}/gm, '');
   test.ok(comment.includes(example.slice(example.indexOf('export const'))));
 });

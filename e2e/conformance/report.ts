@@ -101,7 +101,7 @@ export function countOutcomes(outcomes: readonly TestOutcome[]): Counts {
 
 export const areaOf = (name: string): string | undefined => /^\[([a-z-]+)\]/.exec(name)?.[1];
 
-/** Returns a table for docs/conformance.md, with a row for each group of tests. */
+/** Returns a table for docs/reference/conformance.md, with a row for each group of tests. */
 export function tableOf(outcomes: readonly TestOutcome[], groupOf: (name: string) => string | undefined): string[] {
   const rowOf = ([label, tests]: readonly [string, readonly TestOutcome[]]): string => {
     const { passed, failed, skipped, container, unsupported, left } = countOutcomes(tests);

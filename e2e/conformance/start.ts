@@ -6,7 +6,7 @@
  *     npm run conformance -- --set all --left --lanes 8          the sets beyond conformance, from where they stopped
  *     npm run conformance -- --list                              names only
  *
- * docs/conformance.md describes all options. obstacles.ts lists the needs of tests, and sets.ts the further sets.
+ * docs/reference/conformance.md describes all options. obstacles.ts lists the needs of tests, and sets.ts the further sets.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,7 +1,7 @@
 /** Since 1.37, rules in the types come last and have other texts. */
 const laterRules = 'words and order are those of rules in code';
 
-/** Cases with intended differences, and their reasons, which docs/divergence.md also lists. */
+/** Cases with intended differences, and their reasons, which docs/reference/divergence.md also lists. */
 const known: readonly (readonly [group: string, title: RegExp, why: string])[] = [
   ['apply', /^broken YAML$/, "YAML syntax errors use the parser's words"],
   ['pods', /^ephemeral changes$/, 'a forbidden change is not shown as a difference of texts'],

@@ -1,7 +1,7 @@
 import type { Session } from './session.ts';
 
 export interface CaseOptions {
-  /** the start of the line in docs/divergence.md that describes Kuorum's difference */
+  /** the start of the line in docs/reference/divergence.md that describes Kuorum's difference */
   readonly differs?: string;
   /** the first release line of etcd that answers like the current one. Older ones skip the case */
   readonly since?: '3.6' | '3.7';

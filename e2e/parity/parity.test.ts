@@ -39,8 +39,8 @@ void t.test('the cases have unique names and recorded answers', async (t) => {
   t.comment(`${cases.length} cases`);
 });
 
-void t.test('a case in which Kuorum differs names its line of docs/divergence.md', async (t) => {
-  const page = readFileSync('docs/divergence.md', 'utf8');
+void t.test('a case in which Kuorum differs names its line of docs/reference/divergence.md', async (t) => {
+  const page = readFileSync('docs/reference/divergence.md', 'utf8');
   for (const { name, differs } of cases)
     if (differs !== undefined) t.ok(page.includes(`- ${differs}`), `${name}: ${differs}`);
 });

@@ -1,4 +1,4 @@
-/** Draws the picture of the dashboard in the README: `npm run picture`. It shows a shop with problems, in docs/dashboard.png. */
+/** Draws the picture of the dashboard in the README: `npm run picture`. It shows a shop with problems, in docs/pictures/dashboard.png. */
 import { chromium } from 'playwright-core';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
@@ -6,7 +6,7 @@ import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
 import { createShop } from '../../dashboard/testing/demo-shop.ts';
 import { findPeer } from '../testing/peers.ts';
 
-const picture = 'docs/dashboard.png';
+const picture = 'docs/pictures/dashboard.png';
 const viewport = { width: 1120, height: 640 };
 
 const server = await startTestServer();

@@ -1,4 +1,4 @@
-/** `npm run recording`: runs README.md's session on a real cluster and writes it to docs/session.svg. */
+/** `npm run recording`: runs README.md's session on a real cluster and writes it to docs/pictures/session.svg. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ const [rows, columns] = [24, 104];
 const typingMs = 30;
 /** The longest pause in the recording. */
 const pauseMsMax = 900;
-const picture = 'docs/session.svg';
+const picture = 'docs/pictures/session.svg';
 
 const home = mkdtempSync(join(tmpdir(), 'kuorum-recording-'));
 const folder = join(home, 'demo');

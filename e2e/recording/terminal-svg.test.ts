@@ -19,8 +19,8 @@ void t.test('terminalSvg scrolls as soon as the screen is full', (t) => {
   t.end();
 });
 
-void t.test('docs/session.svg shows the session of README.md (`npm run recording` makes it)', (t) => {
-  const svg = readFileSync('docs/session.svg', 'utf8');
+void t.test('docs/pictures/session.svg shows the session of README.md (`npm run recording` makes it)', (t) => {
+  const svg = readFileSync('docs/pictures/session.svg', 'utf8');
   const shown = [...svg.matchAll(/<tspan class="green">\$<\/tspan> (.*?)<\/text>/g)].map(([, command]) => command);
   const commands = sessionOf(readFileSync('README.md', 'utf8')).map(({ command }) => coloured(command, 102));
   t.same(shown, commands);

@@ -1,5 +1,5 @@
 /**
- * Runs the test suites of etcd and Kubernetes against `kuorum etcd`; see docs/store-suites.md.
+ * Runs the test suites of etcd and Kubernetes against `kuorum etcd`; see docs/internals/store-suites.md.
  *
  *     npm run store-suites -- [common|ctl|robustness|kubernetes]… [--focus PATTERN] [--logs FOLDER]
  */

@@ -10,7 +10,7 @@ export interface Suite {
   readonly env?: Readonly<Record<string, string>>;
   /** set by the script `etcd`, because etcd's tests do not pass their own environment on */
   readonly memberEnv?: string;
-  /** tests that cannot pass; docs/store-suites.md gives the reasons */
+  /** tests that cannot pass; docs/internals/store-suites.md gives the reasons */
   readonly known: readonly string[];
 }
 

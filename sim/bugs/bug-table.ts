@@ -21,7 +21,7 @@ const intro = `# Deliberate bugs
 A simulator that finds no bugs may simply be blind. So we plant bugs, one at a time, and count how many seeds the
 [simulator](simulation.md) needs to find each of them.
 
-A bug is a piece of the product's source and its replacement ([sim/bugs](../sim/bugs)). Only test builds contain it. Each build
+A bug is a piece of the product's source and its replacement ([sim/bugs](../../sim/bugs)). Only test builds contain it. Each build
 runs seeds 1, 2, 3, … until a check fails.
 
 | column   | meaning                                                                                                  |
@@ -31,7 +31,7 @@ runs seeds 1, 2, 3, … until a check fails.
 | found by | the check that failed                                                                                    |
 | seeds    | how many seeds it took                                                                                   |
 
-\`npm run sim:bugs -- --write\` repeats the hunt and writes this page. [The record](../bench/results/simulation-bugs.json) also has the
+\`npm run sim:bugs -- --write\` repeats the hunt and writes this page. [The record](../../bench/results/simulation-bugs.json) also has the
 times and the messages of the checks. One known bug of etcd is not in the table: nested transactions that bypass permissions (CVE-2026-33343) have
 a test of their own in \`store/etcd/auth\`.
 `;

@@ -20,7 +20,7 @@ import type { HuntRecord } from './bug-table.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const recordFile = join(root, 'bench', 'results', 'simulation-bugs.json');
-const tableFile = join(root, 'docs', 'simulation-bugs.md');
+const tableFile = join(root, 'docs', 'internals', 'simulation-bugs.md');
 const textMax = 300;
 
 const { values } = parseArgs({

@@ -57,7 +57,7 @@ export interface EtcdMemberOptions {
   readonly maxLearners?: number;
   /** how long a member must be connected to count as healthy; default 5 s */
   readonly healthyAfterMs?: number;
-  /** turns this member's data into a cluster of one; see docs/recovery.md */
+  /** turns this member's data into a cluster of one; see docs/guides/recovery.md */
   readonly forceNewCluster?: boolean;
   /** with `ca`, clients need a certificate */
   readonly clientTls?: TlsSettings;
