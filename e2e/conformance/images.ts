@@ -80,7 +80,7 @@ const layers = {
   /** For `/bin/sh`, because busybox' shell always uses its own nc. */
   async bash(root: string): Promise<void> {
     await mkdir(join(root, 'bin'));
-    await symlink('/usr/local/bin/bash', join(root, 'bin', 'sh'));
+    for (const name of ['sh', 'bash']) await symlink('/usr/local/bin/bash', join(root, 'bin', name));
   },
   async tools(root: string): Promise<void> {
     // for `sh`, because busybox' shell drops variables such as `data-1`
