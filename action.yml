@@ -1,4 +1,4 @@
-# uses: OWNER/kuorum@COMMIT installs the command `kuorum`. See docs/guides/ci.md
+# A GitHub action that installs the command `kuorum` from this repository. See docs/guides/ci.md
 name: Set up Kuorum
 description: Install the kuorum command, which starts Kubernetes clusters for tests
 runs:

@@ -3,7 +3,7 @@ import t from 'tap';
 import { etcdVersion } from '../store/etcd/member/member.ts';
 import { messageOf } from '../base/user-error.ts';
 import { createProgram } from './program.ts';
-import { version } from './version.ts';
+import { version } from '../base/version.ts';
 
 async function printed(...args: string[]): Promise<string> {
   const lines: string[] = [];

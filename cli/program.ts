@@ -9,7 +9,7 @@ import { registerHabitCommands } from './commands/habit-commands.ts';
 import { registerImageCommands } from './commands/image-commands.ts';
 import { registerMembershipCommands } from './commands/membership-commands.ts';
 import { closest } from '../base/suggest.ts';
-import { version } from './version.ts';
+import { version } from '../base/version.ts';
 
 /** Suggests the right name for `--replcas=3`. commander does that only for `--replcas 3`. */
 function suggestFlags(command: Command): void {

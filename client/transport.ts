@@ -2,6 +2,7 @@ import { sharedContext } from '../base/client-pem.ts';
 import type { Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
 import { seenHeader } from '../base/seen-header.ts';
+import { version } from '../base/version.ts';
 import { apiErrorFrom, messageOf } from './api-errors.ts';
 import type { ClientMetrics } from './client-metrics.ts';
 import type { CredentialSource } from './exec-credential.ts';
@@ -77,7 +78,7 @@ export class Transport {
     const context = sharedContext(config);
     this.#servers = config.servers.map((url) => new ServerConnection(url, config, context, clock));
     this.#requestTimeoutMs = config.requestTimeoutMs ?? requestTimeoutMsDefault;
-    this.#userAgent = config.userAgent ?? 'kuorum/0.1';
+    this.#userAgent = config.userAgent ?? `kuorum/${version}`;
     this.#identity = identityHeaders(config, clock);
     this.#credentials = config.credentials;
     this.#metrics = config.metrics;

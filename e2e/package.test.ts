@@ -49,5 +49,9 @@ void t.test('the packed package runs without the sources: each component and the
   const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
   t.equal(await mustRun(process.execPath, program, '--version'), `kuorum ${version}\n`);
   t.equal(await mustRun(process.execPath, program, 'load-components'), '');
+  const read = (file: string): string => readFileSync(join(dir, 'package', file), 'utf8');
+  t.match(read('NOTICE'), /^Kubernetes, Copyright/m);
+  for (const name of ['fastify', 'preact', '@fontsource/ibm-plex-sans-condensed', 'classic-level'])
+    t.match(read('dist/THIRD-PARTY-NOTICES.txt'), new RegExp(`^${name} \\d`, 'm'), `the licence of ${name}`);
   await tryLibrary(dir);
 });

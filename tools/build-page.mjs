@@ -34,7 +34,6 @@ export async function buildPage(esbuild, root) {
     assetNames: '[name]',
     chunkNames: '[name]-[hash]',
     legalComments: 'none',
-    metafile: true,
     logLevel: 'warning',
   });
   const links = firstFiles(metafile).map((file) => `<link rel="modulepreload" href="${file}" />`);

@@ -11,6 +11,7 @@ import runBundle from '../bin/run-bundle.cjs';
 import { replaceFiles, withBuildLock, writeWhole } from './build-folder.mjs';
 import { buildPage } from './build-page.mjs';
 import { copiedAlias, copiedModules, copiedPattern, nativeModules } from './native-modules.mjs';
+import { thirdPartyNotices } from './third-party-notices.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = join(root, 'dist');
@@ -28,6 +29,7 @@ const libraryTypes = {
   from: ['types.ts', 'testkit/types.ts'].map((file) => join(root, 'library', file)),
   to: join(dist, 'library.d.cts'),
 };
+const notices = join(dist, 'THIRD-PARTY-NOTICES.txt');
 const stamp = join(dist, 'kuorum.stamp.json');
 /** The same for dist/help.cjs alone, which has few sources: to look at all of them would take longer than to print a help text. */
 const helpStamp = join(dist, 'help.stamp.json');
@@ -75,12 +77,13 @@ function fingerprint(files) {
 const allSources = () => [
   ...sourceFolders.flatMap((f) => [...sources(join(root, f))]),
   join(root, 'package-lock.json'),
+  join(root, 'NOTICE'),
 ];
 
 function isCurrent(wanted) {
   const others = [...Object.keys(parts), 'dashboard'].map((file) => join(dist, file));
   const programs = [wholeProgram, helpProgram, etcdProgram, apiserverProgram, controllersProgram, dashboardProgram];
-  const outputs = [stamp, ...programs, libraryTypes.to, ...others];
+  const outputs = [stamp, ...programs, libraryTypes.to, notices, ...others];
   return outputs.every((file) => existsSync(file)) && readFileSync(stamp, 'utf8') === wanted;
 }
 
@@ -95,7 +98,6 @@ export function isHelpCurrent() {
 }
 
 const options = {
-  absWorkingDir: root,
   write: false,
   bundle: true,
   platform: 'node',
@@ -150,7 +152,6 @@ async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
     ...options,
     entryPoints: [source],
     outfile,
-    metafile: true,
     plugins,
     // V8 tells sources apart by their length alone: the id names the compiled code that belongs to this very bundle
     banner: { js: `/* build ${createHash('sha256').update(wanted).digest('hex').slice(0, 16)} */` },
@@ -171,9 +172,21 @@ function checkPackages() {
   throw Object.assign(new Error(`not installed: ${missing.join(', ')}`), { code: 'ERR_MODULE_NOT_FOUND' });
 }
 
+/** Returns an esbuild that lists the sources of all its builds in `inputs`. */
+async function recordingBundler() {
+  const esbuild = await import('esbuild');
+  const inputs = [];
+  const record = async (settings) => {
+    const result = await esbuild.build({ ...settings, absWorkingDir: root, metafile: true });
+    inputs.push(...Object.keys(result.metafile.inputs));
+    return result;
+  };
+  return { build: record, inputs };
+}
+
 /** Returns all files of dist/ except the compiled code and the stamp. */
 async function bundleAll(wanted) {
-  const esbuild = await import('esbuild');
+  const esbuild = await recordingBundler();
   const files = [...(await nativeModules(esbuild, join(dist, 'native'))), ...(await buildPage(esbuild, root))];
   for (const [name, source] of Object.entries(parts)) {
     const part = await esbuild.build({
@@ -198,6 +211,7 @@ async function bundleAll(wanted) {
   const help = await bundleProgram(esbuild, 'cli/help-main.ts', helpProgram, wanted, [onlyHelp]);
   const ownInputs = help.inputs.filter((file) => !/^(node_modules|empty:)/.test(file));
   const helpSources = fingerprint([...ownInputs, 'package-lock.json'].map((file) => join(root, file)));
+  files.push({ path: notices, contents: thirdPartyNotices(root, esbuild.inputs) });
   return [...files, ...help.files, { path: helpStamp, contents: helpSources }];
 }
 

@@ -34,7 +34,7 @@ export async function nativeModules(esbuild, output) {
       minifySyntax: true,
       logLevel: 'warning',
     });
-    const copied = [join(source, 'LICENSE'), ...nativeFolders.flatMap((folder) => filesIn(join(source, folder)))];
+    const copied = nativeFolders.flatMap((folder) => filesIn(join(source, folder)));
     const copyOf = (file) => ({ path: join(target, relative(source, file)), contents: readFileSync(file) });
     files.push(...outputFiles, ...copied.filter(isForSupportedSystem).map(copyOf));
   }

@@ -10,7 +10,7 @@ import type { FlagReader } from '../../cluster/components/component-options.ts';
 import { addFlags } from '../flags/flags.ts';
 import { foreignNames, type ForeignFlag } from '../flags/foreign-flag.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';
-import { version } from '../version.ts';
+import { version } from '../../base/version.ts';
 import { dnsFlags } from './dns-flags.ts';
 import { foreignCloudFlags } from '../components/foreign-cloud-flags.ts';
 import { foreignProxyFlags } from '../components/foreign-proxy-flags.ts';

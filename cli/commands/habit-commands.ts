@@ -2,7 +2,7 @@ import { Argument } from 'commander';
 import type { Command } from 'commander';
 import { UserError } from '../../base/user-error.ts';
 import { dataDirOf } from '../choice/data-dir.ts';
-import { version } from '../version.ts';
+import { version } from '../../base/version.ts';
 import { complete, completionScripts } from './completion.ts';
 import { examples } from './describe-command.ts';
 

@@ -2,7 +2,7 @@ import { closeSync, fstatSync, mkdtempSync, openSync, readSync, readdirSync, rmS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
-import { version } from '../version.ts';
+import { version } from '../../base/version.ts';
 import { adminClient } from '../../cluster/pki/admin-client.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { simulatedRuntimeName } from '../../base/simulated-runtime.ts';
+import { simulatedRuntimeName, simulatedRuntimeVersion } from '../../base/simulated-runtime.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { KubeletServerSettings } from '../kubelet/server/kubelet-request.ts';
@@ -79,7 +79,7 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
       allocatable: capacity,
       pressures: new Set(),
       machine,
-      runtimeVersion: `${simulatedRuntimeName}://0.1.0-simulated`,
+      runtimeVersion: `${simulatedRuntimeName}://${simulatedRuntimeVersion}`,
       images: [],
       notReady: undefined,
       nowMs: clock.nowMs(),

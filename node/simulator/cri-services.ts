@@ -1,4 +1,4 @@
-import { simulatedRuntimeName } from '../../base/simulated-runtime.ts';
+import { simulatedRuntimeName, simulatedRuntimeVersion as runtimeVersion } from '../../base/simulated-runtime.ts';
 import { GrpcError, grpcCode } from '../../grpc/server.ts';
 import type { Method } from '../../grpc/server.ts';
 import { simulatedCounters } from '../../api/pods/simulated-use.ts';
@@ -21,8 +21,6 @@ import type { ContainerRecord, EmbeddedRuntime, RuntimeEvent } from './embedded-
 import { unsupported } from './unsupported.ts';
 
 export const runtimeName = simulatedRuntimeName;
-/** `kubectl get nodes -o wide` shows it. Kubernetes' kubelet requires a semantic version. */
-export const runtimeVersion = '0.1.0-simulated';
 
 /** No process runs, so annotations tell the use. */
 function usageOf(runtime: EmbeddedRuntime, container: ContainerRecord) {

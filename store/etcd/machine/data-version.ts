@@ -9,7 +9,7 @@ import { walFormatVersion } from '../../../raft/runtime/wal/record.ts';
 /**
  * The version that last wrote a data directory, in `<data dir>/version.json`:
  *
- *     {"kuorum": "0.1.0", "format": {"log": 1, "store": 2}}
+ *     {"kuorum": "0.2.0", "format": {"log": 1, "store": 2}}
  *
  * A directory without the file is of the first version. `store` is the format of the store's records and the log's
  * commands. Increase it if an older program would fail on new data, or silently ignore it:
