@@ -16,6 +16,7 @@ import { SharedLeases } from './storage/shared-leases.ts';
 import { authorizeAs } from './auth/authorization-stage.ts';
 import { AdmissionChain } from './objects/admission-chain.ts';
 import { definitionLifecycle } from './custom/definition-lifecycle.ts';
+import { resourceClaimPermissions } from './admission/resource-claim-permissions.ts';
 import { chosenPlugins } from './admission/plugins.ts';
 import { KubeletConnections } from './kubelet/kubelet-connections.ts';
 import { ServiceAddresses } from './registry/service-addresses/service-addresses.ts';
@@ -48,6 +49,7 @@ export function createServices(foundation: Foundation): EndpointServices {
     authorize: (ctx, verb) => authorizeAs(auth.authorizer, ctx, verb),
     admission: new AdmissionChain([
       definitionLifecycle,
+      resourceClaimPermissions(objects, auth.authorizer),
       ...chosenPlugins(options.admission).map(({ make }) =>
         make({
           store: objects,

@@ -68,6 +68,7 @@ export function writeOf({ ctx, entry, storage, services }: ResourceRequest, dryR
     subresource,
     dryRun,
     user: ctx.user,
+    verb: ctx.info.verb,
     fieldManager: managerOf(ctx),
     options: operationOptions(ctx),
     bodyBytes: ctx.body.length,

@@ -15,6 +15,8 @@ export interface AdmissionRequest {
   readonly object: KubeObject | undefined;
   readonly old: KubeObject | undefined;
   readonly user: User | undefined;
+  /** the verb for which the client is authorized, such as `patch` */
+  readonly verb?: string;
   readonly dryRun: boolean;
   /** the client's CreateOptions, UpdateOptions or DeleteOptions */
   readonly options?: KubeObject;

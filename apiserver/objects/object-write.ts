@@ -38,6 +38,8 @@ export interface ObjectWrite extends ObjectPlace {
   readonly subresource: string;
   /** undefined if the server itself writes */
   readonly user: User | undefined;
+  /** the verb for which the client is authorized */
+  readonly verb?: string;
   /** the manager of the fields that this write sets */
   readonly fieldManager: string;
   readonly dryRun: boolean;
@@ -81,6 +83,7 @@ export const admissionRequest = (
   namespace: write.namespace,
   name: write.name,
   user: write.user,
+  verb: write.verb,
   dryRun: write.dryRun,
   ...(options !== undefined && { options: optionsOf(write, options) }),
   warn: (text) => write.warn(text),

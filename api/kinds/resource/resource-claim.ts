@@ -77,8 +77,20 @@ interface DeviceId {
 const deviceId = ({ driver, pool, device, shareID }: DeviceId): string =>
   JSON.stringify([driver, pool, device, shareID]);
 
-function validateDevices({ status }: ResourceClaim): FieldError[] {
-  const allocated = new Set((status?.allocation?.devices?.results ?? []).map(deviceId));
+const allocatedIds = ({ status }: ResourceClaim): Set<string> =>
+  new Set((status?.allocation?.devices?.results ?? []).map(deviceId));
+
+/** Drops what drivers have reported about the devices that an update frees. */
+function dropFreedDevices(claim: ResourceClaim, old: ResourceClaim): void {
+  if (claim.status?.devices === undefined) return;
+  const [before, now] = [allocatedIds(old), allocatedIds(claim)];
+  const kept = claim.status.devices.filter((device) => now.has(deviceId(device)) || !before.has(deviceId(device)));
+  if (kept.length > 0) claim.status.devices = kept;
+  else delete claim.status.devices;
+}
+
+function validateDevices(claim: ResourceClaim): FieldError[] {
+  const allocated = allocatedIds(claim);
   const check = (device: DeviceId, at: string): FieldError[] => [
     ...csiDriverName(`${at}.driver`, device.driver),
     ...poolName(`${at}.pool`, device.pool),
@@ -93,7 +105,7 @@ function validateDevices({ status }: ResourceClaim): FieldError[] {
           ),
         ]),
   ];
-  return listOf(status?.devices, 'status.devices', Infinity, check, deviceId);
+  return listOf(claim.status?.devices, 'status.devices', Infinity, check, deviceId);
 }
 
 function validateClaimStatus(claim: ResourceClaim, old: ResourceClaim): FieldError[] {
@@ -146,7 +158,10 @@ export const resourceClaim = kind<ResourceClaim>({
   prepareForCreate(object) {
     object.status = {};
   },
-  prepareForStatusUpdate: keepMetadata,
+  prepareForStatusUpdate(claim, old) {
+    keepMetadata(claim, old);
+    dropFreedDevices(claim, old);
+  },
   resetFields: { status: ['metadata', 'spec'] },
   columns: {
     cells: (object, nowMs) => [nameOf(object), claimState(object), age(object, nowMs)],
