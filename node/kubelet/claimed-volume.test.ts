@@ -35,7 +35,7 @@ void t.test('a claim is mounted from its volume’s place', async (t) => {
   const ours = { [provisionedBy]: localProvisioner, [volumesIdAnnotation]: localVolumes.id };
   const volumes = [
     volume('new', { hostPath: { path: made, type: 'DirectoryOrCreate' } }, ours),
-    volume('local', { local: { path: folder } }),
+    volume('local', { local: { path: folder } }, { 'pv.beta.kubernetes.io/gid': '1234' }),
     volume('gone', { local: { path: join(folder, 'none') } }),
     volume('csi', { csi: { driver: 'x', volumeHandle: 'y' } }),
     { ...volume('stolen', {}), spec: { claimRef: { namespace: 'ns', name: 'other', uid: 'other' } } },
@@ -51,10 +51,12 @@ void t.test('a claim is mounted from its volume’s place', async (t) => {
     standIns: join(folder, 'own'),
     isReadOnly: false,
     note: () => {},
+    groups: new Set<number>(),
   };
   t.equal(await claimedPath(sources, pod, 'v', 'new', place), made);
   t.equal((await stat(made)).mode & 0o777, 0o777, 'whoever the container runs as may write');
   t.equal(await claimedPath(sources, pod, 'v', 'local', place), folder);
+  t.strictSame([...place.groups], [1234], 'the containers get the group of the annotation');
   if (process.getuid?.() === 0) {
     const grouped = { ...pod, spec: { containers: [], securityContext: { fsGroup: 2000 } } };
     await claimedPath(sources, grouped, 'v', 'new', place);

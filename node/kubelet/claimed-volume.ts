@@ -15,6 +15,8 @@ import { giveToPod } from './volume-ownership.ts';
 
 /** The file with a block volume's content. */
 const blockFile = 'device';
+/** The group that may use a volume's files. */
+const groupAnnotation = 'pv.beta.kubernetes.io/gid';
 
 /** Mounts a volume of a CSI driver, and resolves with its path. */
 export type MountCsi = (volume: PersistentVolume, claim: PersistentVolumeClaim) => Promise<string>;
@@ -24,6 +26,8 @@ export interface MountPlace extends HostPathPlace {
   readonly folder: string;
   readonly mountCsi?: MountCsi;
   readonly localVolumes?: LocalVolumes;
+  /** gets the group that the volume names, for the pod's containers */
+  readonly groups?: Set<number>;
 }
 
 /** Throws if a container mounts a block volume, or uses a file system as a device. */
@@ -91,5 +95,7 @@ export async function claimedPath(
     );
   }
   checkMode(pod, volumeName, volume.spec);
+  const group = volume.metadata?.annotations?.[groupAnnotation] ?? '';
+  if (/^\+?\d+$/.test(group)) place.groups?.add(Number(group));
   return pathOf(pod, volume, claim, place);
 }

@@ -26,6 +26,7 @@ export interface ContainerConfigInput {
   readonly devicePaths?: readonly string[];
   /** the runtime's names of images that are volumes, by volume */
   readonly imageVolumes?: ReadonlyMap<string, string>;
+  readonly volumeGroups?: Iterable<number>;
   /** mounts that every container of this node's runtime gets, e.g. /etc/hosts */
   readonly extraMounts: readonly Mount[];
   readonly machineMemory: number;
@@ -83,8 +84,7 @@ const devicesOf = ({ pod, container, devicePaths = [] }: ContainerConfigInput): 
 export const logPathOf = (container: string, attempt: number): string => `${container}/${attempt}.log`;
 
 export function containerConfigOf(input: ContainerConfigInput): ContainerConfig {
-  const { pod, container, attempt, imageRef, environment, hostPaths, userNamespace, handler, targetId } = input;
-  const { imageUser, seccompFolder } = input;
+  const { pod, container, attempt, imageRef, environment, hostPaths, userNamespace, handler } = input;
   const texts = (list: readonly string[] | undefined): string[] =>
     (list ?? []).map((text) => expand(text, environment));
   const volumeOf = (mount: VolumeMount) => pod.spec?.volumes?.find(({ name }) => name === mount.name);
@@ -119,7 +119,7 @@ export function containerConfigOf(input: ContainerConfigInput): ContainerConfig 
     tty: container.tty === true,
     linux: {
       resources: resourcesOf(pod, container, input.machineMemory),
-      securityContext: securityContextOf(pod, container, { targetId, userNamespace, imageUser, seccompFolder }),
+      securityContext: securityContextOf(pod, container, input),
     },
   };
 }

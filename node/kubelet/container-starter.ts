@@ -45,6 +45,7 @@ export interface StartInput {
   readonly podIps: readonly string[];
   /** the path on the host for each mounted volume */
   readonly volumes: ReadonlyMap<string, string>;
+  readonly volumeGroups: ReadonlySet<number>;
   /** how often all containers of the pod have restarted together */
   readonly round: number;
   readonly targetId?: string;
@@ -168,6 +169,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
       hostPaths,
       devicePaths: devicePathsOf(container, volumes),
       imageVolumes,
+      volumeGroups: input.volumeGroups,
       extraMounts,
       machineMemory,
       round,

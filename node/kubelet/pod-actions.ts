@@ -219,7 +219,7 @@ export class PodActions {
     const podDir = files.podDir(record.uid);
     const isSimulated = simulates(pod);
     const context = { pod, podDir, sources, node: node(), podIps: [], isSimulated, csi, localVolumes, warn };
-    record.volumes = await mountVolumes({ ...context, standIns: files.standIns });
+    record.volumes = await mountVolumes({ ...context, standIns: files.standIns, groups: record.volumeGroups });
     if (mountedVolumes(pod).every(({ name }) => record.volumes.has(name))) record.mountFailure = undefined;
     else {
       const delayMs = Math.min(mountRetryMsMax, (record.mountFailure?.delayMs ?? mountRetryMsFirst / 2) * 2);
@@ -290,8 +290,8 @@ export class PodActions {
       const because = sandbox?.annotations[simulatedBecauseAnnotation];
       const sandboxConfig = await this.#sandboxConfig(pod, sandbox?.metadata.attempt ?? 0, because);
       const targetId = targetIdOf(container, observed, sandboxId);
-      const { volumes } = record;
-      const at = { attempt, sandboxId, sandboxConfig, podIps, volumes, round };
+      const { volumes, volumeGroups } = record;
+      const at = { attempt, sandboxId, sandboxConfig, podIps, volumes, volumeGroups, round };
       const input = { pod, container, ...at, targetId, event, signal };
       const id = await startContainer(this.#options, input);
       if (id === undefined) return;

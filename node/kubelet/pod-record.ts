@@ -66,6 +66,8 @@ export interface PodRecord {
   resizePending: ResizePending | undefined;
   /** the paths on this host of the mounted volumes, by name */
   volumes: ReadonlyMap<string, string>;
+  /** the groups that its persistent volumes give to its containers */
+  readonly volumeGroups: Set<number>;
   /** set if a volume could not be mounted. Each delay is longer than the last */
   mountFailure: { readonly retryAtMs: number; readonly delayMs: number } | undefined;
   sandboxFailedMs: number | undefined;
@@ -103,6 +105,7 @@ export const newRecord = (uid: string): PodRecord => ({
   podResources: new Map(),
   resizePending: undefined,
   volumes: new Map(),
+  volumeGroups: new Set(),
   mountFailure: undefined,
   sandboxFailedMs: undefined,
   simulatedBecause: undefined,

@@ -81,3 +81,10 @@ void t.test('setHostnameAsFQDN sets the whole name, or refuses one that is too l
   t.throws(() => sandboxOf(named('front', 'w'.repeat(50))), { message: /is too long \(64 characters is the max, 77/ });
   t.end();
 });
+
+void t.test('containers get the groups of their persistent volumes once', (t) => {
+  const pod = podWith({ securityContext: { supplementalGroups: [7], fsGroup: 8 } });
+  const { linux } = containerConfigOf({ ...input(pod, { name: 'a' }), volumeGroups: [7, 9] });
+  t.strictSame(linux?.securityContext?.supplementalGroups, [7, 8, 9]);
+  t.end();
+});

@@ -63,13 +63,15 @@ export interface SecurityFacts {
   /** the image's user as a number or name */
   readonly imageUser?: number | string;
   readonly seccompFolder?: string;
+  /** the groups that the pod's persistent volumes name */
+  readonly volumeGroups?: Iterable<number>;
 }
 
 /** Returns the security context. The container's settings override the pod's. */
 export function securityContextOf(
   pod: Pod,
   container: Container,
-  { targetId, userNamespace, imageUser, seccompFolder }: SecurityFacts = {},
+  { targetId, userNamespace, imageUser, seccompFolder, volumeGroups = [] }: SecurityFacts = {},
 ): LinuxContainerSecurityContext {
   const own = container.securityContext ?? {};
   const shared = pod.spec?.securityContext ?? {};
@@ -87,7 +89,7 @@ export function securityContextOf(
     ...(typeof ofImage === 'string' && { runAsUsername: ofImage }),
     runAsGroup: value(group),
     readonlyRootfs: own.readOnlyRootFilesystem === true,
-    supplementalGroups: groups,
+    supplementalGroups: [...new Set([...groups, ...volumeGroups])],
     supplementalGroupsPolicy: groupsPolicyOf(pod),
     selinuxOptions: own.seLinuxOptions ?? shared.seLinuxOptions,
     apparmor: profileOf(appArmorOf(pod, container)),

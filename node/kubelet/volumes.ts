@@ -40,6 +40,8 @@ export interface VolumeContext {
   /** undefined if this node has no CSI drivers */
   readonly csi?: CsiVolumes;
   readonly localVolumes?: LocalVolumes;
+  /** gets the groups that persistent volumes name */
+  readonly groups?: Set<number>;
   /** true if containers are simulated, so that volumes for processes are not needed */
   readonly isSimulated?: boolean;
   /** reports features that a volume lacks */
@@ -202,7 +204,7 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   const note = (message: string): void => context.warn(message, 'HostPathNotWritable');
   const place = { standIns, isSimulated, isReadOnly: readonly || !isWritten(pod, volume), note };
   if (claimName !== undefined) {
-    const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes };
+    const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes, groups: context.groups };
     return claimedPath(sources, pod, volume.name, claimName, { ...place, ...more });
   }
   if (volume.csi && csi) return csi.publishInline(pod, podDir, volume);
