@@ -76,13 +76,13 @@ nodes:
   kubeletConfig: ''
 
 network:
-  # Ranges for Services, pods and nodes, which must not overlap. For IPv6 or both families see docs/guides/operations.md.
+  # Ranges for Services, pods and nodes, which must not overlap. For IPv6 or both families see docs/guides/ipv6.md.
   serviceCidr: 10.96.0.0/16
   podCidr: 10.244.0.0/16
   nodeCidr: 10.95.0.0/24
   # What makes Services answer on nodes with real containers:
   #   builtin    Kuorum's proxy
-  #   external   a proxy that you install, such as kube-proxy (docs/guides/operations.md)
+  #   external   a proxy that you install, such as kube-proxy (docs/guides/kube-proxy-and-coredns.md)
   proxy: builtin
   # TCP ports of this machine's localhost that pods may reach at host.kuorum.internal or host.docker.internal, such as [5432].
   sharedPorts: []

@@ -1,4 +1,4 @@
-/** Runs the commands that docs/guides/operations.md shows, in order, and compares what is printed with what the page says. */
+/** Runs the commands of the guides on operations, in order and on one cluster, and compares their output with the pages. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,18 +9,29 @@ import { lacking } from './testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
-/** The page has the default ports: of the cluster 64xx, of the store's members x23xx. */
+const guides = [
+  'start-and-stop',
+  'monitoring',
+  'access',
+  'members',
+  'recovery',
+  'backup',
+  'standalone-store',
+  'store-maintenance',
+];
+
+/** The pages have the default ports: of the cluster 64xx, of the store's members x23xx. */
 const withPorts = (text: string, cluster: number, store: number): string =>
   text
     .replaceAll(/(?<=127\.0\.0\.1:)64(\d\d)\b/g, (_, port) => String(cluster + Number(port) - 43))
     .replaceAll(/:(\d?)23(79|80)\b/g, (_, member, port) => `:${store + 10 * Number(member) + Number(port) - 79}`);
 
-void t.test('the commands of docs/guides/operations.md', { skip: lacking('kubectl', 'etcdctl', 'curl') }, async (t) => {
+void t.test('the commands of the guides on operations', { skip: lacking('kubectl', 'etcdctl', 'curl') }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-operations-'));
   const port = await freePortBlock(3);
-  const page = readFileSync('docs/guides/operations.md', 'utf8');
-  const steps = sessionOf(withPorts(page, port, await freePortBlock(3)));
-  t.ok(steps.length > 40, 'the page shows commands');
+  const pages = guides.map((name) => readFileSync(`docs/guides/${name}.md`, 'utf8')).join('\n');
+  const steps = sessionOf(withPorts(pages, port, await freePortBlock(3)));
+  t.ok(steps.length > 30, 'the pages show commands');
   const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.mjs')}`;
   const run = (command: string) => {
     // the reader's cluster is in ./.kuorum, as is this one's, in a folder and with a port of its own
