@@ -1,4 +1,4 @@
-import { CachedNodePaths, type NodePaths } from './auth/node-paths.ts';
+import { CachedNodePaths, type NodePaths } from './authorization/node-paths.ts';
 import { entries } from './registry/registry.ts';
 import { isStoredVersion } from './registry/resource-entry.ts';
 import type { Storages } from './objects/storages.ts';

@@ -1,4 +1,4 @@
-import type { Auth } from './auth/auth.ts';
+import type { Auth } from './auth.ts';
 import type { EndpointServices } from './endpoints/resource-request.ts';
 import type { ChangeGate } from './change-gate.ts';
 import type { ApiServerMetrics } from './health/metrics.ts';
@@ -25,7 +25,7 @@ import type { ApiServerOptions } from './server-options.ts';
 import { HttpServer } from './transport/http-server.ts';
 import { createMetricsApi } from './usage/create-metrics-api.ts';
 import { metricsGroup } from './usage/metrics-resources.ts';
-import { isKnown } from './auth/authentication-stage.ts';
+import { isKnown } from './authentication/authentication-stage.ts';
 
 /** The parts that answer requests. */
 export interface Routing {

@@ -1,6 +1,6 @@
 import type { Aggregator } from './aggregation/aggregator.ts';
 import { newMethodNotAllowed } from '../api/meta/status.ts';
-import type { ReviewEndpoint } from './auth/reviews.ts';
+import type { ReviewEndpoint } from './authorization/reviews.ts';
 import { bind } from './endpoints/binding.ts';
 import { readComputed, type ComputedResource } from './endpoints/computed.ts';
 import type { EndpointServices } from './endpoints/resource-request.ts';

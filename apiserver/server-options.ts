@@ -7,7 +7,7 @@ import type { Egress } from './egress/egress.ts';
 import type { EtcdClient } from './storage/etcd-client.ts';
 import type { EtcdTransport } from './storage/etcd-transport.ts';
 import type { ServingTls } from './transport/serving-tls.ts';
-import type { AuthSettings } from './auth/auth-settings.ts';
+import type { AuthSettings } from './authorization/auth-settings.ts';
 
 /** The options of an API server. Texts are PEM. Names and defaults follow kube-apiserver's flags unless noted. */
 export interface ApiServerOptions extends AuthSettings, ServedApi {

@@ -4,7 +4,7 @@ import { createLog, type Log } from '../base/log.ts';
 import type { Aggregator } from './aggregation/aggregator.ts';
 import { authenticationConfigMapHook } from './aggregation/authentication-config-map.ts';
 import { createAggregator } from './aggregation/create-aggregator.ts';
-import { createAuth, type Auth } from './auth/auth.ts';
+import { createAuth, type Auth } from './auth.ts';
 import { cachedNodePaths } from './cached-node-paths.ts';
 import { ChangeGate } from './change-gate.ts';
 import { startCompactor } from './bootstrap/compactor.ts';

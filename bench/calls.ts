@@ -1,5 +1,5 @@
-import { etcdProto } from '../proto/etcd.ts';
-import { loadProto } from '../proto/load.ts';
+import { etcdProto } from '../wire/proto/etcd.ts';
+import { loadProto } from '../wire/proto/load.ts';
 
 const proto = loadProto(etcdProto);
 export const valueBytes = 256;

@@ -7,7 +7,7 @@ const bundle = [
   '// store/mvcc/key-table.ts',
   'function find() {',
   '}',
-  '// grpc/frames/call.ts',
+  '// wire/grpc/frames/call.ts',
   'function answer() {}',
 ].join('\n');
 const node = (id: number, functionName: string, url: string, lineNumber: number) => ({

@@ -5,8 +5,8 @@ import type {
   StatusResponse,
   TxnRequest,
   TxnResponse,
-} from '../proto/etcd-types.ts';
-import type { Loose } from '../proto/load.ts';
+} from '../wire/proto/etcd-types.ts';
+import type { Loose } from '../wire/proto/load.ts';
 import { EtcdCalls } from '../store/etcd/testing/etcd-calls.ts';
 
 const statusTimeoutMs = 1000;

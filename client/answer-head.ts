@@ -1,5 +1,5 @@
-import { errorCode, StreamError } from '../http2/frame.ts';
-import type { HeaderFields } from '../http2/hpack.ts';
+import { errorCode, StreamError } from '../wire/http2/frame.ts';
+import type { HeaderFields } from '../wire/http2/hpack.ts';
 
 export interface AnswerHead {
   readonly statusCode: number;

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
-import { FieldTable } from '../http2/field-table.ts';
-import { frameFlag, frameType, preface } from '../http2/frame.ts';
-import { FrameWriter } from '../http2/frame-writer.ts';
-import type { HeaderField } from '../http2/hpack.ts';
-import type { SendingStream } from '../http2/sending-stream.ts';
+import { FieldTable } from '../wire/http2/field-table.ts';
+import { frameFlag, frameType, preface } from '../wire/http2/frame.ts';
+import { FrameWriter } from '../wire/http2/frame-writer.ts';
+import type { HeaderField } from '../wire/http2/hpack.ts';
+import type { SendingStream } from '../wire/http2/sending-stream.ts';
 
 const noBytes = Buffer.alloc(0);
 

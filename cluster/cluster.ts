@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../base/user-error.ts';
-import { unmountBelow } from '../node/kubelet/memory-volume.ts';
+import { unmountBelow } from '../node/kubelet/volumes/memory-volume.ts';
 import type { ClusterConfig } from './config/config-schema.ts';
 import { isCutOff, setCutOff } from './faults/cut-off.ts';
 import { componentsOf, isOfCluster } from './layout/layout.ts';
@@ -141,7 +141,7 @@ export class Cluster {
     const own = readdirSync(dataDir).filter((name) => isOfCluster(name) && join(dataDir, name) !== stateFile);
     const nodes = own.filter((name) => name.startsWith('node-')).map((name) => join(dataDir, name));
     if (process.getuid?.() !== 0 && nodes.some((node) => existsSync(join(node, 'kubelet')))) {
-      const { removeAsRoot } = await import('../node/ground/container-files.ts');
+      const { removeAsRoot } = await import('../node/namespaces/container-files.ts');
       await removeAsRoot(nodes);
     }
     // delete the state file last, because an interrupted deletion needs it to begin again

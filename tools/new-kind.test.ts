@@ -7,7 +7,7 @@ import t from 'tap';
 import { addKind } from './new-kind.ts';
 
 /** Everything that an API server consists of. */
-const folders = ['api', 'apiserver', 'base', 'client', 'grpc', 'http2', 'proto'];
+const folders = ['api', 'apiserver', 'base', 'client', 'wire'];
 
 const sourcesIn = (root: string): string[] =>
   folders.flatMap((folder) =>

@@ -1,7 +1,7 @@
 import { goQuote } from '../../api/meta/go-text.ts';
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.ts';
-import { maySign } from '../auth/signer-permission.ts';
-import type { Authorizer } from '../auth/authorizer.ts';
+import { maySign } from '../authorization/signer-permission.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import { isFor, refusal } from './admission.ts';
 import { type AdmissionPlugin } from '../objects/admission-plugin.ts';
 

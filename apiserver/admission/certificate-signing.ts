@@ -3,8 +3,8 @@ import { forbidden } from '../../api/meta/field-error.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
 import { newInvalid } from '../../api/meta/status.ts';
 import type { CertificateSigningRequest, PodCertificateRequest } from '../../api/types/certificates-v1.ts';
-import { maySign } from '../auth/signer-permission.ts';
-import type { Authorizer } from '../auth/authorizer.ts';
+import { maySign } from '../authorization/signer-permission.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import { isFor, refusal } from './admission.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../objects/admission-plugin.ts';
 

@@ -1,5 +1,5 @@
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.ts';
-import { parseSigningRequest } from '../auth/signing-request.ts';
+import { parseSigningRequest } from '../authorization/signing-request.ts';
 import { isFor, refusal } from './admission.ts';
 import { type AdmissionPlugin } from '../objects/admission-plugin.ts';
 

@@ -2,7 +2,7 @@ import t from 'tap';
 import 'reflect-metadata'; // @peculiar/x509 needs it to be there first
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
-import type { Authorizer } from '../auth/authorizer.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import { certificateApproval } from './certificate-approval.ts';
 import { certificateSigning } from './certificate-signing.ts';

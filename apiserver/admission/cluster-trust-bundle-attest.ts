@@ -1,7 +1,7 @@
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
-import { maySign } from '../auth/signer-permission.ts';
-import type { Authorizer } from '../auth/authorizer.ts';
+import { maySign } from '../authorization/signer-permission.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { isFor, refusal } from './admission.ts';
 import { type AdmissionPlugin } from '../objects/admission-plugin.ts';

@@ -11,7 +11,7 @@ import {
 import { valueOf } from '../../api/cel/schema-values.ts';
 import { structType } from '../../api/cel/types.ts';
 import { CelObject, type CelValue } from '../../api/cel/values.ts';
-import type { Authorizer } from '../auth/authorizer.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';

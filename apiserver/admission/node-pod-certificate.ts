@@ -2,7 +2,7 @@ import { goQuote } from '../../api/meta/go-text.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { PodCertificateRequest } from '../../api/types/certificates-v1.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import type { Authorizer } from '../auth/authorizer.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { mirrorAnnotation, refusal } from './admission.ts';

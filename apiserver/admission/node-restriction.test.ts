@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { Authorizer } from '../auth/authorizer.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import { FakeStore } from '../testing/fake-context.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import { admissionRequest, admit } from './testing/admission-request.ts';

@@ -4,7 +4,7 @@ import { claimNameOf } from '../../api/pods/pod-references.ts';
 import type { TokenRequestSpec } from '../../api/types/authentication-v1.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../api/types/core-v1.ts';
 import type { CSIDriver } from '../../api/types/storage-v1.ts';
-import type { Authorizer } from '../auth/authorizer.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { refusal } from './admission.ts';
 import { type AdmissionRequest } from '../objects/admission-plugin.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { Authorizer } from '../auth/authorizer.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import { FakeStore } from '../testing/fake-context.ts';

@@ -1,7 +1,7 @@
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import { resourceForKind } from '../../api/schema/resources.ts';
 import type { OwnerReference } from '../../api/types/meta-v1.ts';
-import type { Authorizer } from '../auth/authorizer.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import { refusal } from './admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../objects/admission-plugin.ts';

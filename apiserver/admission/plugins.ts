@@ -1,7 +1,7 @@
 /** All admission plugins in order, with their default state for the flags. */
 import { systemClock } from '../../base/clock.ts';
 import type { Egress } from '../egress/egress.ts';
-import type { Authorizer } from '../auth/authorizer.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { AdmissionPlugin } from '../objects/admission-plugin.ts';
 import { alwaysAdmit, alwaysDeny } from './always.ts';

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { PostStartHook } from '../bootstrap/post-start-hook.ts';
-import type { AuthSettings } from '../auth/auth-settings.ts';
+import type { AuthSettings } from '../authorization/auth-settings.ts';
 
 const namespace = 'kube-system';
 const name = 'extension-apiserver-authentication';

@@ -1,4 +1,4 @@
-import type { ReviewEndpoint } from '../auth/reviews.ts';
+import type { ReviewEndpoint } from '../authorization/reviews.ts';
 import { newUnauthorized } from '../../api/meta/status.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';

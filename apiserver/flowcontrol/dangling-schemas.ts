@@ -3,7 +3,7 @@ import { goQuote } from '../../api/meta/go-text.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { FlowSchema } from '../../api/types/flowcontrol-v1.ts';
 import { nextRound, rfc3339, type Clock } from '../../base/clock.ts';
-import { bootstrapObjects } from '../auth/bootstrap-policy.ts';
+import { bootstrapObjects } from '../authorization/bootstrap-policy.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { LiveObjects } from './flow-controller.ts';
 

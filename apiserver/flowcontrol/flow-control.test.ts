@@ -1,7 +1,7 @@
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/types/flowcontrol-v1.ts';
-import { bootstrapObjects } from '../auth/bootstrap-policy.ts';
+import { bootstrapObjects } from '../authorization/bootstrap-policy.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { fakeContext, FakeStore, requestInfo } from '../testing/fake-context.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/types/flowcontrol-v1.ts';
-import { bootstrapObjects } from '../auth/bootstrap-policy.ts';
+import { bootstrapObjects } from '../authorization/bootstrap-policy.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
 import { allocateSeats, seatLimits } from './concurrency.ts';

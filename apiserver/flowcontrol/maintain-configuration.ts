@@ -1,7 +1,7 @@
 import { sleep, type Clock } from '../../base/clock.ts';
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import type { Log } from '../../base/log.ts';
-import { bootstrapObjects } from '../auth/bootstrap-policy.ts';
+import { bootstrapObjects } from '../authorization/bootstrap-policy.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 

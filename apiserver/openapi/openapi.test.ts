@@ -1,7 +1,7 @@
 import t from 'tap';
 import { resources } from '../../api/schema/resources.ts';
-import { loadProto } from '../../proto/load.ts';
-import { openapiV2Proto } from '../../proto/openapi-v2.ts';
+import { loadProto } from '../../wire/proto/load.ts';
+import { openapiV2Proto } from '../../wire/proto/openapi-v2.ts';
 import { fakeContext, type FakeReply } from '../testing/fake-context.ts';
 import { byGroupVersion, documentV2, documentV3 } from './documents.ts';
 import type { DocumentV3, Schema } from './openapi-types.ts';

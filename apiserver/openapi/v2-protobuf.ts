@@ -1,7 +1,7 @@
 /** Encodes an OpenAPI v2 document in protobuf. Maps become lists of named values, and free-form values YAML text. */
-import { loadProto, type ProtoCodec } from '../../proto/load.ts';
+import { loadProto, type ProtoCodec } from '../../wire/proto/load.ts';
 import { exactJson } from '../../api/meta/large-integer.ts';
-import { openapiV2Proto } from '../../proto/openapi-v2.ts';
+import { openapiV2Proto } from '../../wire/proto/openapi-v2.ts';
 import type { DocumentV2, Operation, Parameter, PathItem, Schema } from './openapi-types.ts';
 
 export const openapiV2ProtobufType = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import { startTimeout } from '../../base/timeout.ts';
-import { etcdCoreProto } from '../../proto/etcd.ts';
-import { loadProto } from '../../proto/load.ts';
+import { etcdCoreProto } from '../../wire/proto/etcd.ts';
+import { loadProto } from '../../wire/proto/load.ts';
 import type { EtcdStream, EtcdTransport, StreamListener } from './etcd-transport.ts';
 
 export const etcdWire = loadProto(etcdCoreProto);

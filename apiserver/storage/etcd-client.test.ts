@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
-import { InProcessPort } from '../../grpc/in-process.ts';
+import { InProcessPort } from '../../wire/grpc/in-process.ts';
 import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';

@@ -1,4 +1,4 @@
-import { grpcCode } from '../../grpc/server.ts';
+import { grpcCode } from '../../wire/grpc/server.ts';
 import { etcdWire } from './etcd-channel.ts';
 import { EtcdError, type EtcdErrorKind, type KeyValue } from './etcd-client.ts';
 import { isCallFailure } from './etcd-transport.ts';

@@ -1,8 +1,8 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { silentLog } from '../../base/log.ts';
-import { GrpcClient } from '../../grpc/frames/grpc-client.ts';
-import { pemTls } from '../../grpc/tls.ts';
+import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
+import { pemTls } from '../../wire/grpc/tls.ts';
 import type { ClientPem } from '../../base/client-pem.ts';
 import {
   EtcdError,

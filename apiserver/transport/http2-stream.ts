@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
-import type { ServedStream } from '../../http2/connection.ts';
-import { SendingStream } from '../../http2/sending-stream.ts';
+import type { ServedStream } from '../../wire/http2/connection.ts';
+import { SendingStream } from '../../wire/http2/sending-stream.ts';
 import type { Arrival } from './intake.ts';
 import type { AnswerHeaders, Outlet } from './outlet.ts';
 

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
-import { errorCode, frameFlag, frameType, type ErrorCode } from '../../http2/frame.ts';
-import { FrameWriter } from '../../http2/frame-writer.ts';
-import { answerBlock, type HeaderField } from '../../http2/hpack.ts';
-import { connectionFields } from '../../http2/request-head.ts';
+import { errorCode, frameFlag, frameType, type ErrorCode } from '../../wire/http2/frame.ts';
+import { FrameWriter } from '../../wire/http2/frame-writer.ts';
+import { answerBlock, type HeaderField } from '../../wire/http2/hpack.ts';
+import { connectionFields } from '../../wire/http2/request-head.ts';
 import type { AnswerHeaders } from './outlet.ts';
 import type { RequestStream } from './http2-stream.ts';
 

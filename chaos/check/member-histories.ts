@@ -1,7 +1,7 @@
 import { eventsDifference } from '../../sim/check/difference.ts';
 import type { Event, MemberState, RevisionRecord } from '../../sim/check/history.ts';
 import type { Violation } from '../../sim/check/index.ts';
-import type { HashKVResponse, StatusResponse } from '../../proto/etcd-types.ts';
+import type { HashKVResponse, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { sleep } from '../../base/clock.ts';
 import { grouped } from '../../base/grouped.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, renameSync, rmSync, rmdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { hasLoopDevices } from '../../node/kubelet/loop-device.ts';
+import { hasLoopDevices } from '../../node/kubelet/volumes/loop-device.ts';
 
 /** The image is sparse, so it takes only the space that a replica uses. */
 const imageBytes = 2 * 1024 ** 3;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
 import { groundOf } from '../../cluster/processes/real-nodes.ts';
-import type { FirstProcess } from '../../node/ground/first-process.ts';
+import type { FirstProcess } from '../../node/namespaces/first-process.ts';
 
 /** The nftables table with the rules that cut a node off. */
 const cutTable = 'kuorum-chaos';

@@ -1,5 +1,5 @@
 import { sleep } from '../../base/clock.ts';
-import type { StatusResponse } from '../../proto/etcd-types.ts';
+import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { StoreClient } from './store-client.ts';
 import type { ChaosCluster } from './chaos-cluster.ts';
 

@@ -1,6 +1,6 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { callMember } from '../../cluster/membership/call-member.ts';
-import type { GrpcClient } from '../../grpc/frames/grpc-client.ts';
+import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { bytesOf } from '../load/etcd-wire.ts';

@@ -9,7 +9,7 @@ import type {
   RangeResponse,
   ResponseOp,
   TxnResponse,
-} from '../../proto/etcd-types.ts';
+} from '../../wire/proto/etcd-types.ts';
 import { noLease } from '../../sim/check/history.ts';
 import type {
   Compare,

@@ -1,6 +1,6 @@
 import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
-import type { StatusResponse } from '../../proto/etcd-types.ts';
+import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { Activity } from './activity.ts';
 import { AuthLoadClient, enableAuth } from './auth-load.ts';

@@ -1,5 +1,5 @@
-import type { WatchRequest as WireRequest, WatchResponse as WireResponse } from '../../proto/etcd-types.ts';
-import type { Loose } from '../../proto/load.ts';
+import type { WatchRequest as WireRequest, WatchResponse as WireResponse } from '../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../wire/proto/load.ts';
 import type { WatchRequest, WatchResponse } from '../../sim/check/history.ts';
 import { bytesOf, eventOf } from './etcd-wire.ts';
 import type { StoreClient } from '../cluster/store-client.ts';

@@ -2,9 +2,9 @@ import { readYamlFile } from '../../api/codec/yaml.ts';
 import {
   readAuthenticationConfiguration,
   signingAlgorithms,
-} from '../../apiserver/auth/authentication-configuration.ts';
+} from '../../apiserver/authentication/authentication-configuration.ts';
 import type { Egress } from '../../apiserver/egress/egress.ts';
-import type { JwtSettings } from '../../apiserver/auth/jwt-authenticator.ts';
+import type { JwtSettings } from '../../apiserver/authentication/jwt-authenticator.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';

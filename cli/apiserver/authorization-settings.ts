@@ -1,10 +1,10 @@
 import { readYamlFile } from '../../api/codec/yaml.ts';
-import { readAuthorizationConfiguration } from '../../apiserver/auth/authorization-configuration.ts';
+import { readAuthorizationConfiguration } from '../../apiserver/authorization/authorization-configuration.ts';
 import {
   authorizationModes,
   type AuthorizationMode,
   type AuthorizerSetting,
-} from '../../apiserver/auth/authorizers.ts';
+} from '../../apiserver/authorization/authorizers.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { NamedCertificate, Renewed, ServingTls } from '../../apiserver/transport/serving-tls.ts';
-import { checkPair } from '../../grpc/tls-files.ts';
+import { checkPair } from '../../wire/grpc/tls-files.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { readPem } from '../flags/read-pem.ts';

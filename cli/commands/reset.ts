@@ -11,7 +11,7 @@ import { loadStateOrDefaults } from '../../cluster/layout/state.ts';
 import { removeFolder, removeLinks } from '../../cluster/project/links.ts';
 import { originOf, originalOf } from '../../cluster/project/origin.ts';
 import { forgetGoneClusters } from '../../cluster/project/state-home.ts';
-import { removeLeftCgroups } from '../../node/ground/left-cgroups.ts';
+import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
 import { findFolder } from '../choice/data-dir.ts';
 import type { ClusterPlace } from '../choice/data-dir.ts';

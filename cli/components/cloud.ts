@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import { messageOf } from '../../base/message-of.ts';
-import { startCloud } from '../../cloud/cloud-controllers.ts';
-import { loadProvider } from '../../cloud/load-provider.ts';
-import { providerChecks } from '../../cloud/provider-conformance.ts';
-import type { ProviderFactory } from '../../cloud/provider.ts';
+import { startCloud } from '../../controllers/cloud/cloud-controllers.ts';
+import { loadProvider } from '../../controllers/cloud/load-provider.ts';
+import { providerChecks } from '../../controllers/cloud/provider-conformance.ts';
+import type { ProviderFactory } from '../../controllers/cloud/provider.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';

@@ -1,5 +1,5 @@
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { removeLeftCgroups } from '../../node/ground/left-cgroups.ts';
+import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { findState } from '../../cluster/layout/state.ts';
 import { componentsOf, layoutOf } from '../../cluster/layout/layout.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';

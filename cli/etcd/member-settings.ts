@@ -1,7 +1,7 @@
 import type { GrpcServerName } from '../../store/etcd/options/grpc-server-choice.ts';
 import { isIP } from 'node:net';
 import type { EtcdMemberOptions } from '../../store/etcd/member/member.ts';
-import { unixPathOf } from '../../grpc/unix-path.ts';
+import { unixPathOf } from '../../wire/grpc/unix-path.ts';
 import { readUrls } from '../../store/etcd/services/urls.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { readDuration } from '../flags/flags.ts';

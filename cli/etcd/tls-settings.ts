@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';
-import { tlsFromFiles } from '../../grpc/tls-files.ts';
-import type { TlsAllowed, TlsPaths } from '../../grpc/tls-files.ts';
-import type { TlsSettings, TlsVersion } from '../../grpc/tls.ts';
+import { tlsFromFiles } from '../../wire/grpc/tls-files.ts';
+import type { TlsAllowed, TlsPaths } from '../../wire/grpc/tls-files.ts';
+import type { TlsSettings, TlsVersion } from '../../wire/grpc/tls.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ciphersOf } from './cipher-suites.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
-import type { KeyValue } from '../../proto/etcd-types.ts';
+import type { KeyValue } from '../../wire/proto/etcd-types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { bucketName, decodeRevision, encodeRevision, metaName } from '../../store/etcd/backup/backup-schema.ts';
 import { etcd } from '../../store/etcd/machine/command.ts';

@@ -4,7 +4,7 @@ import { makeFolderSync } from '../../base/make-folder.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
-import { copyAsRoot, removeAsRoot } from '../../node/ground/container-files.ts';
+import { copyAsRoot, removeAsRoot } from '../../node/namespaces/container-files.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { dataBehind, hasCluster, linkTarget } from '../folders/linked-folder.ts';
 import { clusterFolderFault, refuse } from '../folders/refuse-folder.ts';

@@ -5,7 +5,7 @@ import { isInstalled } from '../../base/programs.ts';
 import { socketIn } from '../../base/unix-socket.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { startClusterBoundary } from '../../node/boundary/cluster-boundary.ts';
+import { startClusterBoundary } from '../../node/router/cluster-router.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
 import { HostPorts } from '../../node/ports/host-ports.ts';

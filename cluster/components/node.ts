@@ -110,7 +110,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
 
 /** Connects this process' network, which is the node's, to this machine. */
 async function boundaryOf({ runDir, config }: Layout, { name }: NodePlace): Promise<Part> {
-  const { startNodeBoundary } = await import('../../node/boundary/node-boundary.ts');
+  const { startNodeBoundary } = await import('../../node/router/node-router.ts');
   const boundary = await startNodeBoundary({ runDir, name, apiPort: config.port });
   return { name: 'boundary', stop: () => boundary.stop() };
 }

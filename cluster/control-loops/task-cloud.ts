@@ -1,11 +1,11 @@
 import { familyItems } from '../../base/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { startCloud } from '../../cloud/cloud-controllers.ts';
-import type { Cloud } from '../../cloud/cloud-controllers.ts';
-import { loadProvider } from '../../cloud/load-provider.ts';
-import { localProvider } from '../../cloud/local/local-provider.ts';
-import type { ProviderFactory } from '../../cloud/provider.ts';
+import { startCloud } from '../../controllers/cloud/cloud-controllers.ts';
+import type { Cloud } from '../../controllers/cloud/cloud-controllers.ts';
+import { loadProvider } from '../../controllers/cloud/load-provider.ts';
+import { localProvider } from '../../controllers/cloud/local/local-provider.ts';
+import type { ProviderFactory } from '../../controllers/cloud/provider.ts';
 import { PortRequests } from '../../node/ports/port-requests.ts';
 import type { CloudTask } from './task.ts';
 

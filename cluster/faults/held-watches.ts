@@ -1,4 +1,4 @@
-import type { Method, ServerStream } from '../../grpc/server.ts';
+import type { Method, ServerStream } from '../../wire/grpc/server.ts';
 import type { ReachFaultPoint } from '../../raft/runtime/fault-point.ts';
 
 type Stream = ServerStream<unknown, unknown>;

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { removeAsRoot } from '../../node/ground/container-files.ts';
+import { removeAsRoot } from '../../node/namespaces/container-files.ts';
 import { namesIn } from './folder-content.ts';
 
 /** The folders of a node in which containers can have files. */

@@ -5,8 +5,8 @@ import { connect, isIPv6 } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 import { stampOf } from '../../base/file-stamp.ts';
 import { limitTime } from '../../base/timeout.ts';
-import { failureOf, framed, idOf, isTruncated, messageReader, withId } from '../../node/boundary/dns-message.ts';
-import { parseResolvConf } from '../../node/kubelet/dns-config.ts';
+import { failureOf, framed, idOf, isTruncated, messageReader, withId } from '../../node/dns/dns-message.ts';
+import { parseResolvConf } from '../../node/kubelet/containers/dns-config.ts';
 
 const timeoutMs = 2500;
 const rounds = 2;

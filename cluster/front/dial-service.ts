@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { socketIn } from '../../base/unix-socket.ts';
-import { DialError, dialThrough } from '../../node/boundary/dial.ts';
+import { DialError, dialThrough } from '../../node/router/dial.ts';
 import { addressFor } from '../../node/ports/plan-host-ports.ts';
 import type { HostPort } from '../../node/ports/plan-host-ports.ts';
 import type { Layout } from '../layout/layout.ts';

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
-import { dial } from '../../node/boundary/dial.ts';
+import { dial } from '../../node/router/dial.ts';
 import { FirstConnection } from './first-connection.ts';
 import type { Way } from './first-connection.ts';
 

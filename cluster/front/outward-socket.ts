@@ -1,8 +1,8 @@
 import { isIP, isIPv6 } from 'node:net';
 import { socketIn } from '../../base/unix-socket.ts';
-import { serveConnect } from '../../node/boundary/connect-server.ts';
-import type { ConnectServer } from '../../node/boundary/connect-server.ts';
-import { dial, DialError } from '../../node/boundary/dial.ts';
+import { serveConnect } from '../../node/router/connect-server.ts';
+import type { ConnectServer } from '../../node/router/connect-server.ts';
+import { dial, DialError } from '../../node/router/dial.ts';
 import type { Layout } from '../layout/layout.ts';
 import { addressesIn } from './cluster-routes.ts';
 import type { ClusterRanges } from './cluster-routes.ts';

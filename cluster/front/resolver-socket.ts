@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../base/unix-socket.ts';
-import { failureOf } from '../../node/boundary/dns-message.ts';
-import { serveQueries } from '../../node/boundary/dns-server.ts';
+import { failureOf } from '../../node/dns/dns-message.ts';
+import { serveQueries } from '../../node/dns/dns-server.ts';
 import type { Layout } from '../layout/layout.ts';
 import { askNameservers, nameserversIn } from './ask-nameservers.ts';
 

@@ -3,8 +3,8 @@ import type { Socket as UdpSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
-import { onDatagram, writeDatagram } from '../../node/boundary/datagrams.ts';
-import type { Target } from '../../node/boundary/target.ts';
+import { onDatagram, writeDatagram } from '../../node/router/datagrams.ts';
+import type { Target } from '../../base/connect-target.ts';
 
 const flowsMax = 1000;
 /** Linux also forgets a flow with answers after this time. */

@@ -1,4 +1,4 @@
-import { machineRange } from '../../cloud/local/addresses.ts';
+import { machineRange } from '../../controllers/cloud/local/addresses.ts';
 import type { Layout } from './layout.ts';
 
 /** Returns this machine's addresses for Services of the cluster. Undefined if another cloud gives the addresses, or if an external proxy does not support them. */

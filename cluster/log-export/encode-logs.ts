@@ -1,6 +1,6 @@
 import { version } from '../../base/version.ts';
-import { loadProto } from '../../proto/load.ts';
-import { otlpLogsProto } from '../../proto/otlp-logs.ts';
+import { loadProto } from '../../wire/proto/load.ts';
+import { otlpLogsProto } from '../../wire/proto/otlp-logs.ts';
 import type { Attributes, LogGroup, LogRecord } from './log-record.ts';
 
 export type Encoding = 'protobuf' | 'json';

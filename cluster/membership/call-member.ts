@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { GrpcClient } from '../../grpc/frames/grpc-client.ts';
-import { pemTls } from '../../grpc/tls.ts';
+import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
+import { pemTls } from '../../wire/grpc/tls.ts';
 import { readPair } from '../pki/cluster-pki.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 

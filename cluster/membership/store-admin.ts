@@ -1,6 +1,6 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
-import type { Member } from '../../proto/etcd-types.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import type { Member } from '../../wire/proto/etcd-types.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError } from '../../base/user-error.ts';
 import { callMember } from './call-member.ts';

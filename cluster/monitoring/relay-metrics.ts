@@ -1,7 +1,7 @@
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { startRelay } from '../../node/boundary/relay.ts';
-import type { Relay } from '../../node/boundary/relay.ts';
+import { startRelay } from '../../node/router/relay.ts';
+import type { Relay } from '../../node/router/relay.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { Part } from '../lifecycle/process-life.ts';
 import { monitoredParts, monitoredPorts, monitoringSocket } from '../layout/monitored-ports.ts';

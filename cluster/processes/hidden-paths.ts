@@ -1,8 +1,8 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
-import { allPathsOf } from '../../node/ground/machine-mounts.ts';
-import { ownFolders } from '../../node/ground/node-script.ts';
+import { allPathsOf } from '../../node/namespaces/machine-mounts.ts';
+import { ownFolders } from '../../node/namespaces/node-script.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import type { HiddenPaths } from '../../node/runtime/hiding/path-rules.ts';
 import type { Layout } from '../layout/layout.ts';

@@ -4,7 +4,7 @@ import { sleep } from '../../base/clock.ts';
 import { searchPath } from '../../base/programs.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { halvesOf } from '../../node/cri/pod-addresses.ts';
-import { Ground } from '../../node/ground/ground.ts';
+import { Ground } from '../../node/namespaces/ground.ts';
 import { hasServiceRules, refusedVariable } from '../../node/proxy/nft.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';

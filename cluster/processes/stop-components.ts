@@ -1,4 +1,4 @@
-import type { FirstProcess } from '../../node/ground/first-process.ts';
+import type { FirstProcess } from '../../node/namespaces/first-process.ts';
 import { resumeComponent } from './component-signals.ts';
 import { endOfPodsMs } from '../layout/kubelet-configuration.ts';
 import { boundaryName } from '../layout/layout.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RuntimeEndpoint } from '../../node/kubelet/runtime-connection.ts';
+import type { RuntimeEndpoint } from '../../node/kubelet/runtime/runtime-connection.ts';
 import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import { familiesOf } from '../config/network-ranges.ts';

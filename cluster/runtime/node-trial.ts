@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { IpFamily } from '../../base/ip-block.ts';
 import { silentLog } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { trialVariable } from '../../node/ground/try-in-node.ts';
+import { trialVariable } from '../../node/namespaces/try-in-node.ts';
 import { IptablesServices } from '../../node/proxy/iptables-services.ts';
 import { KernelServices } from '../../node/proxy/kernel-services.ts';
 import type { ServiceBackend } from '../../node/proxy/kernel-services.ts';

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { IpFamily } from '../../base/ip-block.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { tryInNode } from '../../node/ground/try-in-node.ts';
+import { tryInNode } from '../../node/namespaces/try-in-node.ts';
 import { ownProgram, programFolders } from '../layout/own-program.ts';
 import * as advice from './machine-advice.ts';
 import type { Lack } from './machine-advice.ts';

@@ -1,6 +1,6 @@
 import { createConnection } from 'node:net';
 import { startTimeout } from '../../base/timeout.ts';
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { messageOf } from '../../base/user-error.ts';
 
 /** Why a container runtime cannot run pods, and how to change that. */

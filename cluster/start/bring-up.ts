@@ -12,7 +12,7 @@ import { ensurePki } from '../pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
 import { ensureFirstObjects, untilAnswered } from './first-objects.ts';
-import { removeLeftCgroups } from '../../node/ground/left-cgroups.ts';
+import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { haltsOf } from '../processes/fleet.ts';
 import { boundaryName, fleetName } from '../layout/layout.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';

@@ -1,4 +1,4 @@
-import type { Member } from '../../proto/etcd-types.ts';
+import type { Member } from '../../wire/proto/etcd-types.ts';
 import { UserError } from '../../base/user-error.ts';
 import { startOne } from './start-one.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';

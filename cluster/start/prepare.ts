@@ -52,7 +52,7 @@ async function checkConfig(config: ClusterConfig, existing: Layout | undefined, 
   }
   if (config.cloud !== 'local' && config.cloud !== 'external') {
     // without a working provider, new nodes would never take pods
-    const { loadProvider } = await import('../../cloud/load-provider.ts');
+    const { loadProvider } = await import('../../controllers/cloud/load-provider.ts');
     await loadProvider(config.cloud).catch((error: unknown) => {
       throw new UserError(messageOf(error), 1, { cause: error });
     });

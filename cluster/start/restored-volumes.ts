@@ -5,7 +5,7 @@ import { localProvisioner } from '../../api/volumes/local-volumes.ts';
 import { systemClock } from '../../base/clock.ts';
 import { persistentVolumes } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { copyAsRoot, removeAsRoot } from '../../node/ground/container-files.ts';
+import { copyAsRoot, removeAsRoot } from '../../node/namespaces/container-files.ts';
 import { makeFolderSync } from '../../base/make-folder.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { Progress } from './start-outcome.ts';

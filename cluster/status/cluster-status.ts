@@ -19,7 +19,7 @@ import { residentBytesOf } from '../../base/process-table.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { pullsUnderWay } from '../../node/images/pull-progress.ts';
 import type { PullProgress } from '../../node/images/pull-progress.ts';
-import { nodeNoteOf } from '../../node/kubelet/node-notes.ts';
+import { nodeNoteOf } from '../../node/kubelet/node/node-notes.ts';
 import { runtimeNoteOf } from '../runtime/choose-runtime.ts';
 import { systemClock } from '../../base/clock.ts';
 import { damageToHeal, healingsOf, isRejoining } from '../membership/damage.ts';

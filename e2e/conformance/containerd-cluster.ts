@@ -9,7 +9,7 @@ import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { unmountBelow } from '../../node/kubelet/memory-volume.ts';
+import { unmountBelow } from '../../node/kubelet/volumes/memory-volume.ts';
 import { containerdMissing, podRanges, startContainerd } from '../../node/kubelet/testing/containerd.ts';
 import { kuorumProgram, startCluster } from '../testing/local-cluster.ts';
 import type { Addon } from '../testing/kubeadm-addons.ts';

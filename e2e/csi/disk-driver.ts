@@ -6,10 +6,10 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { serveGrpc } from '../../grpc/frames/grpc-server.ts';
-import type { Method } from '../../grpc/server.ts';
-import { csiMethod } from '../../node/kubelet/csi/csi-proto.ts';
-import type { CsiCalls } from '../../node/kubelet/csi/csi-proto.ts';
+import { serveGrpc } from '../../wire/grpc/frames/grpc-server.ts';
+import type { Method } from '../../wire/grpc/server.ts';
+import { csiMethod } from '../../node/kubelet/volumes/csi/csi-proto.ts';
+import type { CsiCalls } from '../../node/kubelet/volumes/csi/csi-proto.ts';
 
 type Handlers = { [M in keyof CsiCalls]: (request: CsiCalls[M][0]) => CsiCalls[M][1] | Promise<CsiCalls[M][1]> };
 

@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
-import type { LeaseLeasesResponse, MemberListResponse, RangeResponse } from '../../proto/etcd-types.ts';
+import type { LeaseLeasesResponse, MemberListResponse, RangeResponse } from '../../wire/proto/etcd-types.ts';
 import type { ParityCase } from './parity-case.ts';
 import { Session } from './session.ts';
 import type { Identity } from './transcript.ts';

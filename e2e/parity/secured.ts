@@ -1,4 +1,8 @@
-import type { AuthenticateResponse, AuthRoleListResponse, AuthUserListResponse } from '../../proto/etcd-auth-types.ts';
+import type {
+  AuthenticateResponse,
+  AuthRoleListResponse,
+  AuthUserListResponse,
+} from '../../wire/proto/etcd-auth-types.ts';
 import type { ParityCase } from './parity-case.ts';
 import type { Session } from './session.ts';
 

@@ -9,7 +9,7 @@ import type {
   RequestOp,
   WatchCreateRequest,
   WatchResponse,
-} from '../../proto/etcd-types.ts';
+} from '../../wire/proto/etcd-types.ts';
 import { Naming } from './transcript.ts';
 import type { Identity } from './transcript.ts';
 import type { Answer, RawRequest, Stream, WireClient } from './wire-client.ts';

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds ingress-nginx from source for e2e/projects.peers.test.ts, as root: e2e/projects/ingress-nginx.sh $KUORUM_PROJECTS
+# Builds ingress-nginx from source for e2e/projects/projects.peers.test.ts, as root: e2e/projects/ingress-nginx.sh $KUORUM_PROJECTS
 #
 # Makes FOLDER/ingress-nginx with the published manifest (deploy.yaml) and the files of its two images (controller/, certgen/).
 # Takes the versions of the original images, but Debian's LuaJIT, and leaves out modules that are off by default.

@@ -10,7 +10,7 @@ import { nodes, pods, serviceAccounts } from '../../client/resources.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
-import type { RuntimeEndpoint } from '../../node/kubelet/runtime-connection.ts';
+import type { RuntimeEndpoint } from '../../node/kubelet/runtime/runtime-connection.ts';
 import { startMemoryApi, testLog } from './memory-api.ts';
 
 const commandTimeoutMs = 180_000;

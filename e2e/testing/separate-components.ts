@@ -9,7 +9,7 @@ import type { Layout } from '../../cluster/layout/layout.ts';
 import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
 import { ensurePki } from '../../cluster/pki/cluster-pki.ts';
 import { kubeconfigFor } from '../../cluster/pki/kubeconfig-file.ts';
-import type { StatusResponse } from '../../proto/etcd-types.ts';
+import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { TestClient } from '../../store/etcd/testing/test-client.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import { freePortBlock, kubectlBinaries, startKuorum } from './local-cluster.ts';

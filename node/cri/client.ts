@@ -1,4 +1,4 @@
-import { GrpcClient } from '../../grpc/frames/grpc-client.ts';
+import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { criMethods } from './codec.ts';
 import type { CriMethod } from './codec.ts';
 import type { ContainerEvent, CriMethodName, CriMethods } from './types.ts';

@@ -1,6 +1,6 @@
-import type { MessageCodec } from '../../grpc/server.ts';
-import { criProto } from '../../proto/cri.ts';
-import { loadProto } from '../../proto/load.ts';
+import type { MessageCodec } from '../../wire/grpc/server.ts';
+import { criProto } from '../../wire/proto/cri.ts';
+import { loadProto } from '../../wire/proto/load.ts';
 
 const cri = loadProto(criProto);
 

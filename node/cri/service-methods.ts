@@ -1,6 +1,6 @@
-import { MessageQueue } from '../../grpc/frames/message-queue.ts';
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
-import type { CallContext, Method, ServerStream } from '../../grpc/server.ts';
+import { MessageQueue } from '../../wire/grpc/frames/message-queue.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import type { CallContext, Method, ServerStream } from '../../wire/grpc/server.ts';
 import { criMethods } from './codec.ts';
 import type { ContainerEvent, CriMethodName, CriMethods } from './types.ts';
 

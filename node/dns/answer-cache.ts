@@ -1,4 +1,4 @@
-import { questionEnd } from '../boundary/dns-message.ts';
+import { questionEnd } from './dns-message.ts';
 
 const answersMax = 10_000;
 /** The bytes of a record whose name is a pointer, by the types A and AAAA. */

@@ -1,8 +1,8 @@
 import { AUTHORITATIVE_ANSWER, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
 import type { Answer, Packet, Question, StringAnswer } from 'dns-packet';
-import { failureOf } from '../boundary/dns-message.ts';
-import { withShortNames } from '../boundary/dns-records.ts';
-import type { AnswerQuery } from '../boundary/dns-server.ts';
+import { failureOf } from './dns-message.ts';
+import { withShortNames } from './dns-records.ts';
+import type { AnswerQuery } from './dns-server.ts';
 import { AnswerCache } from './answer-cache.ts';
 import { authority, findMachine, findName, targetAddresses } from './cluster-names.ts';
 import type { NameSource } from './cluster-names.ts';

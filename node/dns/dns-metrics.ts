@@ -1,7 +1,7 @@
 /** Counts queries and their answers, under CoreDNS' names. */
 import { Counter, Histogram, Registry } from 'prom-client';
 import { systemClock } from '../../base/clock.ts';
-import type { AnswerQuery } from '../boundary/dns-server.ts';
+import type { AnswerQuery } from './dns-server.ts';
 
 const codes: Readonly<Record<number, string>> = {
   0: 'NOERROR',

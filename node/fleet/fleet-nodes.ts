@@ -7,9 +7,9 @@ import type { InformerFactory } from '../../client/informer.ts';
 import { leases, nodes } from '../../client/resources.ts';
 import type { Informer, KubeClient } from '../../client/types.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
-import { leaseDurationSeconds, leaseNamespace } from '../kubelet/node-agent.ts';
-import { nodeObject, nodeStatus, nodeStatusPatch } from '../kubelet/node-object.ts';
-import type { NodeInput } from '../kubelet/node-object.ts';
+import { leaseDurationSeconds, leaseNamespace } from '../kubelet/node/node-agent.ts';
+import { nodeObject, nodeStatus, nodeStatusPatch } from '../kubelet/node/node-object.ts';
+import type { NodeInput } from '../kubelet/node/node-object.ts';
 
 export interface FleetNodesOptions {
   readonly client: KubeClient;

@@ -9,10 +9,10 @@ import { pods } from '../../client/resources.ts';
 import type { Informer, KubeClient } from '../../client/types.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import { PodAddresses } from '../cri/pod-addresses.ts';
-import { newRecord } from '../kubelet/pod-record.ts';
-import { reportedIps } from '../kubelet/pod-ips.ts';
-import { podStatus } from '../kubelet/pod-status.ts';
-import { statusPatch } from '../kubelet/status-patch.ts';
+import { newRecord } from '../kubelet/plan/pod-record.ts';
+import { reportedIps } from '../kubelet/status/pod-ips.ts';
+import { podStatus } from '../kubelet/status/pod-status.ts';
+import { statusPatch } from '../kubelet/status/status-patch.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
 import { podAfterStop, podAt, processOf, stopTimes } from './pod-at.ts';
 

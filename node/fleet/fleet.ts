@@ -5,8 +5,8 @@ import { simulatedRuntimeName, simulatedRuntimeVersion } from '../../base/simula
 import { InformerFactory } from '../../client/informer.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { KubeletServerSettings } from '../kubelet/server/kubelet-request.ts';
-import { capacityOf } from '../kubelet/node-object.ts';
-import { readMachine } from '../kubelet/machine.ts';
+import { capacityOf } from '../kubelet/node/node-object.ts';
+import { readMachine } from '../kubelet/node/machine.ts';
 import { FleetNodes } from './fleet-nodes.ts';
 import { FleetPods } from './fleet-pods.ts';
 import { FleetServer } from './fleet-server.ts';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { newRecord } from '../kubelet/pod-record.ts';
-import { podStatus } from '../kubelet/pod-status.ts';
+import { newRecord } from '../kubelet/plan/pod-record.ts';
+import { podStatus } from '../kubelet/status/pod-status.ts';
 import { podAfterStop, podAt } from './pod-at.ts';
 import type { PodMoment } from './pod-at.ts';
 

@@ -1,12 +1,12 @@
 import { isSidecar, restartsOnExit } from '../../api/pods/restart-policy.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../cri/types.ts';
-import type { ObservedContainer, ObservedPod } from '../kubelet/observed-pod.ts';
-import { reportedIps } from '../kubelet/pod-ips.ts';
-import type { Waiting } from '../kubelet/pod-record.ts';
-import { backoffLeftMs, nextBackoff } from '../kubelet/restart-backoff.ts';
-import type { BackoffEntry } from '../kubelet/restart-backoff.ts';
-import { runsToCompletion } from '../kubelet/runs-to-completion.ts';
+import type { ObservedContainer, ObservedPod } from '../kubelet/plan/observed-pod.ts';
+import { reportedIps } from '../kubelet/status/pod-ips.ts';
+import type { Waiting } from '../kubelet/plan/pod-record.ts';
+import { backoffLeftMs, nextBackoff } from '../kubelet/plan/restart-backoff.ts';
+import type { BackoffEntry } from '../kubelet/plan/restart-backoff.ts';
+import { runsToCompletion } from '../kubelet/plan/runs-to-completion.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
 import { exitCodeSigkill, ownCommandOf, simulatedProcess } from '../simulator/simulated-process.ts';
 import type { SimulatedProcess } from '../simulator/simulated-process.ts';

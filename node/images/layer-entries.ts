@@ -1,4 +1,4 @@
-import type { AsRoot } from '../ground/as-root-of-user.ts';
+import type { AsRoot } from '../namespaces/as-root-of-user.ts';
 import { ImageError } from './image-error.ts';
 import { blockBytes, encodeHeader, endOfArchive } from './tar-format.ts';
 import type { TarHeader } from './tar-format.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { syncDirectory } from '../../base/sync-directory.ts';
-import type { AsRoot } from '../ground/as-root-of-user.ts';
+import type { AsRoot } from '../namespaces/as-root-of-user.ts';
 import { hexOf } from './digest.ts';
 import { ImageError, asImageError } from './image-error.ts';
 import type { LayerRules } from './layer-entries.ts';

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { idsAsRoot, waysToRoot } from '../ground/as-root-of-user.ts';
+import { idsAsRoot, waysToRoot } from '../namespaces/as-root-of-user.ts';
 import type { LayerRules } from './layer-entries.ts';
 
 export type UnpackRights = Pick<LayerRules, 'keepsOwnership' | 'overlayAttributes' | 'asRoot'>;

@@ -5,7 +5,7 @@ import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { ImageStoreOptions } from '../images/image-store.ts';
 import type { KubeletSettings } from './configuration/fields.ts';
-import type { RuntimeEndpoint } from './runtime-connection.ts';
+import type { RuntimeEndpoint } from './runtime/runtime-connection.ts';
 import type { KubeletServerSettings } from './server/kubelet-request.ts';
 
 export interface KubeletOptions {

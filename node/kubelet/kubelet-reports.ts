@@ -5,7 +5,7 @@ import type { ClientMetrics } from '../../client/client-metrics.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { KubeletSettings } from './configuration/fields.ts';
 import { shownSettings } from './configuration/read-configuration.ts';
-import type { Machine } from './machine.ts';
+import type { Machine } from './node/machine.ts';
 import type { KubeletActivity } from './metrics/activity.ts';
 import { cadvisorMetrics } from './metrics/cadvisor-metrics.ts';
 import { kubeletMetrics, probeMetrics } from './metrics/kubelet-metrics.ts';

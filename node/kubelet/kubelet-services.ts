@@ -10,7 +10,7 @@ import { Housekeeping } from './housekeeping/housekeeping.ts';
 import type { KubeletOptions } from './kubelet-options.ts';
 import { KubeletReports } from './kubelet-reports.ts';
 import type { PodFiles } from './pod-files.ts';
-import type { PodWorkers } from './pod-workers.ts';
+import type { PodWorkers } from './pods/pod-workers.ts';
 import { KubeletServer } from './server/kubelet-server.ts';
 import { DiskStats } from './stats/disk-stats.ts';
 import { UsageReader } from './stats/usage-reader.ts';

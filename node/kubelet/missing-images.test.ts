@@ -3,7 +3,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { CriClient } from '../cri/client.ts';
 import { MissingImages, simulatedPodsText } from './missing-images.ts';
-import type { PodSources } from './pod-sources.ts';
+import type { PodSources } from './sources/pod-sources.ts';
 
 const podWith = (...images: string[]): Pod => ({
   metadata: { name: 'p', namespace: 'default' },

@@ -6,11 +6,11 @@ import { builtInRegistry } from '../images/hello/hello-image.ts';
 import { imagesFolder } from '../images/images-folder.ts';
 import { lastAnswerMs } from '../images/registry/last-answer.ts';
 import { atMost } from './at-most.ts';
-import { StartError, ensureImage, referencePattern } from './image-puller.ts';
+import { StartError, ensureImage, referencePattern } from './images/image-puller.ts';
 import type { KubeletOptions } from './kubelet-options.ts';
-import type { PodSources } from './pod-sources.ts';
-import type { PodWorkers } from './pod-workers.ts';
-import { runsToCompletion } from './runs-to-completion.ts';
+import type { PodSources } from './sources/pod-sources.ts';
+import type { PodWorkers } from './pods/pod-workers.ts';
+import { runsToCompletion } from './plan/runs-to-completion.ts';
 
 export interface MissingImagesOptions {
   readonly cri: CriClient;

@@ -11,16 +11,16 @@ import type { CgroupRoots } from './cgroups/pod-cgroups.ts';
 import { localSettings } from './configuration/fields.ts';
 import type { KubeletSettings } from './configuration/fields.ts';
 import type { KubeletOptions } from './kubelet-options.ts';
-import { LocalVolumes } from './local-volumes.ts';
-import { readMachine } from './machine.ts';
-import type { Machine } from './machine.ts';
+import { LocalVolumes } from './volumes/local-volumes.ts';
+import { readMachine } from './node/machine.ts';
+import type { Machine } from './node/machine.ts';
 import { KubeletActivity } from './metrics/activity.ts';
-import { nodeResources } from './node-resources.ts';
-import type { NodeResources } from './node-resources.ts';
-import { connectRuntime } from './runtime-connection.ts';
-import type { RuntimeConnection } from './runtime-connection.ts';
-import { runtimeHealth } from './runtime-health.ts';
-import type { RuntimeHealth } from './runtime-health.ts';
+import { nodeResources } from './node/node-resources.ts';
+import type { NodeResources } from './node/node-resources.ts';
+import { connectRuntime } from './runtime/runtime-connection.ts';
+import type { RuntimeConnection } from './runtime/runtime-connection.ts';
+import { runtimeHealth } from './runtime/runtime-health.ts';
+import type { RuntimeHealth } from './runtime/runtime-health.ts';
 
 /** The environment in which a kubelet starts. */
 export interface Surroundings {

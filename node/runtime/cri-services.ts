@@ -1,8 +1,8 @@
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { version } from '../../base/version.ts';
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
-import type { Method } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import type { Method } from '../../wire/grpc/server.ts';
 import {
   containerMessage,
   isWantedContainer,

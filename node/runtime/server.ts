@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
-import { serveGrpc } from '../../grpc/frames/grpc-server.ts';
-import { removeStaleSocket } from '../../grpc/stale-socket.ts';
+import { serveGrpc } from '../../wire/grpc/frames/grpc-server.ts';
+import { removeStaleSocket } from '../../wire/grpc/stale-socket.ts';
 import { ociCriServices } from './cri-services.ts';
 import { OciContainerRuntime } from './oci-container-runtime.ts';
 import type { OciContainerRuntimeOptions } from './oci-container-runtime.ts';

@@ -1,6 +1,6 @@
 import { simulatedRuntimeName, simulatedRuntimeVersion as runtimeVersion } from '../../base/simulated-runtime.ts';
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
-import type { Method } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import type { Method } from '../../wire/grpc/server.ts';
 import { simulatedCounters } from '../../api/pods/simulated-use.ts';
 import { containerState } from '../cri/types.ts';
 import type { ContainerEvent } from '../cri/types.ts';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { rfc3339 } from '../../base/clock.ts';
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
 import { addressesOf } from '../cri/messages.ts';
 import type { SandboxFacts } from '../cri/messages.ts';

@@ -5,7 +5,7 @@ import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../client/testing/eventually.ts';
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { createCriClient } from '../cri/client.ts';
 import type { CriClient } from '../cri/client.ts';
 import { containerEventType, containerState, sandboxState } from '../cri/types.ts';

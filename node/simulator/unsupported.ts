@@ -1,4 +1,4 @@
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 
 /** The users' names for these methods. */
 const streamed: Readonly<Record<string, string>> = {

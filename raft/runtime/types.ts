@@ -1,7 +1,7 @@
 import type { DurationHistogram } from '../../base/duration-histogram.ts';
 import type { Log } from '../../base/log.ts';
-import type { Method } from '../../grpc/server.ts';
-import type { TlsSettings } from '../../grpc/tls.ts';
+import type { Method } from '../../wire/grpc/server.ts';
+import type { TlsSettings } from '../../wire/grpc/tls.ts';
 import type { ConfChange, ConfState, LogIndex, NodeId, RaftStatus, Role, SnapshotMeta, Term } from '../core/types.ts';
 import type { PeerTraffic } from './transport/peer-traffic.ts';
 

@@ -1,5 +1,5 @@
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
-import type { CallContext } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import type { CallContext } from '../../wire/grpc/server.ts';
 
 /** The server's own error for this case. All calls share it, because its stack says nothing. */
 const cancelled = new GrpcError(grpcCode.cancelled, 'context canceled');

@@ -1,4 +1,4 @@
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import type { SimCallError } from './types.ts';
 
 export class CallError extends Error implements SimCallError {

@@ -1,4 +1,4 @@
-import type { ServerStream, StreamMethod } from '../../grpc/server.ts';
+import type { ServerStream, StreamMethod } from '../../wire/grpc/server.ts';
 import { SimCallContext } from './call-context.ts';
 import type { CallError } from './call-error.ts';
 import { callErrorOf, connectionLost, refused } from './call-error.ts';

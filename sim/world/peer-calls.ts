@@ -1,5 +1,5 @@
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
-import type { Method } from '../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import type { Method } from '../../wire/grpc/server.ts';
 import type { CallPeer } from '../../store/etcd/driver/ask-peer.ts';
 import { SimCallContext } from './call-context.ts';
 import type { Life } from './event-queue.ts';

@@ -1,5 +1,5 @@
-import type { Method, UnaryMethod } from '../../grpc/server.ts';
-import { GrpcError, grpcCode } from '../../grpc/server.ts';
+import type { Method, UnaryMethod } from '../../wire/grpc/server.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { SimCallContext } from './call-context.ts';
 import type { CallError } from './call-error.ts';
 import { callErrorOf, connectionLost, refused, timedOut } from './call-error.ts';

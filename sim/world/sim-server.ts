@@ -1,4 +1,4 @@
-import type { GrpcServer, GrpcServerOptions, Method } from '../../grpc/server.ts';
+import type { GrpcServer, GrpcServerOptions, Method } from '../../wire/grpc/server.ts';
 import type { Life } from './event-queue.ts';
 import type { SimNetwork } from './sim-network.ts';
 import type { Place } from './types.ts';

@@ -1,4 +1,4 @@
-import type { Method } from '../../grpc/server.ts';
+import type { Method } from '../../wire/grpc/server.ts';
 import { wholeMessage } from '../../raft/core/message.ts';
 import type { Message, NodeId } from '../../raft/core/types.ts';
 import type { PeerTransport } from '../../raft/runtime/platform.ts';

@@ -242,7 +242,7 @@ export interface SimNetworkControl {
 
 /** The error of a failed call. */
 export interface SimCallError extends Error {
-  /** a gRPC code, see grpc/server.ts: 14 (unavailable) for broken and refused connections, 4 for the client's time-out */
+  /** a gRPC code, see wire/grpc/server.ts: 14 (unavailable) for broken and refused connections, 4 for the client's time-out */
   readonly code: number;
   /** false if the request certainly never reached a handler */
   readonly sent: boolean;

@@ -1,4 +1,4 @@
-/** Users and roles of a store. Shapes follow etcd's authpb (proto/etcd-auth-types.ts). */
+/** Users and roles of a store. Shapes follow etcd's authpb (wire/proto/etcd-auth-types.ts). */
 
 export const permissionType = { read: 0, write: 1, readWrite: 2 } as const;
 

@@ -1,5 +1,5 @@
 /**
- * Requests and results of the store. They have the shapes of etcd's messages (proto/etcd-types.ts), so they need no
+ * Requests and results of the store. They have the shapes of etcd's messages (wire/proto/etcd-types.ts), so they need no
  * conversion.
  */
 

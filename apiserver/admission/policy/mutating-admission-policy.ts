@@ -6,7 +6,7 @@ import type {
 } from '../../../api/types/admissionregistration-v1.ts';
 import { fillDefaults } from '../../objects/object-preparation.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
-import type { Authorizer } from '../../auth/authorizer.ts';
+import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
 import type { Authorization } from '../evaluation.ts';

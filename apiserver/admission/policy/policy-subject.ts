@@ -4,7 +4,7 @@ import { fromJson } from '../../../api/cel/json-values.ts';
 import type { CelType } from '../../../api/cel/types.ts';
 import { dynType } from '../../../api/cel/types.ts';
 import type { Variable } from '../../../api/types/admissionregistration-v1.ts';
-import type { Authorizer } from '../../auth/authorizer.ts';
+import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';

@@ -4,7 +4,7 @@ import type {
   ValidatingAdmissionPolicyBinding,
 } from '../../../api/types/admissionregistration-v1.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
-import type { Authorizer } from '../../auth/authorizer.ts';
+import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';

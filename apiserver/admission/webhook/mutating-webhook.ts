@@ -7,7 +7,7 @@ import { typeOf } from '../../../api/schema/schema.ts';
 import type { MutatingWebhook } from '../../../api/types/admissionregistration-v1.ts';
 import { fillDefaults } from '../../objects/object-preparation.ts';
 import { gvkOf } from '../../registry/resource-names.ts';
-import type { Authorizer } from '../../auth/authorizer.ts';
+import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';

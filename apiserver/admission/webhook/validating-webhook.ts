@@ -1,5 +1,5 @@
 import type { ValidatingWebhook } from '../../../api/types/admissionregistration-v1.ts';
-import type { Authorizer } from '../../auth/authorizer.ts';
+import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';

@@ -7,7 +7,7 @@ import type {
 import { environmentOf } from '../../../api/cel/admission-environment.ts';
 import { newForbidden } from '../../../api/meta/status.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
-import type { Authorizer } from '../../auth/authorizer.ts';
+import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';

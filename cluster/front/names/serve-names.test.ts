@@ -12,7 +12,7 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import { endpointSlices, ingresses, services } from '../../../client/resources.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import { freePortBlock } from '../../../e2e/testing/ports.ts';
-import { dial } from '../../../node/boundary/dial.ts';
+import { dial } from '../../../node/router/dial.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import type { Layout } from '../../layout/layout.ts';
 import { createCa } from '../../pki/certificate.ts';

@@ -1,5 +1,5 @@
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
-import { openAt } from '../../../cloud/local/open-ports.ts';
+import { openAt } from '../../../controllers/cloud/local/open-ports.ts';
 import { isHttps, webPortOf } from './web-port.ts';
 
 /** Protocols that no browser opens, by the first word of a port's appProtocol or name, as in `postgres` or `tcp-admin`. */

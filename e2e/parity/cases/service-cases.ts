@@ -1,5 +1,5 @@
 import { eventually } from '../../../client/testing/eventually.ts';
-import type { RangeResponse } from '../../../proto/etcd-types.ts';
+import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { group } from '../parity-case.ts';
 import type { ParityCase } from '../parity-case.ts';
 import type { RangeIn, Session } from '../session.ts';

@@ -1,7 +1,7 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { containerState } from '../../cri/types.ts';
-import { podLabels } from '../observed-pod.ts';
+import { podLabels } from '../plan/observed-pod.ts';
 
 /** Removes the containers of ended pods. Their logs stay. */
 export async function removeEndedContainers(cri: Pick<CriClient, 'call'>, ended: readonly Pod[]): Promise<void> {

@@ -7,7 +7,7 @@ import { EvictionManager } from '../eviction/eviction-manager.ts';
 import type { EvictionManagerOptions } from '../eviction/eviction-manager.ts';
 import type { PressureType } from '../eviction/thresholds.ts';
 import type { UsageHistory } from '../history/usage-history.ts';
-import type { Failure } from '../pod-record.ts';
+import type { Failure } from '../plan/pod-record.ts';
 import { watchShutdown } from '../shutdown/logind.ts';
 import type { ShutdownWatch } from '../shutdown/logind.ts';
 import { NodeShutdown } from '../shutdown/node-shutdown.ts';

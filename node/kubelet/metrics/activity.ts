@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import { DurationHistogram } from '../../../base/duration-histogram.ts';
 import type { CriClient } from '../../cri/client.ts';
-import type { ProbeOutcome, ProbeRunner } from '../probe-runner.ts';
+import type { ProbeOutcome, ProbeRunner } from '../probes/probe-runner.ts';
 
 export interface OperationCounts {
   errors: number;

@@ -4,8 +4,8 @@ import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { metric } from '../../../base/metrics-text.ts';
 import type { Labels } from '../../../base/metrics-text.ts';
 import { podCgroupPath } from '../cgroups/cgroup-names.ts';
-import type { Machine } from '../machine.ts';
-import { resourcesOf } from '../security-context.ts';
+import type { Machine } from '../node/machine.ts';
+import { resourcesOf } from '../containers/security-context.ts';
 import type { ContainerStats, FsStats, InterfaceStats, PodStats, Summary } from '../stats/summary-types.ts';
 
 interface Row {

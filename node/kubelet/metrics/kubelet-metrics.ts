@@ -2,7 +2,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { histogram, histograms, metric } from '../../../base/metrics-text.ts';
 import { processMetrics } from '../../../base/process-metrics.ts';
-import { kubeletVersion } from '../node-object.ts';
+import { kubeletVersion } from '../node/node-object.ts';
 import type { Summary, VolumeStats } from '../stats/summary-types.ts';
 import type { KubeletActivity } from './activity.ts';
 

@@ -1,5 +1,5 @@
 import { containerState, sandboxState } from '../../cri/types.ts';
-import { podLabels } from '../observed-pod.ts';
+import { podLabels } from '../plan/observed-pod.ts';
 import { answerJson, type KubeletRequest } from './kubelet-request.ts';
 
 /** GET /runningpods: the runtime's pods, even those that the API server does not have. */

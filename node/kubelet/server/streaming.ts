@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/upgrade-tunnel.ts';
 import { messageOf } from '../../../client/api-errors.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { sandboxState } from '../../cri/types.ts';
 import { type KubeletRequest, type ServedNode, answerText } from './kubelet-request.ts';
 import { runtimeIdOf } from './log-container.ts';

@@ -3,7 +3,7 @@ import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
-import type { Failure } from '../pod-record.ts';
+import type { Failure } from '../plan/pod-record.ts';
 import { planShutdown, shutdownMs } from './plan-shutdown.ts';
 
 export interface NodeShutdownOptions {

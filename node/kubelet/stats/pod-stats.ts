@@ -6,7 +6,7 @@ import type {
   PodSandbox,
   PodSandboxStats,
 } from '../../cri/types.ts';
-import { podLabels } from '../observed-pod.ts';
+import { podLabels } from '../plan/observed-pod.ts';
 import type { ContainerStats, CpuStats, InterfaceStats, MemoryStats, PodStats, SwapStats } from './summary-types.ts';
 import type { UsageRates } from './usage-rates.ts';
 

@@ -1,7 +1,7 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339, rfc3339Micro } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import type { FilesystemUsage } from '../../cri/types.ts';

@@ -1,12 +1,12 @@
 import type { Container, Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import type { PodSandboxStatus } from '../../cri/types.ts';
-import { specHashAnnotation } from '../observed-pod.ts';
-import type { ObservedContainer, ObservedPod } from '../observed-pod.ts';
-import type { Action } from '../plan.ts';
-import { newRecord } from '../pod-record.ts';
-import type { PodRecord } from '../pod-record.ts';
-import { specHash } from '../spec-hash.ts';
+import { specHashAnnotation } from '../plan/observed-pod.ts';
+import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
+import type { Action } from '../plan/plan.ts';
+import { newRecord } from '../plan/pod-record.ts';
+import type { PodRecord } from '../plan/pod-record.ts';
+import { specHash } from '../plan/spec-hash.ts';
 
 export const nowMs = Date.UTC(2026, 0, 2);
 export const container = (name: string, more: Partial<Container> = {}): Container => ({ name, image: 'app', ...more });

@@ -1,4 +1,4 @@
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { namespaceMode } from '../../cri/types.ts';
 import type { IdMapping, NamespaceOption } from '../../cri/types.ts';
 

@@ -4,7 +4,7 @@ import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { ContainerFacts } from '../../cri/messages.ts';
 import { containerState, namespaceMode, sandboxState } from '../../cri/types.ts';
 import type { ContainerConfig, LinuxContainerResources } from '../../cri/types.ts';

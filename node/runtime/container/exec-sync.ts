@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
 import { startTimeout } from '../../../base/timeout.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { ExecSyncResponse } from '../../cri/types.ts';
 import { ExecProcess } from './exec-process.ts';
 import type { ExecRequest } from './exec-process.ts';

@@ -1,6 +1,6 @@
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { Mount } from '../../cri/types.ts';
 import { pathInRoot } from '../bundle/path-in-root.ts';
 import type { Images } from '../images.ts';

@@ -10,7 +10,7 @@ import type { Stats } from 'node:fs';
 import { access, chmod, constants, mkdir, readFile, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Mount } from '../../cri/types.ts';
-import { isAtOrBelow, isBelow, mountsIn } from '../../ground/machine-mounts.ts';
+import { isAtOrBelow, isBelow, mountsIn } from '../../namespaces/machine-mounts.ts';
 import { entriesOf } from './path-rules.ts';
 import type { PathRules } from './path-rules.ts';
 

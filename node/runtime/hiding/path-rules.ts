@@ -1,7 +1,7 @@
 import type { Dirent } from 'node:fs';
 import { readdir, realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { isAtOrBelow, isBelow } from '../../ground/machine-mounts.ts';
+import { isAtOrBelow, isBelow } from '../../namespaces/machine-mounts.ts';
 
 /** The paths of the machine that volumes of pods must not show. The longest path decides, and `shown` wins a tie. */
 export interface HiddenPaths {

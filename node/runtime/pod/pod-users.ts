@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { isWhole } from '../id-ranges.ts';
 import type { IdRange } from '../id-ranges.ts';
-import { subordinateLines } from '../../ground/subordinate-lines.ts';
+import { subordinateLines } from '../../namespaces/subordinate-lines.ts';
 
 /** Users and groups that exist in a user namespace. */
 export interface ExistingIds {

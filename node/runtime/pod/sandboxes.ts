@@ -3,7 +3,7 @@ import { hostname as machineName } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { addressesOf } from '../../cri/messages.ts';
 import type { SandboxFacts } from '../../cri/messages.ts';
 import { namespaceMode, sandboxState } from '../../cri/types.ts';

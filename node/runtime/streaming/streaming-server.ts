@@ -8,7 +8,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { listenUnix } from '../../../base/unix-socket.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../../base/web-socket-server.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { newId } from '../new-id.ts';
 import { endCommand, failureOf, plainStatus } from './remote-command.ts';
 import type { CommandStreams } from './remote-command.ts';

@@ -1,6 +1,6 @@
-import { GrpcStream } from '../../../grpc/frames/grpc-stream.ts';
-import { grpcCode } from '../../../grpc/server.ts';
-import type { GrpcCode } from '../../../grpc/server.ts';
+import { GrpcStream } from '../../../wire/grpc/frames/grpc-stream.ts';
+import { grpcCode } from '../../../wire/grpc/server.ts';
+import type { GrpcCode } from '../../../wire/grpc/server.ts';
 import type { Log } from '../../../base/log.ts';
 import { systemClock } from '../../../base/clock.ts';
 import type { Message } from '../../core/types.ts';

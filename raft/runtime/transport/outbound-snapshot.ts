@@ -1,7 +1,7 @@
 import { systemClock } from '../../../base/clock.ts';
-import { GrpcStream } from '../../../grpc/frames/grpc-stream.ts';
-import type { GrpcStreamTarget } from '../../../grpc/frames/grpc-stream.ts';
-import { grpcCode } from '../../../grpc/server.ts';
+import { GrpcStream } from '../../../wire/grpc/frames/grpc-stream.ts';
+import type { GrpcStreamTarget } from '../../../wire/grpc/frames/grpc-stream.ts';
+import { grpcCode } from '../../../wire/grpc/server.ts';
 
 /** We give up a snapshot that makes no progress for this long. */
 const snapshotStallMs = 30_000;

@@ -1,5 +1,5 @@
-import type { CallContext, MessageCodec } from '../../../grpc/server.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import type { CallContext, MessageCodec } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { Message, MessageType, NodeId } from '../../core/types.ts';
 
 /** A member sends only on streams that it opens. The answer is one empty message, which means "accepted". */

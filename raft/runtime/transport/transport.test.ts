@@ -2,7 +2,7 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import t from 'tap';
 import { freePort } from '../../../e2e/testing/ports.ts';
-import { createTestAuthority } from '../../../grpc/testing/certificates.ts';
+import { createTestAuthority } from '../../../wire/grpc/testing/certificates.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import type { Log } from '../../../base/log.ts';

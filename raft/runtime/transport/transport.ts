@@ -1,6 +1,6 @@
-import { serveGrpc } from '../../../grpc/frames/grpc-server.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
-import type { GrpcServer, Method, ServerStream } from '../../../grpc/server.ts';
+import { serveGrpc } from '../../../wire/grpc/frames/grpc-server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { GrpcServer, Method, ServerStream } from '../../../wire/grpc/server.ts';
 import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';

@@ -1,4 +1,4 @@
-import type { AlarmRequest } from '../../../proto/etcd-types.ts';
+import type { AlarmRequest } from '../../../wire/proto/etcd-types.ts';
 
 /**
  * The access that a method needs while authentication is enabled:

@@ -1,4 +1,4 @@
-import type { CallContext } from '../../../grpc/server.ts';
+import type { CallContext } from '../../../wire/grpc/server.ts';
 import { Access } from '../../auth/access.ts';
 import { AuthError, nobody } from '../../auth/types.ts';
 import type { AuthInfo } from '../../auth/types.ts';

@@ -19,7 +19,7 @@
  *
  * https://github.com/etcd-io/etcd/tree/main/server/storage/schema
  */
-import { loadProto } from '../../../proto/load.ts';
+import { loadProto } from '../../../wire/proto/load.ts';
 
 export const bucketName = {
   key: 'key',

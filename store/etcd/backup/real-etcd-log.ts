@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { crc32c } from '../../../base/crc32c.ts';
-import { etcdProto } from '../../../proto/etcd.ts';
-import type { DeleteRangeRequest, LeaseGrantRequest, PutRequest, TxnRequest } from '../../../proto/etcd-types.ts';
-import { loadProto } from '../../../proto/load.ts';
+import { etcdProto } from '../../../wire/proto/etcd.ts';
+import type { DeleteRangeRequest, LeaseGrantRequest, PutRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts';
+import { loadProto } from '../../../wire/proto/load.ts';
 import type { LooseCommand } from '../machine/command.ts';
 
 /**

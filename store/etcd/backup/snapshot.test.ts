@@ -1,6 +1,6 @@
 import t from 'tap';
 import { type Log, silentLog } from '../../../base/log.ts';
-import type { RangeResponse } from '../../../proto/etcd-types.ts';
+import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { eventually } from '../testing/test-membership.ts';

@@ -1,5 +1,5 @@
-import type { GrpcServer, GrpcServerOptions } from '../../../grpc/server.ts';
-import { unixPathOf } from '../../../grpc/unix-path.ts';
+import type { GrpcServer, GrpcServerOptions } from '../../../wire/grpc/server.ts';
+import { unixPathOf } from '../../../wire/grpc/unix-path.ts';
 import { clientMethods } from '../services/client-methods.ts';
 import { gateway } from '../gateway/gateway.ts';
 import { notFound } from './http-answers.ts';

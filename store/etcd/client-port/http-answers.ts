@@ -1,4 +1,4 @@
-import type { HttpAnswer } from '../../../grpc/server.ts';
+import type { HttpAnswer } from '../../../wire/grpc/server.ts';
 
 export const plain = (status: number, body: string, more: Readonly<Record<string, string>> = {}): HttpAnswer => ({
   status,

@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../grpc/server.ts';
+import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../wire/grpc/server.ts';
 import { withPolicy } from './http-policy.ts';
 
 const handler: HttpHandler = () => ({ status: 200, headers: { 'content-type': 'x' }, body: Buffer.from('answer') });

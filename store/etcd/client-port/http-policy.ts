@@ -1,4 +1,4 @@
-import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../grpc/server.ts';
+import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../wire/grpc/server.ts';
 import type { HttpPolicy } from '../options/member-options.ts';
 
 const misdirected = 421;

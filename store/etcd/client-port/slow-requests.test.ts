@@ -1,6 +1,6 @@
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
-import type { CallContext, UnaryMethod } from '../../../grpc/server.ts';
+import type { CallContext, UnaryMethod } from '../../../wire/grpc/server.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { tellingSlowOnes } from './slow-requests.ts';
 

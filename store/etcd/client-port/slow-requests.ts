@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import type { Method } from '../../../grpc/server.ts';
+import type { Method } from '../../../wire/grpc/server.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 
 /** Wraps the methods to log a warning for each unary request that takes longer than `slowRequestMs`, like etcd. */

@@ -1,6 +1,6 @@
 import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { etcdError } from '../machine/errors.ts';
 import { idToHex } from '../options/member-ids.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Random } from '../../../base/random.ts';
-import type { ResponseHeader } from '../../../proto/etcd-types.ts';
+import type { ResponseHeader } from '../../../wire/proto/etcd-types.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
 import type { Authorizer } from '../auth/authorizer.ts';
 import type { Arrival } from './arrival.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import { DurationHistogram } from '../../../base/duration-histogram.ts';
-import { type CallContext, type Method, type Traffic, GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { type CallContext, type Method, type Traffic, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 
 /** Counts the calls of one method. */
 export class CallCounts {

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { sleep } from '../../../base/clock.ts';
-import type { RangeResponse, StatusResponse } from '../../../proto/etcd-types.ts';
+import type { RangeResponse, StatusResponse } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import { bytes, text } from '../testing/test-client.ts';
 import { type Changed, start, refusal, eventually, idOf, peerUrlOf, grow, zero } from '../testing/test-membership.ts';

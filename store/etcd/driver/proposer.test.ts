@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { GrpcError } from '../../../grpc/server.ts';
+import type { GrpcError } from '../../../wire/grpc/server.ts';
 import { type NodeStatus, type RaftNode, RaftUnavailableError } from '../../../raft/runtime/types.ts';
 import { entryCodec } from '../machine/command.ts';
 import { pendingCommandsMax, Proposer } from './proposer.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
-import { timeoutMsOf } from '../../../grpc/frames/call-head.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
-import type { CallContext, HttpRequest, ServerStream } from '../../../grpc/server.ts';
+import { timeoutMsOf } from '../../../wire/grpc/frames/call-head.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { CallContext, HttpRequest, ServerStream } from '../../../wire/grpc/server.ts';
 
 const permanentPrefix = 'grpcgateway-';
 

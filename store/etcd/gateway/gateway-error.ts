@@ -1,8 +1,8 @@
 import { messageOf } from '../../../base/message-of.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
-import type { GrpcCode, HttpAnswer } from '../../../grpc/server.ts';
-import { FromJsonError } from '../../../proto/from-json.ts';
-import { JsonSyntaxError, JsonTooLongError } from '../../../proto/json-splitter.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { GrpcCode, HttpAnswer } from '../../../wire/grpc/server.ts';
+import { FromJsonError } from '../../../wire/proto/from-json.ts';
+import { JsonSyntaxError, JsonTooLongError } from '../../../wire/proto/json-splitter.ts';
 
 export interface GatewayStatus {
   readonly code: GrpcCode;

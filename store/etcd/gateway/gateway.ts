@@ -1,11 +1,18 @@
 import type { Clock } from '../../../base/clock.ts';
-import { MessageQueue } from '../../../grpc/frames/message-queue.ts';
-import { plainText } from '../../../grpc/plain-text.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
-import type { HttpAnswer, HttpHandler, HttpRequest, Method, StreamMethod, UnaryMethod } from '../../../grpc/server.ts';
-import { messageFromJson } from '../../../proto/from-json.ts';
-import { JsonSplitter } from '../../../proto/json-splitter.ts';
-import { messageToJson } from '../../../proto/to-json.ts';
+import { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
+import { plainText } from '../../../wire/grpc/plain-text.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type {
+  HttpAnswer,
+  HttpHandler,
+  HttpRequest,
+  Method,
+  StreamMethod,
+  UnaryMethod,
+} from '../../../wire/grpc/server.ts';
+import { messageFromJson } from '../../../wire/proto/from-json.ts';
+import { JsonSplitter } from '../../../wire/proto/json-splitter.ts';
+import { messageToJson } from '../../../wire/proto/to-json.ts';
 import { etcd } from '../machine/command.ts';
 import { errorAnswer, gatewayStatus, StreamFailure } from './gateway-error.ts';
 import { GatewayCall, GatewayStream } from './gateway-call.ts';

@@ -1,4 +1,4 @@
-import type { AlarmMember } from '../../../proto/etcd-types.ts';
+import type { AlarmMember } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import type { StoreState } from './store-state.ts';
 

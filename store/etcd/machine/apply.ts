@@ -1,4 +1,4 @@
-import type { AlarmRequest, TxnRequest } from '../../../proto/etcd-types.ts';
+import type { AlarmRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import type { Lease } from '../../mvcc/types.ts';
 import { type AuthEvent, applyAuth, checkAccess } from './apply-auth.ts';
 import { alarmKind, isRaised } from './alarms.ts';

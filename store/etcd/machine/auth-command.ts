@@ -8,7 +8,7 @@ import type {
   AuthUserRevokeRoleRequest,
   NameRequest,
   RoleRequest,
-} from '../../../proto/etcd-auth-types.ts';
+} from '../../../wire/proto/etcd-auth-types.ts';
 
 /** They have no plain passwords, only bcrypt hashes in `hashedPassword`. */
 export const authCommandProto = `

@@ -1,6 +1,6 @@
 /** The backend's records of users and roles. They are etcd's own messages, so backups can contain them unchanged. */
 import { createHash } from 'node:crypto';
-import type { PermissionRecord, RoleRecord, UserRecord } from '../../../proto/etcd-auth-types.ts';
+import type { PermissionRecord, RoleRecord, UserRecord } from '../../../wire/proto/etcd-auth-types.ts';
 import type { AuthChange, AuthStore } from '../../auth/auth-store.ts';
 import type { Role, User } from '../../auth/types.ts';
 import type { WriteOp } from '../../backend/backend.ts';

@@ -2,7 +2,7 @@
  * The commands in the log. An entry contains all commands of one turn of the event loop. It is
  * identified by its session (one run of one member) and its number there, so a repeated proposal is harmless.
  */
-import { etcdProto } from '../../../proto/etcd.ts';
+import { etcdProto } from '../../../wire/proto/etcd.ts';
 import type {
   AlarmRequest,
   CompactionRequest,
@@ -10,8 +10,8 @@ import type {
   LeaseGrantRequest,
   PutRequest,
   TxnRequest,
-} from '../../../proto/etcd-types.ts';
-import { type Loose, loadProto } from '../../../proto/load.ts';
+} from '../../../wire/proto/etcd-types.ts';
+import { type Loose, loadProto } from '../../../wire/proto/load.ts';
 import { type AuthCommand, authCommandProto } from './auth-command.ts';
 
 const storeProto = `

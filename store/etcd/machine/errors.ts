@@ -1,4 +1,4 @@
-import { type GrpcCode, GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { type GrpcCode, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { RaftUnavailableError } from '../../../raft/runtime/types.ts';
 import { AuthError } from '../../auth/types.ts';
 import { type MvccErrorKind, MvccError } from '../../mvcc/types.ts';

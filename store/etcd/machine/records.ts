@@ -15,7 +15,7 @@
  *     y removed                            this member knows that it was removed from its cluster
  */
 import { etcd } from './command.ts';
-import type { KeyValue } from '../../../proto/etcd-types.ts';
+import type { KeyValue } from '../../../wire/proto/etcd-types.ts';
 import type { LoadedRecord } from '../../mvcc/mvcc-store.ts';
 import type { Lease, RecordId, StoredValue } from '../../mvcc/types.ts';
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { LeaseGrantResponse, LeaseTimeToLiveResponse, RangeResponse } from '../../../proto/etcd-types.ts';
+import type { LeaseGrantResponse, LeaseTimeToLiveResponse, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { eventually } from '../testing/test-membership.ts';

@@ -2,7 +2,7 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
-import type { RangeResponse } from '../../../proto/etcd-types.ts';
+import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { entriesForNewCluster } from './force-new-cluster.ts';
 import { bestSurvivor, forceNewCluster, readSurvivor } from './member.ts';
 import type { Survivor } from './member.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import type { HashKVResponse, RangeResponse, StatusResponse } from '../../../proto/etcd-types.ts';
+import type { HashKVResponse, RangeResponse, StatusResponse } from '../../../wire/proto/etcd-types.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';
 import { reserveOptions } from '../testing/test-cluster.ts';
 

@@ -1,7 +1,7 @@
 import { type Clock, systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { type Random, systemRandom } from '../../../base/random.ts';
-import { serveGrpc } from '../../../grpc/frames/grpc-server.ts';
+import { serveGrpc } from '../../../wire/grpc/frames/grpc-server.ts';
 import { openRaftNode } from '../../../raft/runtime/node.ts';
 import type { RaftNode, RaftNodeOptions, TlsFiles } from '../../../raft/runtime/types.ts';
 import type { Backend } from '../../backend/backend.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { RangeResponse } from '../../../proto/etcd-types.ts';
+import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import { bytes, text } from '../testing/test-client.ts';
 import { start, refusal, eventually, idOf, peerUrlOf, grow, zero } from '../testing/test-membership.ts';

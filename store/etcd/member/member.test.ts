@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { Etcd3 } from 'etcd3';
 import t from 'tap';
-import type { HashKVResponse, LeaseGrantResponse, RangeResponse, TxnResponse } from '../../../proto/etcd-types.ts';
+import type { HashKVResponse, LeaseGrantResponse, RangeResponse, TxnResponse } from '../../../wire/proto/etcd-types.ts';
 import { startEtcdMember } from './member.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';

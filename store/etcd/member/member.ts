@@ -1,4 +1,4 @@
-import type { GrpcServerOptions } from '../../../grpc/server.ts';
+import type { GrpcServerOptions } from '../../../wire/grpc/server.ts';
 import type { Backend } from '../../backend/backend.ts';
 import { checkDataVersion, stampDataVersion } from '../machine/data-version.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
@@ -46,6 +46,6 @@ export async function startEtcdMember(
   };
   if (options.grpcServer !== 'grpc-js') return openMember(options, stamping);
   // loaded only on request
-  const { serveGrpcJs: serve } = await import('../../../grpc/grpc-js-server.ts');
+  const { serveGrpcJs: serve } = await import('../../../wire/grpc/grpc-js-server.ts');
   return openMember(options, { ...stamping, serve, serveHttp: (http: GrpcServerOptions) => platform.serve(http) });
 }

@@ -1,7 +1,7 @@
 import type { GrpcServerName } from './grpc-server-choice.ts';
 import type { Log } from '../../../base/log.ts';
-import type { ConnectionLimits } from '../../../grpc/server.ts';
-import type { TlsSettings } from '../../../grpc/tls.ts';
+import type { ConnectionLimits } from '../../../wire/grpc/server.ts';
+import type { TlsSettings } from '../../../wire/grpc/tls.ts';
 import type { TlsFiles } from '../../../raft/runtime/types.ts';
 import type { AuthOptions } from './auth-options.ts';
 import { clusterIdOf, memberIdOf } from './member-ids.ts';

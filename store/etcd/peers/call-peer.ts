@@ -1,5 +1,5 @@
-import { GrpcClient } from '../../../grpc/frames/grpc-client.ts';
-import { clientTls } from '../../../grpc/tls.ts';
+import { GrpcClient } from '../../../wire/grpc/frames/grpc-client.ts';
+import { clientTls } from '../../../wire/grpc/tls.ts';
 import { dialUrl } from '../../../raft/runtime/transport/dial-url.ts';
 import type { TlsFiles } from '../../../raft/runtime/types.ts';
 import type { CallPeer } from '../driver/ask-peer.ts';

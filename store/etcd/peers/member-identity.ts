@@ -1,6 +1,6 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { Backend } from '../../backend/backend.ts';
 import {
   type Bootstrap,

@@ -6,7 +6,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { type Clock, sleep } from '../../../base/clock.ts';
-import { unixPathOf } from '../../../grpc/unix-path.ts';
+import { unixPathOf } from '../../../wire/grpc/unix-path.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 
 /** Resolves with an address of the host. Rejects if the name is unknown. */

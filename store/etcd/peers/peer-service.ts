@@ -1,5 +1,5 @@
 /** Requests between members outside Raft, on the peer port. Messages are JSON. */
-import { GrpcError, grpcCode, type GrpcCode, type Method } from '../../../grpc/server.ts';
+import { GrpcError, grpcCode, type GrpcCode, type Method } from '../../../wire/grpc/server.ts';
 import { promoteHere } from '../services/cluster-service.ts';
 import { type HashAnswer, answerHash, hashPath, hashScheme } from '../corruption/peer-hash.ts';
 import type { LeaseTimeAnswer, LeaseTimeRequest, HashRequest, CallPeer, AskPeer } from '../driver/ask-peer.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { ServerStream } from '../../../grpc/server.ts';
+import type { ServerStream } from '../../../wire/grpc/server.ts';
 import { answerInOrder } from './answer-in-order.ts';
 
 function streamOf(requests: AsyncIterable<number>) {

@@ -1,4 +1,4 @@
-import type { ServerStream } from '../../../grpc/server.ts';
+import type { ServerStream } from '../../../wire/grpc/server.ts';
 
 /**
  * Handles up to `max` requests of a stream at the same time, and sends the answers in the order of the requests. Rejects when it is the

@@ -1,5 +1,5 @@
-import type { RangeRequest, RangeResponse } from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import type { RangeRequest, RangeResponse } from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { type RangeResult, MvccError } from '../../mvcc/types.ts';
 import { etcd } from '../machine/command.ts';
 import { EncodedMessage, orEncoded } from './encoded-message.ts';

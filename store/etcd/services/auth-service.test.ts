@@ -1,8 +1,12 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
-import type { AuthRoleGetResponse, AuthStatusResponse, AuthUserListResponse } from '../../../proto/etcd-auth-types.ts';
-import type { RangeResponse } from '../../../proto/etcd-types.ts';
+import type {
+  AuthRoleGetResponse,
+  AuthStatusResponse,
+  AuthUserListResponse,
+} from '../../../wire/proto/etcd-auth-types.ts';
+import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { silentLog } from '../../../base/log.ts';
 import type { Log } from '../../../base/log.ts';
 import { forceNewCluster } from '../member/member.ts';

@@ -1,4 +1,4 @@
-import type { Method } from '../../../grpc/server.ts';
+import type { Method } from '../../../wire/grpc/server.ts';
 import type {
   AuthenticateRequest,
   AuthRoleGrantPermissionRequest,
@@ -9,8 +9,8 @@ import type {
   AuthUserRevokeRoleRequest,
   NameRequest,
   RoleRequest,
-} from '../../../proto/etcd-auth-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+} from '../../../wire/proto/etcd-auth-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import type { Access } from '../../auth/access.ts';
 import { AuthError } from '../../auth/types.ts';
 import type { AuthInfo } from '../../auth/types.ts';

@@ -1,5 +1,5 @@
 import { etcdError } from '../machine/errors.ts';
-import type { CallContext, Method } from '../../../grpc/server.ts';
+import type { CallContext, Method } from '../../../wire/grpc/server.ts';
 import { authMethods } from './auth-service.ts';
 import { guarded } from './guard.ts';
 import { clusterMethods } from './cluster-service.ts';

@@ -1,5 +1,5 @@
 import { sleep } from '../../../base/clock.ts';
-import { type Method, GrpcError } from '../../../grpc/server.ts';
+import { type Method, GrpcError } from '../../../wire/grpc/server.ts';
 import type {
   Member,
   MemberAddRequest,
@@ -7,7 +7,7 @@ import type {
   MemberPromoteRequest,
   MemberRemoveRequest,
   MemberUpdateRequest,
-} from '../../../proto/etcd-types.ts';
+} from '../../../wire/proto/etcd-types.ts';
 import { type EtcdErrorName, etcdError } from '../machine/errors.ts';
 import { idToBigint, idToHex, newMemberId } from '../options/member-ids.ts';
 import type { MemberChange } from '../machine/member-change.ts';

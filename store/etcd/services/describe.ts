@@ -1,5 +1,5 @@
 import { rfc3339 } from '../../../base/clock.ts';
-import type { Method } from '../../../grpc/server.ts';
+import type { Method } from '../../../wire/grpc/server.ts';
 import type { LeaderRecord } from '../../../raft/runtime/types.ts';
 import { alarmsOf } from '../machine/alarms.ts';
 import { authHash } from '../machine/auth-records.ts';

@@ -1,6 +1,6 @@
-import { GrpcError, grpcCode } from '../../../grpc/server.ts';
-import type { DowngradeRequest, DowngradeResponse } from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { DowngradeRequest, DowngradeResponse } from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { etcdError } from '../machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { storageVersion } from '../options/version.ts';

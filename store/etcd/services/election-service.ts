@@ -1,5 +1,5 @@
-import { type CallContext, type Method, type ServerStream, GrpcError, grpcCode } from '../../../grpc/server.ts';
-import type { KeyValue, ResponseHeader } from '../../../proto/etcd-types.ts';
+import { type CallContext, type Method, type ServerStream, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { KeyValue, ResponseHeader } from '../../../wire/proto/etcd-types.ts';
 import type {
   CampaignRequest,
   CampaignResponse,
@@ -8,8 +8,8 @@ import type {
   LeaderResponse,
   ProclaimRequest,
   ResignRequest,
-} from '../../../proto/etcd-services-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+} from '../../../wire/proto/etcd-services-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { keyRange } from '../../mvcc/key-name.ts';
 import type { LocalCalls } from './local-calls.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';

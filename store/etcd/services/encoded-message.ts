@@ -1,4 +1,4 @@
-import type { MessageCodec } from '../../../grpc/server.ts';
+import type { MessageCodec } from '../../../wire/grpc/server.ts';
 
 /** An encoded message. */
 export class EncodedMessage {

@@ -1,10 +1,10 @@
-import { type Method, type ServerStream, GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { type Method, type ServerStream, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type {
   HealthCheckRequest,
   HealthCheckResponse,
   HealthListResponse,
-} from '../../../proto/etcd-services-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+} from '../../../wire/proto/etcd-services-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { streaming, unary } from './service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { type ServingStatuses, servingStatus } from '../driver/serving-status.ts';

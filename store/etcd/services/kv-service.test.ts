@@ -1,6 +1,6 @@
 import t from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import type { UnaryHandler } from '../../../grpc/server.ts';
+import type { UnaryHandler } from '../../../wire/grpc/server.ts';
 import { kvMethods } from './kv-service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 

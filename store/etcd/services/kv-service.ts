@@ -1,4 +1,4 @@
-import type { Method } from '../../../grpc/server.ts';
+import type { Method } from '../../../wire/grpc/server.ts';
 import type {
   CompactionRequest,
   DeleteRangeRequest,
@@ -7,8 +7,8 @@ import type {
   RangeStreamResponse,
   RequestOp,
   TxnRequest,
-} from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+} from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { isReadOnly } from '../../mvcc/write-txn.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';

@@ -1,13 +1,13 @@
 import { randomId64 } from '../../../base/random.ts';
-import type { Method } from '../../../grpc/server.ts';
+import type { Method } from '../../../wire/grpc/server.ts';
 import type {
   LeaseGrantRequest,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   LeaseRevokeRequest,
   LeaseTimeToLiveRequest,
-} from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+} from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes } from '../../mvcc/key-name.ts';
 import { MvccError } from '../../mvcc/types.ts';
 import type { Access } from '../../auth/access.ts';

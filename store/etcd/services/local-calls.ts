@@ -1,4 +1,4 @@
-import { type CallContext, type Method, GrpcError, grpcCode } from '../../../grpc/server.ts';
+import { type CallContext, type Method, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type {
   DeleteRangeRequest,
   DeleteRangeResponse,
@@ -8,8 +8,8 @@ import type {
   RangeResponse,
   TxnRequest,
   TxnResponse,
-} from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+} from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { etcd } from '../machine/command.ts';
 
 /**

@@ -1,7 +1,12 @@
 import t from 'tap';
 import { eventually } from '../../../client/testing/eventually.ts';
-import type { CampaignResponse, LeaderKey, LeaderResponse, LockResponse } from '../../../proto/etcd-services-types.ts';
-import type { LeaseGrantResponse, RangeResponse } from '../../../proto/etcd-types.ts';
+import type {
+  CampaignResponse,
+  LeaderKey,
+  LeaderResponse,
+  LockResponse,
+} from '../../../wire/proto/etcd-services-types.ts';
+import type { LeaseGrantResponse, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { type Fields, addUser, answerOf, enableAuth, tokenOf } from '../testing/test-auth.ts';
 import type { StartedCall } from '../testing/etcd-calls.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';

@@ -1,6 +1,6 @@
-import type { CallContext, Method } from '../../../grpc/server.ts';
-import type { LockRequest, LockResponse, UnlockRequest } from '../../../proto/etcd-services-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import type { CallContext, Method } from '../../../wire/grpc/server.ts';
+import type { LockRequest, LockResponse, UnlockRequest } from '../../../wire/proto/etcd-services-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import type { LocalCalls } from './local-calls.ts';
 import { unary } from './service.ts';
 import type { MemberContext } from '../driver/member-context.ts';

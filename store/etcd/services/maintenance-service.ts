@@ -1,12 +1,12 @@
-import type { Method } from '../../../grpc/server.ts';
+import type { Method } from '../../../wire/grpc/server.ts';
 import type {
   AlarmRequest,
   DowngradeRequest,
   HashKVRequest,
   MoveLeaderRequest,
   StatusResponse,
-} from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+} from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { alarmNames, alarmsOf } from '../machine/alarms.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';

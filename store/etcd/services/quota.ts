@@ -1,4 +1,4 @@
-import type { TxnRequest } from '../../../proto/etcd-types.ts';
+import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { etcdError } from '../machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 

@@ -1,6 +1,6 @@
-import { type ServerStream, GrpcError, grpcCode } from '../../../grpc/server.ts';
-import type { KeyValue, RangeRequest, RangeStreamResponse } from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import { type ServerStream, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { KeyValue, RangeRequest, RangeStreamResponse } from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes, keyName } from '../../mvcc/key-name.ts';
 import type { RangeResult } from '../../mvcc/types.ts';
 import { checkRange } from './request-check.ts';

@@ -1,8 +1,8 @@
-import { type Method, grpcCode } from '../../../grpc/server.ts';
-import type { ProtoFile, ProtoFiles } from '../../../proto/descriptors.ts';
-import { etcdProto } from '../../../proto/etcd.ts';
-import type { ServerReflectionRequest, ServerReflectionResponse } from '../../../proto/etcd-services-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import { type Method, grpcCode } from '../../../wire/grpc/server.ts';
+import type { ProtoFile, ProtoFiles } from '../../../wire/proto/descriptors.ts';
+import { etcdProto } from '../../../wire/proto/etcd.ts';
+import type { ServerReflectionRequest, ServerReflectionResponse } from '../../../wire/proto/etcd-services-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { streaming } from './service.ts';
 
 type Answer = Loose<ServerReflectionResponse>;
@@ -10,7 +10,7 @@ type Answer = Loose<ServerReflectionResponse>;
 /** created on demand, because most members never need it */
 let files: Promise<ProtoFiles> | undefined;
 const protoFiles = (): Promise<ProtoFiles> =>
-  (files ??= import('../../../proto/descriptors.ts').then(({ describeProtos }) => describeProtos(etcdProto)));
+  (files ??= import('../../../wire/proto/descriptors.ts').then(({ describeProtos }) => describeProtos(etcdProto)));
 
 const notFound = (errorMessage: string): Answer => ({ errorResponse: { errorCode: grpcCode.notFound, errorMessage } });
 

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { processorMs } from '../../../base/testing/processor-ms.ts';
-import type { GrpcError } from '../../../grpc/server.ts';
-import type { TxnRequest } from '../../../proto/etcd-types.ts';
+import type { GrpcError } from '../../../wire/grpc/server.ts';
+import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { etcd } from '../machine/command.ts';
 import { checkPut, checkRange, checkTxn } from './request-check.ts';
 

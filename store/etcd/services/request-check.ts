@@ -1,4 +1,4 @@
-import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../proto/etcd-types.ts';
+import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { intervalOf, KeyIntervals } from '../../mvcc/key-intervals.ts';
 import { type KeyName, keyName } from '../../mvcc/key-name.ts';
 import { etcdError } from '../machine/errors.ts';

@@ -1,5 +1,5 @@
-import type { RangeRequest } from '../../../proto/etcd-types.ts';
-import type { Method, StreamHandler, UnaryHandler } from '../../../grpc/server.ts';
+import type { RangeRequest } from '../../../wire/proto/etcd-types.ts';
+import type { Method, StreamHandler, UnaryHandler } from '../../../wire/grpc/server.ts';
 import { etcd } from '../machine/command.ts';
 import { etcdError, toGrpcError } from '../machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { Method, ServerStream } from '../../../grpc/server.ts';
-import type { SnapshotResponse } from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import type { Method, ServerStream } from '../../../wire/grpc/server.ts';
+import type { SnapshotResponse } from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { type BoltBucket, planBolt, writeBolt } from '../../bolt/bolt-writer.ts';
 import { backupBuckets } from '../backup/backup-export.ts';
 import { etcdError } from '../machine/errors.ts';

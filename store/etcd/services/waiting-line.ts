@@ -1,6 +1,6 @@
-import { type CallContext, GrpcError, grpcCode } from '../../../grpc/server.ts';
-import type { RangeRequest, ResponseHeader, TxnResponse } from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import { type CallContext, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { RangeRequest, ResponseHeader, TxnResponse } from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { keyBytes, keyName, keyRange } from '../../mvcc/key-name.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
 import type { LocalCalls } from './local-calls.ts';

@@ -1,6 +1,6 @@
-import type { MessageCodec } from '../../../grpc/server.ts';
-import type { ResponseHeader, WatchResponse } from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import type { MessageCodec } from '../../../wire/grpc/server.ts';
+import type { ResponseHeader, WatchResponse } from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
 import { etcd } from '../machine/command.ts';
 import { EncodedMessage, orEncoded } from './encoded-message.ts';

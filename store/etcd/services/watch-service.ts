@@ -1,5 +1,5 @@
-import type { Method, ServerStream } from '../../../grpc/server.ts';
-import type { WatchCreateRequest, WatchRequest } from '../../../proto/etcd-types.ts';
+import type { Method, ServerStream } from '../../../wire/grpc/server.ts';
+import type { WatchCreateRequest, WatchRequest } from '../../../wire/proto/etcd-types.ts';
 import type { Access } from '../../auth/access.ts';
 import { type AuthErrorKind, AuthError } from '../../auth/types.ts';
 import { keyRange } from '../../mvcc/key-name.ts';

@@ -1,8 +1,8 @@
 import * as grpc from '@grpc/grpc-js';
 import { systemClock } from '../../../base/clock.ts';
-import { etcdProto } from '../../../proto/etcd.ts';
-import { loadProto } from '../../../proto/load.ts';
-import type { ProtoMethod } from '../../../proto/load.ts';
+import { etcdProto } from '../../../wire/proto/etcd.ts';
+import { loadProto } from '../../../wire/proto/load.ts';
+import type { ProtoMethod } from '../../../wire/proto/load.ts';
 
 const { methods } = loadProto(etcdProto);
 

@@ -1,7 +1,7 @@
 /** For tests: authenticated clients, and the answers of any method. */
 import * as grpc from '@grpc/grpc-js';
 import { systemClock } from '../../../base/clock.ts';
-import type { AuthenticateResponse } from '../../../proto/etcd-auth-types.ts';
+import type { AuthenticateResponse } from '../../../wire/proto/etcd-auth-types.ts';
 import { etcd } from '../machine/command.ts';
 import { type TestClient, bytes } from './test-client.ts';
 

@@ -1,7 +1,7 @@
 /** For tests: etcd calls over real gRPC. */
 import type { ChannelCredentials, ClientDuplexStream, ClientReadableStream } from '@grpc/grpc-js';
-import type { LeaseKeepAliveResponse, WatchRequest, WatchResponse } from '../../../proto/etcd-types.ts';
-import type { Loose } from '../../../proto/load.ts';
+import type { LeaseKeepAliveResponse, WatchRequest, WatchResponse } from '../../../wire/proto/etcd-types.ts';
+import type { Loose } from '../../../wire/proto/load.ts';
 import { EtcdCalls } from './etcd-calls.ts';
 import type { Fields, StartedCall } from './etcd-calls.ts';
 

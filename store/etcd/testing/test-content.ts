@@ -1,5 +1,5 @@
 /** For tests: sample content of all kinds, and a client's complete view of it. */
-import type { LeaseLeasesResponse, LeaseTimeToLiveResponse, RangeResponse } from '../../../proto/etcd-types.ts';
+import type { LeaseLeasesResponse, LeaseTimeToLiveResponse, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { bytes, text } from './test-client.ts';
 import type { TestClient } from './test-client.ts';
 

@@ -1,6 +1,6 @@
 /** For tests of the membership. */
 import { sleep } from '../../../base/clock.ts';
-import type { Member } from '../../../proto/etcd-types.ts';
+import type { Member } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import type { EtcdMemberOptions } from '../member/member.ts';
 import { TestClient } from './test-client.ts';

@@ -1,4 +1,4 @@
-import type { PutRequest, RequestOp } from '../../../proto/etcd-types.ts';
+import type { PutRequest, RequestOp } from '../../../wire/proto/etcd-types.ts';
 import { keyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { recordHash } from '../../mvcc/record-hash.ts';

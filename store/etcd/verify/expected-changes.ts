@@ -1,4 +1,4 @@
-import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../../proto/etcd-types.ts';
+import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { compareHolds } from '../../mvcc/compare.ts';
 import { inRange, keyName, keyRange } from '../../mvcc/key-name.ts';
 import type { KeyName } from '../../mvcc/key-name.ts';

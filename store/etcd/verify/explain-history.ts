@@ -1,4 +1,4 @@
-import type { TxnRequest } from '../../../proto/etcd-types.ts';
+import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import type { KeyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { findAnchors } from './anchors.ts';

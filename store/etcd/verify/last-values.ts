@@ -1,4 +1,4 @@
-import type { RequestOp } from '../../../proto/etcd-types.ts';
+import type { RequestOp } from '../../../wire/proto/etcd-types.ts';
 import { inRange, keyName, keyRange } from '../../mvcc/key-name.ts';
 import type { KeyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';

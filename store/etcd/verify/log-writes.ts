@@ -1,5 +1,5 @@
 import type { Entry } from '../../../raft/core/types.ts';
-import type { RequestOp } from '../../../proto/etcd-types.ts';
+import type { RequestOp } from '../../../wire/proto/etcd-types.ts';
 import { type SignedCommand, commandCodec, entryCodec } from '../machine/command.ts';
 import type { StoreState } from '../machine/store-state.ts';
 import { writes } from './explain-history.ts';

@@ -1,4 +1,4 @@
-import type { RequestOp } from '../../../proto/etcd-types.ts';
+import type { RequestOp } from '../../../wire/proto/etcd-types.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { expectedChanges } from './expected-changes.ts';
 import type { Expected } from './expected-changes.ts';

@@ -1,0 +1,37 @@
+import type { RequestHeaderSettings } from '../authentication/request-header-authenticator.ts';
+import type { KubeletClientSettings } from '../kubelet/kubelet-connections.ts';
+import type { AnonymousSettings } from '../authentication/anonymous.ts';
+import type { ServiceAccountKeys } from '../authentication/service-account-tokens.ts';
+import type { JwtSettings } from '../authentication/jwt-authenticator.ts';
+import type { TokenWebhookSettings } from '../authentication/webhook-token-authenticator.ts';
+import type { AuthorizerSetting } from './authorizers.ts';
+import type { AuditPolicy } from '../audit/audit-policy.ts';
+import type { AuditSink } from '../audit/audit-record.ts';
+
+/** An API server's options for authentication and authorization. Texts are PEM. */
+export interface AuthSettings {
+  /** without it, certificates identify no users */
+  readonly clientCa?: string;
+  /** a front proxy that authenticates users; without it, no proxy may do that */
+  readonly requestHeader?: RequestHeaderSettings;
+  /** the connection to kubelets, for logs and similar requests; default: no certificate, and the address in the node's status */
+  readonly kubeletClient?: KubeletClientSettings;
+  /** default: anonymous requests can read only health and version */
+  readonly anonymous?: AnonymousSettings;
+  /** the content of a token file, as in --token-auth-file */
+  readonly tokenFile?: { readonly text: string; readonly name: string };
+  /** without them, there are no service account tokens */
+  readonly serviceAccounts?: ServiceAccountKeys;
+  /** the audiences of this server; default: the issuer of service account tokens */
+  readonly audiences?: readonly string[];
+  /** returns the issuers of other JSON Web Tokens: a new array after a change */
+  readonly jwt?: () => readonly JwtSettings[];
+  /** another server that checks tokens */
+  readonly tokenWebhook?: TokenWebhookSettings;
+  /** accepts bootstrap tokens from Secrets in kube-system */
+  readonly bootstrapTokens?: boolean;
+  /** returns the authorizers in order: a new array after a change; default Node, RBAC */
+  readonly authorizers?: () => readonly AuthorizerSetting[];
+  /** the audit policy and its sink; without it, there is no audit log */
+  readonly audit?: { readonly policy: AuditPolicy; readonly sink: AuditSink };
+}

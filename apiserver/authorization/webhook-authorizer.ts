@@ -1,0 +1,109 @@
+import type { SubjectAccessReviewStatus } from '../../api/types/authorization-v1.ts';
+import type { Log } from '../../base/log.ts';
+import type { Authorizer, Decision } from './authorizer.ts';
+import type { RequestInfo } from '../request/request-info.ts';
+import type { User } from '../../api/meta/user.ts';
+import { WebhookClient, type WebhookTarget } from '../egress/webhook-client.ts';
+import type { Egress } from '../egress/egress.ts';
+import type { CelConditions } from '../authentication/cel-conditions.ts';
+import { ExpiringCache } from '../authentication/expiring-cache.ts';
+import { withBackoff } from '../egress/webhook-retries.ts';
+
+export interface AuthorizationWebhookSettings {
+  readonly name: string;
+  readonly target: WebhookTarget;
+  /** the version of SubjectAccessReview */
+  readonly version: 'v1' | 'v1beta1';
+  readonly authorizedTtlMs: number;
+  readonly unauthorizedTtlMs: number;
+  readonly timeoutMs: number;
+  /** the decision while the webhook is unreachable */
+  readonly failurePolicy: 'NoOpinion' | 'Deny';
+  /** the webhook is called only if all of these are true */
+  readonly conditions?: CelConditions;
+}
+
+const cachedDecisionsMax = 8_192;
+/** the limit of a cached request, to save memory */
+const cachedCharactersMax = 10_000;
+const noOpinion: Decision = { allowed: false, reason: '' };
+
+const attributesOf = (info: RequestInfo): object => {
+  if (!info.isResourceRequest) return { nonResourceAttributes: { path: info.path, verb: info.verb } };
+  const { namespace, verb, group, version, resource, subresource, name } = info;
+  const all = { namespace, verb, group, version, resource, subresource, name };
+  return { resourceAttributes: Object.fromEntries(Object.entries(all).filter(([, value]) => value !== '')) };
+};
+
+/** Asks another server with a SubjectAccessReview, and caches the answer. */
+export class WebhookAuthorizer implements Authorizer {
+  readonly #settings: AuthorizationWebhookSettings;
+  readonly #client: WebhookClient;
+  readonly #cache: ExpiringCache<SubjectAccessReviewStatus>;
+  readonly #log: Log;
+
+  constructor(settings: AuthorizationWebhookSettings, nowMs: () => number, egress: Egress, log: Log) {
+    this.#settings = settings;
+    this.#client = new WebhookClient(egress);
+    this.#cache = new ExpiringCache(cachedDecisionsMax, nowMs);
+    this.#log = log;
+  }
+
+  async authorize(user: User, info: RequestInfo): Promise<Decision> {
+    const { version, conditions } = this.#settings;
+    const groups = user.groups.length > 0 ? user.groups : undefined;
+    const spec = {
+      ...attributesOf(info),
+      user: user.name,
+      // v1beta1 calls this field `group`
+      ...(version === 'v1' ? { groups } : { group: groups }),
+      ...(user.uid && { uid: user.uid }),
+      ...(user.extra && { extra: user.extra }),
+    };
+    if (conditions !== undefined) {
+      const outcome = conditions.all({ ...spec, groups });
+      if (outcome === 'failed') return this.#onFailure('a match condition could not be evaluated');
+      if (outcome === 'no') return noOpinion;
+    }
+    return this.#decide(spec);
+  }
+
+  async #decide(spec: object): Promise<Decision> {
+    const key = JSON.stringify(spec);
+    let status = this.#cache.get(key);
+    if (status === undefined) {
+      try {
+        status = await this.#ask(spec);
+      } catch (error) {
+        this.#log.error({ webhook: this.#settings.name, err: error }, 'an authorization webhook failed');
+        return this.#onFailure('');
+      }
+      const { authorizedTtlMs, unauthorizedTtlMs } = this.#settings;
+      const ttlMs = status.allowed ? authorizedTtlMs : unauthorizedTtlMs;
+      if (key.length <= cachedCharactersMax) this.#cache.set(key, status, ttlMs);
+    }
+    const { allowed, denied, reason = '' } = status;
+    // if an answer both allows and denies, it denies
+    return denied === true ? { allowed: false, denied: true, reason } : { allowed, reason };
+  }
+
+  #onFailure(reason: string): Decision {
+    return this.#settings.failurePolicy === 'Deny' ? { allowed: false, denied: true, reason } : noOpinion;
+  }
+
+  async #ask(spec: object): Promise<SubjectAccessReviewStatus> {
+    const { target, version, timeoutMs } = this.#settings;
+    const review = {
+      kind: 'SubjectAccessReview',
+      apiVersion: `authorization.k8s.io/${version}`,
+      metadata: {},
+      spec,
+    };
+    const answer = await withBackoff(() => this.#client.ask(target, review, timeoutMs));
+    return (answer as { status?: SubjectAccessReviewStatus } | undefined)?.status ?? { allowed: false };
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+}

@@ -1,0 +1,170 @@
+import { readFileSync } from 'node:fs';
+import t from 'tap';
+import type { Test } from 'tap';
+import type { Node, Service } from '../../api/types/core-v1.ts';
+import { silentLog } from '../../base/log.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { events, nodes, services } from '../../client/resources.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
+import { startControllerManager } from '../manager/controller-manager.ts';
+import type { CloudSettings } from './cloud-settings.ts';
+import { startCloud } from './cloud-controllers.ts';
+import myProvider from './example/my-provider.ts';
+import { providerChecks } from './provider-conformance.ts';
+import type { CloudProvider, ProviderContext, ProviderFactory, Route } from './provider.ts';
+
+const context: ProviderContext = { clusterName: 'test', log: silentLog, services: () => [], warn: () => {} };
+const node1: Node = { metadata: { name: 'node-1' } };
+
+void t.test('the provider in the docs conforms, and is quoted correctly', async (t) => {
+  const page = readFileSync('docs/guides/cloud-providers.md', 'utf8');
+  const shown = /```ts\n(import .*?)```/s.exec(page)?.[1] ?? '';
+  const source = readFileSync('controllers/cloud/example/my-provider.ts', 'utf8');
+  t.equal(shown.replaceAll('./kuorum/api/', '../../../api/').replaceAll('./kuorum/controllers/cloud/', '../'), source);
+  t.ok(source.split('\n').length <= 60);
+  for (const { title, run } of providerChecks(myProvider(context), { node: node1 })) await t.resolves(run(), title);
+});
+
+void t.test('a provider that forgets its load balancers does not conform', async (t) => {
+  const good = myProvider(context);
+  const bad = { ...good, loadBalancers: good.loadBalancers && { ...good.loadBalancers, delete: async () => {} } };
+  const results = await Promise.allSettled(providerChecks(bad).map(({ run }) => run()));
+  t.same(
+    results.map(({ status }) => status),
+    ['fulfilled', 'rejected'],
+  );
+});
+
+async function startCluster(t: Test, provider: ProviderFactory, more: Partial<CloudSettings> = {}) {
+  const server = new FakeApiServer([nodes, services, events]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  const settings = { nodeMonitorPeriodMs: 20, clusterCidrs: ['10.244.0.0/16'], ...more };
+  const cloud = await startCloud({ provider, client, clusterName: 'test', settings, log: silentLog });
+  const { factories } = cloud;
+  const manager = startControllerManager({ client, identity: 'm', leaderElect: false, factories, log: silentLog });
+  t.teardown(async () => {
+    await manager.stop();
+    await cloud.stop();
+    await client.close();
+    await server.close();
+  });
+  const { store } = server;
+  const reasons = (): (string | undefined)[] =>
+    store.list(events, 'default').map((event) => (event as { reason?: string }).reason);
+  return { store, client, reasons };
+}
+
+const condition = (status: string) => ({ conditions: [{ type: 'Ready', status }] });
+
+void t.test('nodes get their machines’ data, and are deleted with them', async (t) => {
+  const machines = new Map([['node-1', 'runs']]);
+  const routes: Route[] = [
+    { node: 'gone', cidr: '10.244.9.0/24' },
+    { node: 'other', cidr: '192.0.2.0/24' },
+  ];
+  const provider: CloudProvider = {
+    name: 'test',
+    instances: {
+      exists: async ({ metadata }) => machines.has(metadata?.name ?? ''),
+      isShutDown: async ({ metadata }) => machines.get(metadata?.name ?? '') === 'off',
+      metadata: async ({ metadata }) => ({
+        providerId: `test://${metadata?.name}`,
+        zone: 'a',
+        addresses: [{ type: 'ExternalIP', address: '192.0.2.7' }],
+      }),
+    },
+    routes: {
+      list: async () => [...routes],
+      create: async (route) => void routes.push(route),
+      delete: async ({ cidr }) =>
+        void routes.splice(
+          routes.findIndex((each) => each.cidr === cidr),
+          1,
+        ),
+    },
+  };
+  const { store } = await startCluster(t, () => provider);
+  const taint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', effect: 'NoSchedule' };
+  const created: Node = {
+    metadata: { name: 'node-1' },
+    spec: { taints: [taint, { key: 'own', effect: 'NoSchedule' }], podCIDRs: ['10.244.1.0/24'] },
+    status: { ...condition('True'), addresses: [{ type: 'Hostname', address: 'node-1' }] },
+  };
+  store.create(nodes, '', created);
+  const node = (): Node => store.get(nodes, '', 'node-1');
+  const taints = (): (string | undefined)[] => (node().spec?.taints ?? []).map(({ key }) => key);
+  await eventually('the taint goes', () => taints().join() === 'own');
+  t.equal(node().spec?.providerID, 'test://node-1');
+  t.equal(node().metadata?.labels?.['topology.kubernetes.io/zone'], 'a');
+  t.same(
+    node().status?.addresses?.map(({ type }) => type),
+    ['ExternalIP', 'Hostname'],
+  );
+  await eventually('routes lead to the nodes that there are', () => {
+    const cidrs = routes.map(({ cidr }) => cidr).toSorted();
+    return cidrs.join() === '10.244.1.0/24,192.0.2.0/24';
+  });
+
+  machines.set('node-1', 'off');
+  store.patch(nodes, '', 'node-1', { status: condition('Unknown') }, '');
+  await eventually('a taint marks a machine that is off', () =>
+    taints().includes('node.cloudprovider.kubernetes.io/shutdown'),
+  );
+  store.patch(nodes, '', 'node-1', { status: condition('True') }, '');
+  await eventually('it goes when the node is ready', () => taints().join() === 'own');
+
+  machines.delete('node-1');
+  store.patch(nodes, '', 'node-1', { status: condition('Unknown') }, '');
+  await eventually('the Node goes with its machine', () => store.list(nodes, '').length === 0);
+});
+
+void t.test('new nodes get the ranges that the provider names, with CloudAllocator', async (t) => {
+  const provider: CloudProvider = {
+    name: 'test',
+    instances: {
+      exists: async () => true,
+      isShutDown: async () => false,
+      metadata: async ({ metadata }) => ({
+        providerId: `test://${metadata?.name}`,
+        addresses: [],
+        podCidrs: ['10.7.0.0/24', 'fd00:7::/64'],
+      }),
+    },
+  };
+  const { store } = await startCluster(t, () => provider, { takesNodeRanges: true });
+  store.create(nodes, '', node1);
+  const ranges = (): string => String((store.get(nodes, '', 'node-1') as Node).spec?.podCIDRs);
+  await eventually('the node has them', () => ranges() === '10.7.0.0/24,fd00:7::/64');
+});
+
+void t.test('a Service has a load balancer while it needs one, and failures are reported', async (t) => {
+  const provider = myProvider({ ...context });
+  const { store, reasons } = await startCluster(t, () => provider);
+  const create = (name: string, more: object = {}): void => {
+    const created: Service = { metadata: { name }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }], ...more } };
+    store.create(services, 'default', created);
+  };
+  const service = (name: string): Service => store.get(services, 'default', name);
+  const ip = (name: string): string | undefined => service(name).status?.loadBalancer?.ingress?.[0]?.ip;
+  create('a');
+  create('b');
+  create('other', { loadBalancerClass: 'example.com/lb' });
+  await eventually('both have an address', () => ip('a') !== undefined && ip('b') !== undefined);
+  t.not(ip('a'), ip('b'));
+  t.same(service('a').metadata?.finalizers, ['service.kubernetes.io/load-balancer-cleanup']);
+
+  store.patch(services, 'default', 'a', { spec: { type: 'ClusterIP' } }, '');
+  await eventually('its load balancer goes', () => service('a').metadata?.finalizers?.length === 0);
+  t.equal(ip('a'), undefined);
+  t.equal(await provider.loadBalancers?.get(service('a')), undefined);
+  t.equal(ip('other'), undefined);
+  await eventually('events tell it', () => reasons().includes('DeletedLoadBalancer'));
+
+  store.delete(services, 'default', 'b', {});
+  await eventually(
+    'a deleted Service goes after its load balancer',
+    () => store.list(services, 'default').length === 2,
+  );
+  t.equal(await provider.loadBalancers?.get({ metadata: { name: 'b', namespace: 'default' } }), undefined);
+});

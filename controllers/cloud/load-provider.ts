@@ -1,0 +1,42 @@
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { messageOf } from '../../base/message-of.ts';
+import type { CloudProvider, ProviderFactory } from './provider.ts';
+
+type ImportFile = (file: string) => Promise<{ default?: unknown }>;
+
+/** The bundle cannot import files by itself: a module in `bin` does it. Threads run from `dist`, beside that folder. */
+function importer(program = process.argv[1] ?? ''): ImportFile {
+  const path = join(dirname(program), '..', 'bin', 'import-provider.cjs');
+  if (existsSync(path)) return createRequire(path)(path) as ImportFile;
+  return (file) => import(pathToFileURL(file).href) as ReturnType<ImportFile>;
+}
+
+const isProvider = (value: unknown): value is CloudProvider =>
+  typeof value === 'object' && value !== null && typeof (value as { name?: unknown }).name === 'string';
+
+/** In a module compiled to CommonJS, the default export is one level deeper. */
+const defaultOf = (module: { default?: unknown }): unknown =>
+  (module.default as { default?: unknown } | undefined)?.default ?? module.default;
+
+/** Loads a provider's file: its default export is the provider, or a function that makes it. */
+export async function loadProvider(file: string): Promise<ProviderFactory> {
+  let exported: unknown;
+  try {
+    exported = defaultOf(await importer()(file));
+  } catch (error) {
+    throw new Error(`cannot load the cloud provider ${file}: ${messageOf(error)}`, { cause: error });
+  }
+  const checked = (provider: unknown): CloudProvider => {
+    if (isProvider(provider)) return provider;
+    const rule = 'its default export must be an object with a name, or a function that makes one';
+    throw new Error(`${file} exports no cloud provider: ${rule}`);
+  };
+  if (typeof exported !== 'function') {
+    const provider = checked(exported);
+    return () => provider;
+  }
+  return async (context) => checked(await (exported as ProviderFactory)(context));
+}

@@ -1,0 +1,65 @@
+/**
+ * Addresses of a local cluster in 127.0.0.0/8. Two running clusters never share one, since the port of the API is in it:
+ *
+ *     port 6443 = 25 · 256 + 43  →  127.25.43.0/24: nodes from 127.25.43.1 on, load balancers from 127.25.43.51 on
+ */
+import type { Node, Service } from '../../../api/types/core-v1.ts';
+import { addToGroup } from '../../../base/grouped.ts';
+import { keyOf } from '../../../client/types.ts';
+import { isLoopback } from '../../../node/ports/plan-host-ports.ts';
+
+const [lastNode, firstBalancer, lastBalancer] = [50, 51, 254];
+
+/** `127.25.43.` */
+const netOf = (apiPort: number): string => `127.${Math.floor(apiPort / 256)}.${apiPort % 256}.`;
+
+/** All addresses of a cluster on this machine: `127.25.43.0/24` */
+export const machineRange = (apiPort: number): string => `${netOf(apiPort)}0/24`;
+
+/**
+ * The address of a node on this machine. Nodes that simulate their pods have an InternalIP of loopback, and get none: nothing would answer
+ * there.
+ */
+export function nodeAddress({ metadata, status }: Node, apiPort: number): string | undefined {
+  const number = Number(/^node-(\d+)$/.exec(metadata?.name ?? '')?.[1] ?? 0);
+  const inner = (status?.addresses ?? []).flatMap(({ type, address }) => (type === 'InternalIP' ? [address] : []));
+  const isReal = inner.length > 0 && !inner.some(isLoopback);
+  return isReal && number >= 1 && number <= lastNode ? `${netOf(apiPort)}${number}` : undefined;
+}
+
+const givenTo = ({ status }: Service, net: string): string | undefined =>
+  status?.loadBalancer?.ingress?.find(({ ip }) => ip?.startsWith(net))?.ip;
+
+/** True if another implementation serves the Service, although it names no class. */
+export const isForeign = ({ status }: Service): boolean =>
+  status?.loadBalancer?.ingress?.some(({ ip, hostname }) => hostname !== undefined || !ip?.startsWith('127.')) === true;
+
+const portsOf = ({ spec }: Service): string[] =>
+  (spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
+
+/**
+ * The address of a Service: the one that it has, else one that no other Service has. With more than 200 load balancers, those without a
+ * common port share one. `chosen`: addresses that the status of their Services may not show yet, by the Services' keys
+ */
+export function balancerAddress(
+  service: Service,
+  all: readonly Service[],
+  chosen: ReadonlyMap<string, string>,
+  apiPort: number,
+): string {
+  const net = netOf(apiPort);
+  const own = chosen.get(keyOf(service)) ?? givenTo(service, net);
+  if (own !== undefined) return own;
+  const users = new Map<string, Service[]>();
+  for (const other of all) {
+    const address = chosen.get(keyOf(other)) ?? givenTo(other, net);
+    if (address !== undefined && keyOf(other) !== keyOf(service)) addToGroup(users, address, other);
+  }
+  const addresses = Array.from({ length: lastBalancer - firstBalancer + 1 }, (_, i) => `${net}${firstBalancer + i}`);
+  const wanted = portsOf(service);
+  const hasRoom = (address: string): boolean =>
+    !users.get(address)?.some((other) => portsOf(other).some((port) => wanted.includes(port)));
+  const found = addresses.find((address) => !users.has(address)) ?? addresses.find(hasRoom);
+  if (found === undefined) throw new Error('all addresses of this cluster have a load balancer with the same port');
+  return found;
+}

@@ -1,0 +1,124 @@
+import t from 'tap';
+import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
+import { silentLog } from '../../../base/log.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
+import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
+import { portId } from '../../../node/ports/plan-host-ports.ts';
+import { providerChecks } from '../provider-conformance.ts';
+import { balancerAddress, nodeAddress } from './addresses.ts';
+import { localProvider } from './local-provider.ts';
+
+const service = (name: string, ports: ServicePort[], ip?: string): Service => ({
+  metadata: { name, namespace: 'shop' },
+  spec: { type: 'LoadBalancer', clusterIP: '10.96.0.7', ports },
+  status: { loadBalancer: ip === undefined ? {} : { ingress: [{ ip }] } },
+});
+
+/** Plays the front: `taken` are ports of other programs. */
+function fakeFront(taken: readonly string[] = []) {
+  const open = new Map<string, readonly HostPort[]>();
+  const refusals: Error[] = [];
+  let lose = (): void => {};
+  const openPorts = (onLost: () => void) => {
+    lose = onLost;
+    return {
+      ask: (ports: readonly HostPort[], owner: string) => {
+        const refusal = refusals.shift();
+        if (refusal !== undefined) return Promise.reject(refusal);
+        const refused = ports.map(portId).filter((id) => taken.includes(id));
+        open.set(
+          owner,
+          ports.filter((port) => !refused.includes(portId(port))),
+        );
+        return Promise.resolve(Object.fromEntries(refused.map((id) => [id, 'EACCES'])));
+      },
+      close: () => {},
+    };
+  };
+  const listening = (): string[] =>
+    [...open.values()].flat().map((port) => `${port.address ?? 'localhost'}:${portId(port)}`);
+  const restart = (...failures: Error[]): void => {
+    open.clear();
+    refusals.push(...failures);
+    lose();
+  };
+  return { openPorts, listening, restart };
+}
+
+function start(front: ReturnType<typeof fakeFront>, known: readonly Service[] = []) {
+  const warnings: string[] = [];
+  const provider = localProvider({
+    clusterName: 'test',
+    log: silentLog,
+    apiPort: 6443,
+    services: () => known,
+    warn: (_service, reason, message) => warnings.push(`${reason}: ${message}`),
+    openPorts: front.openPorts,
+  });
+  t.teardown(() => provider.stop?.());
+  return { provider, balancers: provider.loadBalancers!, warnings };
+}
+
+void t.test('balancerAddress gives each Service its own address, until Services must share', (t) => {
+  const first = service('first', [{ port: 80 }], '127.25.43.51');
+  const addressOf = (wanted: Service, all: Service[]): string => balancerAddress(wanted, all, new Map(), 6443);
+  t.equal(addressOf(first, [first]), '127.25.43.51');
+  t.equal(addressOf(service('second', [{ port: 80 }]), [first]), '127.25.43.52');
+  t.equal(addressOf(service('old', [{ port: 80 }], '127.0.0.1'), [first]), '127.25.43.52');
+  t.equal(
+    balancerAddress(service('x', []), [], new Map(), 7443),
+    '127.29.19.51',
+    'another cluster has other addresses',
+  );
+  const all = Array.from({ length: 204 }, (_, i) =>
+    service(`s${i}`, [{ port: i === 7 ? 81 : 80 }], `127.25.43.${51 + i}`),
+  );
+  t.equal(addressOf(service('new', [{ port: 80 }]), all), '127.25.43.58');
+  t.throws(() => addressOf(service('new', [{ port: 80 }, { port: 81 }]), all), /all addresses/);
+  t.end();
+});
+
+void t.test('nodeAddress gives nodes of real containers an address of their own', (t) => {
+  const node = (name: string, ip: string) => ({
+    metadata: { name },
+    status: { addresses: [{ type: 'InternalIP', address: ip }] },
+  });
+  t.equal(nodeAddress(node('node-2', '10.95.0.3'), 6443), '127.25.43.2');
+  t.equal(nodeAddress(node('node-2', '10.95.0.3'), 7443), '127.29.19.2', 'another cluster has others');
+  t.equal(nodeAddress(node('node-2', '127.0.0.1'), 6443), undefined, 'nothing answers at a simulated node');
+  t.equal(nodeAddress(node('node-2', '::1'), 6443), undefined, 'also by IPv6');
+  t.equal(nodeAddress(node('node-51', '10.95.0.52'), 6443), undefined, 'this address is a load balancer’s');
+  t.equal(nodeAddress(node('laptop', '192.0.2.7'), 6443), undefined, 'a node that somebody else runs');
+  t.end();
+});
+
+void t.test('a port that cannot be opened gets a higher one, and an event names it', async (t) => {
+  const front = fakeFront(['80', '8080']);
+  const { balancers, warnings } = start(front);
+  const status = await balancers.ensure(service('web', [{ port: 80 }, { port: 53, protocol: 'UDP' }]), []);
+  t.same(front.listening(), ['127.25.43.51:9080', '127.25.43.51:53/udp', 'localhost:9080', 'localhost:53/udp']);
+  t.same(status.ingress?.[0]?.ports, [
+    { port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-9080' },
+    { port: 53, protocol: 'UDP' },
+  ]);
+  t.same(warnings, [
+    'PortMoved: port 80 opens at 127.25.43.51:9080, because this machine lets only root open the port',
+  ]);
+});
+
+void t.test('a new front opens the ports again, and another implementation’s address stays', async (t) => {
+  const front = fakeFront();
+  const { balancers } = start(front);
+  await balancers.ensure(service('web', [{ port: 80 }]), []);
+  front.restart(new Error('the front is not running'));
+  await eventually('the port is open again', () => front.listening().join() === '127.25.43.51:80,localhost:80');
+  const foreign = service('foreign', [{ port: 80 }], '192.0.2.7');
+  t.same(await balancers.ensure(foreign, []), foreign.status?.loadBalancer);
+  t.same(front.listening(), ['127.25.43.51:80', 'localhost:80']);
+});
+
+void t.test('the local provider conforms', async (t) => {
+  const { provider } = start(fakeFront());
+  const node = { metadata: { name: 'node-1' }, status: { addresses: [{ type: 'InternalIP', address: '10.95.0.2' }] } };
+  for (const { title, run } of providerChecks(provider, { node })) await t.resolves(run(), title);
+});

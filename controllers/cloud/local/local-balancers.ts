@@ -1,0 +1,141 @@
+import { sleep } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import type { LoadBalancerStatus, Service } from '../../../api/types/core-v1.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import { keyOf } from '../../../client/types.ts';
+import { portId } from '../../../node/ports/plan-host-ports.ts';
+import type { HostPort, RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
+import type { LoadBalancers, ProviderContext } from '../provider.ts';
+import { balancerAddress, isForeign } from './addresses.ts';
+import { balancerStatus, nextPorts } from './open-ports.ts';
+import type { OpenPort } from './open-ports.ts';
+
+/** Asks the front, which listens on this machine for the nodes. */
+export interface PortOpener {
+  /** Opens these ports for `owner` and closes its others; resolves with those that could not be opened. */
+  ask(ports: readonly HostPort[], owner: string): Promise<RefusedPorts>;
+  close(): void;
+}
+
+export interface LocalBalancersOptions extends ProviderContext {
+  /** of the cluster's API; each cluster on this machine has another one */
+  readonly apiPort: number;
+  /** undefined: the cluster has no real pods. `onLost`: the front has ended, and all ports are closed */
+  readonly openPorts?: (onLost: () => void) => PortOpener;
+}
+
+const retryMs = 1000;
+/** At 127.0.0.1, these ports are reserved for NodePorts. */
+const isNodePort = (port: number): boolean => port >= 30_000 && port <= 32_767;
+
+const whyText = (code: string | undefined): string => {
+  if (code === 'EACCES' || code === 'EPERM') return 'this machine lets only root open the port';
+  return code === 'EADDRINUSE' ? 'another program on this machine uses the port' : `it could not be opened: ${code}`;
+};
+
+/** Gives each Service an address of its own on this machine. Behind it, a node's Service proxy chooses among the pods that are ready. */
+export class LocalBalancers implements LoadBalancers {
+  readonly #options: LocalBalancersOptions;
+  readonly #log: Log;
+  readonly #opener: PortOpener | undefined;
+  readonly #addresses = new Map<string, string>();
+  readonly #open = new Map<string, readonly OpenPort[]>();
+  readonly #abort = new AbortController();
+  #reopening: Promise<void> | undefined;
+
+  constructor(options: LocalBalancersOptions) {
+    this.#options = options;
+    this.#log = options.log;
+    this.#opener = options.openPorts?.(() => {
+      if (!this.#abort.signal.aborted) this.#reopening ??= this.#reopen().finally(() => (this.#reopening = undefined));
+    });
+  }
+
+  get(service: Service): Promise<LoadBalancerStatus | undefined> {
+    const [key, open] = [keyOf(service), this.#open.get(keyOf(service))];
+    return Promise.resolve(open && balancerStatus(service, this.#addresses.get(key) ?? '', open));
+  }
+
+  async ensure(service: Service): Promise<LoadBalancerStatus> {
+    const key = keyOf(service);
+    if (isForeign(service)) {
+      await this.delete(service);
+      return service.status?.loadBalancer ?? {};
+    }
+    const address = balancerAddress(service, this.#options.services(), this.#addresses, this.#options.apiPort);
+    this.#addresses.set(key, address);
+    const open = await this.#openPorts(service, address);
+    this.#open.set(key, open);
+    return balancerStatus(service, address, open);
+  }
+
+  /** Each node leads to all pods. */
+  update(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async delete(service: Service): Promise<void> {
+    const key = keyOf(service);
+    await this.#listen(key, []);
+    this.#open.delete(key);
+    this.#addresses.delete(key);
+  }
+
+  async stop(): Promise<void> {
+    this.#abort.abort(new Error('stopped'));
+    this.#opener?.close();
+    await this.#reopening;
+  }
+
+  async #openPorts(service: Service, address: string): Promise<readonly OpenPort[]> {
+    const codes: Record<string, string> = {};
+    let refused: RefusedPorts = {};
+    let open: OpenPort[] | undefined;
+    do {
+      open = nextPorts(service, address, refused, open);
+      if (open === undefined) {
+        const list = Object.entries(codes).map(([port, code]) => `port ${port}: ${whyText(code)}`);
+        throw new Error(`no port could be opened at ${address} (${list.join('; ')})`);
+      }
+      refused = await this.#listen(keyOf(service), open);
+      for (const { of, listen } of open) {
+        const code = refused[portId(listen)];
+        if (code !== undefined) codes[of.port] ??= code;
+      }
+    } while (Object.keys(refused).length > 0);
+    for (const { of, listen } of open) {
+      if (of.port === listen.port) continue;
+      const why = whyText(codes[of.port]);
+      const text = `port ${of.port} opens at ${address}:${listen.port}, because ${why}`;
+      this.#options.warn(service, 'PortMoved', text);
+    }
+    return open;
+  }
+
+  /** Programs that expect a port at localhost find it there as well, unless another Service or program has it. */
+  async #listen(key: string, open: readonly OpenPort[]): Promise<RefusedPorts> {
+    if (this.#opener === undefined) return {};
+    const ports = open.map(({ listen }) => listen);
+    const refused = await this.#opener.ask(ports, key);
+    const more = ports.filter((port) => refused[portId(port)] === undefined && !isNodePort(port.port));
+    await this.#opener.ask(
+      more.map(({ address: _address, ...port }) => port),
+      `${key} at localhost`,
+    );
+    return refused;
+  }
+
+  /** A new front has no open ports, so ask it for all of them. */
+  async #reopen(): Promise<void> {
+    const { signal } = this.#abort;
+    while (!signal.aborted) {
+      await sleep(retryMs, undefined, signal).catch(() => {});
+      try {
+        for (const [key, open] of this.#open) await this.#listen(key, open);
+        return;
+      } catch (error) {
+        this.#log.debug({ error: messageOf(error) }, 'cannot open the ports of load balancers yet');
+      }
+    }
+  }
+}

@@ -1,0 +1,49 @@
+import type { LoadBalancerStatus, PortStatus, Service, ServicePort } from '../../../api/types/core-v1.ts';
+import { movedPortOf, movedPortReason } from '../../../base/moved-port.ts';
+import { portId } from '../../../node/ports/plan-host-ports.ts';
+import type { HostPort, RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
+
+/** Where a port of a load balancer opens. */
+export interface OpenPort {
+  readonly of: ServicePort;
+  readonly listen: HostPort;
+}
+
+/** Ports to try in place of one that cannot be opened: 80 → 8080, 9080, 10080. */
+const highPorts = (port: number): number[] => [8000, 9000, 10_000, 20_000].map((more) => port + more);
+
+/** The next try after `refused`; undefined: no port is left to try. `before`: the last try, or nothing */
+export function nextPorts(
+  { spec }: Service,
+  address: string,
+  refused: RefusedPorts = {},
+  before: readonly OpenPort[] = [],
+): OpenPort[] | undefined {
+  const ports = (spec?.ports ?? []).filter(({ protocol }) => protocol !== 'SCTP');
+  const taken = new Set([...ports.map(({ port }) => port), ...before.map(({ listen }) => listen.port)]);
+  const next = ports.map((of): OpenPort | undefined => {
+    const last = before.find((open) => open.of.port === of.port && open.of.protocol === of.protocol);
+    if (last !== undefined && refused[portId(last.listen)] === undefined) return last;
+    const port = last === undefined ? of.port : highPorts(of.port).find((high) => high < 65_536 && !taken.has(high));
+    if (port === undefined) return undefined;
+    const listen = { port, address, ...(of.protocol === 'UDP' && { protocol: 'UDP' as const }) };
+    return { of, listen: { ...listen, to: { host: spec?.clusterIP ?? '', port: of.port } } };
+  });
+  return next.every((open) => open !== undefined) ? next : undefined;
+}
+
+/** Where a port really opens, as its status tells; undefined: nowhere. */
+export function openAt({ port, error }: PortStatus): number | undefined {
+  return error === undefined ? port : movedPortOf(error);
+}
+
+export function balancerStatus({ spec }: Service, address: string, open: readonly OpenPort[]): LoadBalancerStatus {
+  const ports = (spec?.ports ?? []).map(({ port, protocol = 'TCP' }): PortStatus => {
+    const at = open.find(({ of }) => of.port === port && (of.protocol ?? 'TCP') === protocol)?.listen.port;
+    const error = at === undefined ? 'kuorum.dev/ProtocolNotSupported' : movedPortReason(at);
+    return { port, protocol, ...(at !== port && { error }) };
+  });
+  const hasErrors = ports.some(({ error }) => error !== undefined);
+  // Proxy: a program of this machine listens at the address, so proxies in this machine's own network must leave it alone
+  return { ingress: [{ ip: address, ipMode: 'Proxy', ...(hasErrors && { ports }) }] };
+}

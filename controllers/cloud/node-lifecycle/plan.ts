@@ -1,0 +1,23 @@
+import { isReady } from '../../../api/meta/conditions.ts';
+import type { Node, Taint } from '../../../api/types/core-v1.ts';
+import { uninitializedTaint } from '../node/plan.ts';
+
+export const shutdownTaint = 'node.cloudprovider.kubernetes.io/shutdown';
+
+const isTainted = ({ spec }: Node): boolean => spec?.taints?.some(({ key }) => key === shutdownTaint) === true;
+
+/** Whether the controller must look at the node. A ready node without the taint needs nothing, because its machine runs. */
+export const needsCheck = (node: Node): boolean =>
+  (!isReady(node) || isTainted(node)) && !node.spec?.taints?.some(({ key }) => key === uninitializedTaint);
+
+export type LifecycleAction = 'none' | 'delete' | { readonly taints: readonly Taint[] };
+
+/** `machine`: its state according to the provider; ignored for a node that is ready */
+export function planLifecycle(node: Node, machine: 'runs' | 'off' | 'gone'): LifecycleAction {
+  const taints = node.spec?.taints ?? [];
+  const others = taints.filter(({ key }) => key !== shutdownTaint);
+  if (isReady(node)) return isTainted(node) ? { taints: others } : 'none';
+  if (machine === 'gone') return 'delete';
+  if (machine === 'runs' || isTainted(node)) return 'none';
+  return { taints: [...others, { key: shutdownTaint, effect: 'NoSchedule' }] };
+}

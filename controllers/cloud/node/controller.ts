@@ -1,0 +1,32 @@
+import { nodes } from '../../../client/resources.ts';
+import type { Controller, ControllerContext } from '../../manager/controller-context.ts';
+import { reconciler } from '../../manager/reconciler.ts';
+import type { CloudSettings } from '../cloud-settings.ts';
+import type { Instances } from '../provider.ts';
+import { needsMetadata, planNode } from './plan.ts';
+
+/** Copies labels and addresses from the provider to each node, and removes the taint that keeps pods away. */
+export function cloudNodeController(
+  context: ControllerContext,
+  instances: Instances,
+  { nodeStatusPeriodMs }: CloudSettings,
+): Controller {
+  const client = context.client.resource(nodes);
+  const events = context.recorder('cloud-node-controller');
+  return reconciler(context, {
+    name: 'cloud_nodes',
+    for: nodes,
+    only: ({ metadata }) => metadata?.deletionTimestamp === undefined,
+    when: (node, before) => before === undefined || needsMetadata(node),
+    async reconcile(node, name) {
+      const metadata = await instances.metadata(node);
+      if (metadata === undefined) return undefined;
+      const { object, status } = planNode(node, metadata);
+      // the addresses first: without the taint, pods may come and want them
+      if (status) await client.patch(name, 'merge', { status }, '', 'status');
+      if (object) await client.patch(name, 'merge', object);
+      if (object?.spec?.taints) events.event(nodes, node, 'Normal', 'Synced', 'Node synced successfully');
+      return nodeStatusPeriodMs === undefined ? undefined : { requeueAfterMs: nodeStatusPeriodMs };
+    },
+  });
+}

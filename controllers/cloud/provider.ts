@@ -1,0 +1,74 @@
+import type { LoadBalancerStatus, Node, NodeAddress, Service } from '../../api/types/core-v1.ts';
+import type { Log } from '../../base/log.ts';
+
+/**
+ * Connects a cluster with a cloud, as the interface of kubernetes/cloud-provider does. Each part may be absent. Failed calls are repeated with the
+ * same arguments, so each method must also work if an earlier call stopped halfway.
+ */
+export interface CloudProvider {
+  /** the scheme of its `providerID`s: `example` for `example://zone-1/vm-7` */
+  readonly name: string;
+  readonly instances?: Instances;
+  readonly loadBalancers?: LoadBalancers;
+  readonly routes?: Routes;
+  stop?(): Promise<void>;
+}
+
+/** The machines that nodes run on. */
+export interface Instances {
+  /** If this is false for a node that is not ready, the cluster deletes the Node. */
+  exists(node: Node): Promise<boolean>;
+  isShutDown(node: Node): Promise<boolean>;
+  /** undefined: the node belongs to another provider */
+  metadata(node: Node): Promise<InstanceMetadata | undefined>;
+}
+
+export interface InstanceMetadata {
+  /** `example://zone-1/vm-7`; never changes */
+  readonly providerId: string;
+  /** These replace the kubelet's addresses of the same types. */
+  readonly addresses: readonly NodeAddress[];
+  /** of the node's pods, one of each family; only asked for with `--cidr-allocator-type=CloudAllocator` */
+  readonly podCidrs?: readonly string[];
+  readonly instanceType?: string;
+  readonly zone?: string;
+  readonly region?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+export interface LoadBalancers {
+  /** undefined: the Service has none */
+  get(service: Service): Promise<LoadBalancerStatus | undefined>;
+  /** Creates the load balancer, or changes it to match the Service. `nodes`: the targets for its traffic */
+  ensure(service: Service, nodes: readonly Node[]): Promise<LoadBalancerStatus>;
+  /** Called when only the nodes have changed. */
+  update(service: Service, nodes: readonly Node[]): Promise<void>;
+  /** Succeeds also if the Service has no load balancer. */
+  delete(service: Service): Promise<void>;
+}
+
+/** Routes between nodes, for their pods. */
+export interface Routes {
+  list(): Promise<readonly Route[]>;
+  create(route: Route): Promise<void>;
+  delete(route: Route): Promise<void>;
+}
+
+export interface Route {
+  /** name of the Node that has the pods */
+  readonly node: string;
+  /** the range of their addresses */
+  readonly cidr: string;
+}
+
+export interface ProviderContext {
+  readonly clusterName: string;
+  readonly log: Log;
+  /** all Services of the cluster, as they are known now */
+  readonly services: () => readonly Service[];
+  /** Creates a Warning event of the Service, which `kubectl describe` shows. */
+  readonly warn: (service: Service, reason: string, message: string) => void;
+}
+
+/** The default export of a provider's file, unless that is the provider itself. */
+export type ProviderFactory = (context: ProviderContext) => CloudProvider | Promise<CloudProvider>;

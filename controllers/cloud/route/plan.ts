@@ -1,0 +1,41 @@
+import type { Node, NodeCondition } from '../../../api/types/core-v1.ts';
+import type { Route } from '../provider.ts';
+
+const cidrsOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
+const same = (a: Route) => (b: Route) => a.node === b.node && a.cidr === b.cidr;
+
+export interface RoutePlan {
+  readonly create: readonly Route[];
+  readonly delete: readonly Route[];
+}
+
+/** `isOurs`: whether a range belongs to the cluster. Routes of other ranges stay as they are. */
+export function planRoutes(
+  nodes: readonly Node[],
+  routes: readonly Route[],
+  isOurs: (cidr: string) => boolean,
+): RoutePlan {
+  const wanted = nodes.flatMap((node) => cidrsOf(node).map((cidr) => ({ node: node.metadata?.name ?? '', cidr })));
+  return {
+    create: wanted.filter((route) => !routes.some(same(route))),
+    delete: routes.filter((route) => isOurs(route.cidr) && !wanted.some(same(route))),
+  };
+}
+
+/** The condition that allows pods on a node once it has its routes; undefined: the node has the condition already. */
+export function networkCondition({ status }: Node, hasRoute: boolean, now: string): NodeCondition | undefined {
+  const before = status?.conditions?.find(({ type }) => type === 'NetworkUnavailable');
+  const wanted = hasRoute ? 'False' : 'True';
+  if (before?.status === wanted) return undefined;
+  const [reason, message] = hasRoute
+    ? ['RouteCreated', 'RouteController created a route']
+    : ['NoRouteCreated', 'RouteController failed to create a route'];
+  return {
+    type: 'NetworkUnavailable',
+    status: wanted,
+    reason,
+    message,
+    lastHeartbeatTime: now,
+    lastTransitionTime: now,
+  };
+}

@@ -1,0 +1,142 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { LoadBalancerStatus, Node, Service } from '../../../api/types/core-v1.ts';
+import { ifFound, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import type { EventRecorder, EventType } from '../../../client/events.ts';
+import { nodes, services } from '../../../client/resources.ts';
+import { keyOf } from '../../../client/types.ts';
+import type { Lister, ResourceClient } from '../../../client/types.ts';
+import { splitKey } from '../../manager/controller-context.ts';
+import type { Controller, ControllerContext } from '../../manager/controller-context.ts';
+import { reconciler } from '../../manager/reconciler.ts';
+import { changed, watch } from '../../manager/watch.ts';
+import type { LoadBalancers } from '../provider.ts';
+import { balancerFinalizer, balancerInput, hasFinalizer, nodeSetText, nodesFor, wantsBalancer } from './plan.ts';
+
+/** The delay before the first retry after a failure; it grows with each further one. */
+const retryMs = { first: 5_000, last: 300_000 };
+
+/** Creates a load balancer for each Service that wants one, and deletes the others. */
+export function serviceController(context: ControllerContext, provider: LoadBalancers): Controller {
+  const balancers = new ServiceBalancers(context, provider);
+  return reconciler(context, {
+    name: 'service',
+    baseDelayMs: retryMs.first,
+    maxDelayMs: retryMs.last,
+    for: services,
+    only: (service) => wantsBalancer(service) || hasFinalizer(service),
+    when: changed(balancerInput),
+    watches: [watch(nodes, { wakes: () => balancers.outdated() })],
+    reconcile: (service) => balancers.sync(service),
+    forget: (key) => balancers.forget(key),
+  });
+}
+
+class ServiceBalancers {
+  readonly #balancers: LoadBalancers;
+  readonly #services: Lister<Service>;
+  readonly #nodes: Lister<Node>;
+  readonly #client: ResourceClient<Service>;
+  readonly #events: EventRecorder;
+  /** the last settings of each load balancer, by the key of its Service */
+  readonly #known = new Map<string, { readonly input: string; readonly nodes: string }>();
+
+  constructor({ client, informers, recorder }: ControllerContext, balancers: LoadBalancers) {
+    this.#balancers = balancers;
+    this.#services = informers.informer(services).lister;
+    this.#nodes = informers.informer(nodes).lister;
+    this.#client = client.resource(services);
+    this.#events = recorder('service-controller');
+  }
+
+  forget(key: string): void {
+    this.#known.delete(key);
+  }
+
+  /** Returns the Services whose load balancers lead to other nodes than they should. */
+  outdated(): string[] {
+    const all = this.#nodes.list();
+    return [...this.#known].flatMap(([key, known]) => {
+      const { namespace, name } = splitKey(key);
+      const service = this.#services.get(name, namespace);
+      return service && nodeSetText(nodesFor(service, all)) !== known.nodes ? key : [];
+    });
+  }
+
+  async sync(service: Service): Promise<void> {
+    try {
+      if (wantsBalancer(service)) await this.#ensure(service);
+      else await this.#remove(service);
+    } catch (error) {
+      const text = `Error syncing load balancer: ${messageOf(error)}`;
+      this.#tell(service, 'Warning', 'SyncLoadBalancerFailed', text);
+      throw error;
+    }
+  }
+
+  async #ensure(service: Service): Promise<void> {
+    const key = keyOf(service);
+    const current = nodesFor(service, this.#nodes.list());
+    const now = { input: balancerInput(service), nodes: nodeSetText(current) };
+    const known = this.#known.get(key);
+    if (known?.input === now.input) {
+      if (known.nodes === now.nodes) return;
+      await this.#balancers.update(service, current);
+      this.#known.set(key, now);
+      this.#tell(service, 'Normal', 'UpdatedLoadBalancer', 'Updated load balancer with new hosts');
+      return;
+    }
+    const isNew = !hasFinalizer(service);
+    if (isNew) {
+      this.#tell(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
+      // the finalizer comes first, so that no load balancer is left behind
+      const isThere = await this.#changeFinalizers(service, (others) => [...others, balancerFinalizer]);
+      if (!isThere) return;
+    }
+    const status = await this.#balancers.ensure(service, current);
+    const isChanged = await this.#writeStatus(service, status);
+    this.#known.set(key, now);
+    if (isNew || isChanged) this.#tell(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
+  }
+
+  async #remove(service: Service): Promise<void> {
+    this.#tell(service, 'Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
+    await this.#balancers.delete(service);
+    this.#known.delete(keyOf(service));
+    if (!service.metadata?.deletionTimestamp) await this.#writeStatus(service, {});
+    await this.#changeFinalizers(service, (others) => others);
+    this.#tell(service, 'Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
+  }
+
+  /** `change` gets all finalizers but ours. Resolves with false if the Service is gone. */
+  async #changeFinalizers(service: Service, change: (others: string[]) => string[]): Promise<boolean> {
+    const { name = '', namespace, uid } = service.metadata ?? {};
+    for (let latest: Service | undefined = service; latest !== undefined && latest.metadata?.uid === uid;) {
+      const { finalizers = [], resourceVersion } = latest.metadata ?? {};
+      const wanted = change(finalizers.filter((each) => each !== balancerFinalizer));
+      try {
+        await this.#client.patch(name, 'merge', { metadata: { resourceVersion, finalizers: wanted } }, namespace);
+        return true;
+      } catch (error) {
+        if (isNotFound(error)) return false;
+        if (!isConflict(error)) throw error;
+      }
+      latest = await ifFound(this.#client.get(name, namespace));
+    }
+    return false;
+  }
+
+  /** Resolves with true if the status has changed. */
+  async #writeStatus({ metadata, status }: Service, wanted: LoadBalancerStatus): Promise<boolean> {
+    if (isDeepStrictEqual(status?.loadBalancer?.ingress ?? [], wanted.ingress ?? [])) return false;
+    const { name = '', namespace, uid } = metadata ?? {};
+    const loadBalancer = { ingress: wanted.ingress ?? null };
+    // with the uid the patch fails if a new Service has the same name
+    const change = { metadata: { uid }, status: { loadBalancer } };
+    await ifFound(this.#client.patch(name, 'merge', change, namespace, 'status'));
+    return true;
+  }
+
+  #tell(service: Service, type: EventType, reason: string, message: string): void {
+    this.#events.event(services, service, type, reason, message);
+  }
+}

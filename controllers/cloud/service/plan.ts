@@ -1,0 +1,34 @@
+import { isReady } from '../../../api/meta/conditions.ts';
+import type { Node, Service } from '../../../api/types/core-v1.ts';
+
+export const balancerFinalizer = 'service.kubernetes.io/load-balancer-cleanup';
+const excludedLabel = 'node.kubernetes.io/exclude-from-external-load-balancers';
+const leavingTaint = 'ToBeDeletedByClusterAutoscaler';
+
+/** Services with a class belong to another implementation. */
+export const wantsBalancer = ({ spec, metadata }: Service): boolean =>
+  spec?.type === 'LoadBalancer' && spec.loadBalancerClass === undefined && !metadata?.deletionTimestamp;
+
+export const hasFinalizer = ({ metadata }: Service): boolean =>
+  metadata?.finalizers?.includes(balancerFinalizer) === true;
+
+/** Changes exactly when the load balancer must change. */
+export const balancerInput = ({ spec, metadata }: Service): string =>
+  JSON.stringify([spec, metadata?.annotations, metadata?.deletionTimestamp, metadata?.uid]);
+
+/** Nodes that may get a Service's traffic. Each node answers for itself with `externalTrafficPolicy: Local`, ready or not. */
+export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
+  nodes.filter(
+    (node) =>
+      !node.metadata?.deletionTimestamp &&
+      node.metadata?.labels?.[excludedLabel] === undefined &&
+      !node.spec?.taints?.some(({ key }) => key === leavingTaint) &&
+      (spec?.externalTrafficPolicy === 'Local' || isReady(node)),
+  );
+
+/** A text such as `a,b` that changes when load balancers need an update. */
+export const nodeSetText = (nodes: readonly Node[]): string =>
+  nodes
+    .map(({ metadata, spec }) => `${metadata?.name} ${spec?.providerID ?? ''}`)
+    .toSorted()
+    .join();

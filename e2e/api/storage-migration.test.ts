@@ -1,0 +1,92 @@
+/** StorageVersionMigrations retire old versions of custom resources, with the identity that the controllers have in a cluster. */
+import t from 'tap';
+import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
+import { silentLog } from '../../base/log.ts';
+import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
+import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { clusterTrustBundles, customResourceDefinitions, storageVersionMigrations } from '../../client/resources.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
+
+t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+
+const group = 'example.com';
+const version = (name: string, storage: boolean): object => ({
+  name,
+  storage,
+  served: true,
+  schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+});
+const definition = {
+  metadata: { name: `widgets.${group}` },
+  spec: {
+    group,
+    scope: 'Namespaced',
+    names: { plural: 'widgets', kind: 'Widget' },
+    versions: [version('v1', true), version('v2', false)],
+  },
+} as unknown as CustomResourceDefinition;
+
+void t.test('a migration writes objects in the new storage version and forgets the old one', async (t) => {
+  const etcd = new MemoryEtcd();
+  const ca = await TestCa.make();
+  const api = await startTestServer({ ca, etcdClient: etcd.client() });
+  const clientOf = async (subject: string) =>
+    createKubeClient({ servers: [`https://127.0.0.1:${api.server.port}`], ca: ca.cert, ...(await ca.issue(subject)) });
+  const admin = await clientOf('O=system:masters,CN=admin');
+  const own = await clientOf('CN=system:kube-controller-manager');
+  const manager = startControllerManager({
+    client: own,
+    identity: 'm',
+    log: silentLog,
+    leaderElect: false,
+    controllers: [
+      'storage-version-migrator-controller',
+      'kube-apiserver-serving-clustertrustbundle-publisher-controller',
+    ],
+    settings: { rootCa: ca.cert },
+  });
+  t.teardown(async () => {
+    await manager.stop();
+    await Promise.all([admin.close(), own.close()]);
+    await api.stop();
+  });
+
+  const definitions = admin.resource<CustomResourceDefinition>(customResourceDefinitions);
+  await definitions.create(definition);
+  const path = `/apis/${group}/v1/namespaces/default/widgets`;
+  const widget = { apiVersion: `${group}/v1`, kind: 'Widget', metadata: { name: 'a' } };
+  await eventually('the new kind is served', () =>
+    admin.request('POST', path, widget).then(
+      () => true,
+      () => false,
+    ),
+  );
+  const storedVersion = async (): Promise<string> => {
+    const { kvs } = await etcd.client().range({ key: '/registry/', rangeEnd: '/registry0' });
+    const one = kvs.find(({ key }) => key.endsWith('/widgets/default/a'));
+    return (JSON.parse(new TextDecoder().decode(one?.value)) as { apiVersion: string }).apiVersion;
+  };
+  t.equal(await storedVersion(), `${group}/v1`);
+
+  const versions = [version('v1', false), version('v2', true)];
+  await definitions.patch(`widgets.${group}`, 'merge', { spec: { versions } });
+  await eventually('both versions may be in the store', async () => {
+    const { status } = await definitions.get(`widgets.${group}`);
+    return status?.storedVersions?.join() === 'v1,v2';
+  });
+  await admin
+    .resource(storageVersionMigrations)
+    .create({ metadata: { name: 'm' }, spec: { resource: { group, resource: 'widgets' } } });
+  await eventually('the migration has succeeded', async () => {
+    const { status } = await admin.resource(storageVersionMigrations).get('m');
+    return status?.conditions?.some(({ type }) => type === 'Succeeded') === true;
+  });
+  t.equal(await storedVersion(), `${group}/v2`);
+  t.same((await definitions.get(`widgets.${group}`)).status?.storedVersions, ['v2']);
+
+  const { items } = await admin.resource(clusterTrustBundles).list();
+  t.match(items, [{ spec: { signerName: 'kubernetes.io/kube-apiserver-serving', trustBundle: ca.cert } }]);
+});

@@ -1,0 +1,27 @@
+/** Both API servers report the same storage versions, but Kuorum reads no versions that Kubernetes has given up. */
+import t from 'tap';
+import type { StorageVersionList } from '../../api/types/apiserverinternal-v1alpha1.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import type { Send } from '../kinds/play.ts';
+import { withOwnServer } from '../kinds/own-server.ts';
+import { withRealServer } from '../kinds/real-server.ts';
+import { lacking } from '../testing/peers.ts';
+
+const settings = { served: 'internal.apiserver.k8s.io/v1alpha1', features: ['StorageVersionAPI'] as const };
+
+async function reportsOf(send: Send): Promise<Record<string, readonly unknown[]>> {
+  await eventually('the server is ready', async () => (await send('GET', '/readyz')).status === 200);
+  const { json } = await send('GET', '/apis/internal.apiserver.k8s.io/v1alpha1/storageversions');
+  return Object.fromEntries(
+    (json as StorageVersionList).items.map(({ metadata, status }) => {
+      const [report] = status?.storageVersions ?? [];
+      return [metadata?.name ?? '', [report?.encodingVersion, report?.servedVersions, status?.commonEncodingVersion]];
+    }),
+  );
+}
+
+void t.test('storage versions are those of kube-apiserver', { skip: lacking('kube-apiserver') }, async (t) => {
+  const expected = await withRealServer(reportsOf, settings);
+  t.ok(Object.keys(expected).length > 50);
+  t.same(await withOwnServer(reportsOf, settings), expected);
+});

@@ -1,0 +1,78 @@
+/** With the feature StorageVersionAPI, API servers report how they store objects, until they are gone. */
+import t, { type Test } from 'tap';
+import type { Feature } from '../../api/schema/features.ts';
+import type { StorageVersion } from '../../api/types/apiserverinternal-v1alpha1.ts';
+import { systemClock } from '../../base/clock.ts';
+import { silentLog } from '../../base/log.ts';
+import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
+import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { serviceAccounts, storageVersions } from '../../client/resources.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
+
+t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+
+/** Starts two API servers on one store, and controllers with the identity that they have in a cluster. */
+async function startAll(t: Test, features: readonly Feature[], ...others: string[]) {
+  const etcd = new MemoryEtcd();
+  const ca = await TestCa.make();
+  const start = () =>
+    startTestServer({
+      ca,
+      etcdClient: etcd.client(),
+      runtimeConfig: new Map([['api/all', true]]),
+      featureGates: new Map(features.map((feature) => [feature, true])),
+    });
+  const [first, second] = [await start(), await start()];
+  const client = createKubeClient({
+    servers: [`https://127.0.0.1:${first.server.port}`],
+    ca: ca.cert,
+    ...(await ca.issue('CN=system:kube-controller-manager')),
+  });
+  let runSoon = (): void => {};
+  const onAdvance = (listener: (byMs: number) => void): (() => void) => {
+    runSoon = () => listener(0);
+    return () => {};
+  };
+  const manager = startControllerManager({
+    clock: { ...systemClock, onAdvance },
+    client,
+    identity: 'm',
+    log: silentLog,
+    leaderElect: false,
+    controllers: ['storageversion-garbage-collector-controller', ...others],
+  });
+  t.teardown(async () => {
+    await manager.stop();
+    await client.close();
+    await Promise.all([first.stop(), second.stop()]);
+  });
+  return { client, second, runSoon: () => runSoon() };
+}
+
+void t.test('two servers report their storage versions, and the reports of one end with it', async (t) => {
+  const { client, second, runSoon } = await startAll(t, ['StorageVersionAPI']);
+  const reportsOf = async (name: string): Promise<string[]> => {
+    const { status }: StorageVersion = await client.resource(storageVersions).get(name);
+    return (status?.storageVersions ?? []).map(({ apiServerID = '' }) => apiServerID);
+  };
+  const name = 'autoscaling.horizontalpodautoscalers';
+  await eventually('both have reported', async () => (await reportsOf(name)).length === 2);
+  const both = await reportsOf(name);
+  await second.stop();
+  await eventually('one report is left', async () => {
+    runSoon();
+    return (await reportsOf(name)).length === 1;
+  });
+  t.ok(both.includes((await reportsOf(name))[0] ?? ''));
+});
+
+void t.test('without the feature, its controller does not hold up the others', async (t) => {
+  const { client } = await startAll(t, [], 'serviceaccount-controller');
+  await eventually('another controller works', async () => {
+    const { items } = await client.resource(serviceAccounts).list({ namespace: 'default' });
+    return items.length > 0;
+  });
+});

@@ -1,0 +1,20 @@
+/** Help texts come from a small part of the program. Commands that run must still find the whole program behind it. */
+import t from 'tap';
+import { etcdHelp } from '../../cli/etcd/help.ts';
+import { createProgram } from '../../cli/program.ts';
+import { kuorum } from '../testing/local-cluster.ts';
+
+void t.test('the small program prints the help of the whole one', async (t) => {
+  let general = '';
+  createProgram()
+    .configureOutput({ writeOut: (text) => (general += text), getOutHelpWidth: () => 80 })
+    .outputHelp();
+  t.same(await kuorum(['--help']), { code: 0, stdout: general, stderr: '' });
+  t.same(await kuorum(['etcd', '--help']), { code: 0, stdout: etcdHelp(), stderr: '' });
+});
+
+void t.test('a command runs although one of its arguments looks like a question for help', async (t) => {
+  const { code, stderr } = await kuorum(['url', 'help', '--data-dir', '/nonexistent']);
+  t.equal(code, 1);
+  t.match(stderr, /^kuorum: .*\/nonexistent/);
+});

@@ -1,0 +1,142 @@
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+} from 'node:fs';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { eventually } from '../../client/testing/eventually.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { nodes } from '../../client/resources.ts';
+import { execute, freePortBlock, kuorumProgram } from '../testing/local-cluster.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+const home = realpathSync(mkdtempSync(join(tmpdir(), 'kuorum-project-')));
+const at = (...names: string[]): string => join(home, ...names);
+
+function tryIn(folder: string, line: string, more = {}) {
+  const { command, args, env } = kuorumProgram(line.split(' '));
+  const own = { HOME: home, XDG_STATE_HOME: '', KUBECONFIG: '', NO_COLOR: '1' };
+  return execute(command, args, { cwd: at(folder), env: { ...env, ...own, ...more } });
+}
+async function runIn(folder: string, line: string, more = {}): Promise<string> {
+  const { code, stdout, stderr } = await tryIn(folder, line, more);
+  if (code !== 0) throw new Error(`kuorum ${line}: ${stdout}${stderr}`);
+  return stdout;
+}
+const listed = async (): Promise<{ dataDir: string; project: string; state: string; isProjectGone: boolean }[]> =>
+  JSON.parse(await runIn('.', 'list -o json')) as never;
+
+t.teardown(async () => {
+  for (const { dataDir } of await listed()) await runIn('.', `reset --data-dir ${dataDir}`);
+  rmSync(home, { recursive: true, force: true });
+});
+
+/** Returns name, label `disk`, user's taints and room for pods of each node. */
+async function nodesOf(project: string): Promise<unknown[]> {
+  const client = createKubeClient(loadKubeconfig(at(project, '.kuorum', 'kubeconfig')));
+  const { items } = await client.resource(nodes).list();
+  await client.close();
+  return items.map(({ metadata, spec, status }) => [
+    metadata?.name,
+    metadata?.labels?.['disk'],
+    (spec?.taints ?? []).map(({ key }) => key).filter((key) => !key.includes('/')),
+    status?.capacity?.['pods'],
+  ]);
+}
+
+const port = await freePortBlock(1);
+const describe = (project: string, nodesText: string, rest = `port: ${port}`): void =>
+  writeFileSync(at(project, 'cluster.yaml'), `replicas: 1\nnodes: {runtime: simulated, ${nodesText}}\n${rest}\n`);
+
+void t.test('a refused start leaves nothing in the project', async (t) => {
+  mkdirSync(at('shop', 'src', 'deep'), { recursive: true });
+  describe('shop', 'count: 1', `port: ${port}\nflags: {kube-apiserver: {no-such-flag: 1}}`);
+  t.match(await tryIn('shop', 'up --detach'), { code: 1, stderr: /no-such-flag/ });
+  t.strictSame(readdirSync(at('shop')), ['cluster.yaml', 'src']);
+  t.strictSame(readdirSync(at('.local/state/kuorum/clusters')), []);
+});
+
+void t.test('the project has only links, and its cluster follows cluster.yaml', async (t) => {
+  const flags =
+    'flags: {kubelet: {max-pods: 7}, kube-apiserver: {audit-log-path: audit.log, audit-policy-file: p.yaml}}';
+  writeFileSync(at('shop', 'p.yaml'), 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Metadata}]');
+  describe(
+    'shop',
+    'count: 2, groups: [{nodes: 1, labels: {disk: ssd}, taints: [gpu:NoSchedule]}]',
+    `port: ${port}\n${flags}`,
+  );
+  await runIn('shop', 'up --detach');
+  const names = readdirSync(at('shop', '.kuorum'));
+  t.strictSame(
+    names.filter((name) => !lstatSync(at('shop', '.kuorum', name)).isSymbolicLink()),
+    ['.gitignore'],
+  );
+  t.match(readFileSync(at('shop', '.kuorum', '.gitignore'), 'utf8'), /^\*$/m);
+  for (const path of ['pki/ca.crt', 'logs/front.log', 'replica-1/raft'])
+    t.ok(existsSync(at('shop', '.kuorum', path)), path);
+  t.strictSame(await nodesOf('shop'), [
+    ['node-1', 'ssd', ['gpu'], '7'],
+    ['node-2', undefined, [], '7'],
+  ]);
+  t.match(readFileSync(at('shop', 'audit.log'), 'utf8'), /"kind":"Event"/);
+
+  describe('shop', 'count: 1, groups: [{nodes: 1, labels: {disk: hdd}}]');
+  t.match(
+    await runIn('shop/src/deep', 'up --detach'),
+    /keep their old settings \(flags.kube-apiserver, flags.kubelet\)/,
+  );
+  t.strictSame(await nodesOf('shop'), [['node-1', 'hdd', [], '7']]);
+  describe('shop', 'count: 1', `port: ${port}\nname: other`);
+  t.match(await tryIn('shop', 'up --detach'), { code: 1, stderr: /with name kuorum, which cannot change to other/ });
+  describe('shop', 'count: 1');
+});
+
+void t.test('KUBECONFIG names the cluster, but not for a deletion', async (t) => {
+  const env = { KUBECONFIG: at('shop', '.kuorum', 'kubeconfig') };
+  t.equal(await runIn('.', 'kubeconfig --path', env), `${realpathSync(env.KUBECONFIG)}\n`);
+  t.match(await tryIn('.', 'reset --yes', env), { code: 1, stderr: /no cluster in/ });
+});
+
+void t.test('a copy of the project never changes the original', async (t) => {
+  for (const copy of ['copy', 'other']) cpSync(at('shop'), at(copy), { recursive: true });
+  t.match(await tryIn('copy', 'down'), { code: 1, stderr: /a copy of .*shop/ });
+  t.match(await tryIn('copy', 'up --detach'), { code: 1, stderr: /whose cluster is running/ });
+  t.match(await runIn('other', 'reset --yes'), /The cluster of .*shop stays/);
+  await runIn('shop', 'down --data-dir .kuorum');
+  writeFileSync(at('shop', '.kuorum', 'node-volumes', 'kept'), 'rows');
+  t.match(await runIn('copy', 'up --detach'), /its own copy of the cluster/);
+  rmSync(at('shop', '.kuorum', 'node-volumes', 'kept'));
+  t.equal(readFileSync(at('copy', '.kuorum', 'node-volumes', 'kept'), 'utf8'), 'rows');
+});
+
+void t.test('a deleted project stops its cluster, and prune spares a moved one that has started', async (t) => {
+  rmSync(at('copy'), { recursive: true });
+  renameSync(at('shop'), at('moved'));
+  await eventually('the copy has stopped', async () => (await listed()).every(({ state }) => state === 'stopped'));
+  await runIn('moved', 'up --detach');
+  t.strictSame(
+    (await listed()).map(({ project, state, isProjectGone }) => [project, state, isProjectGone]),
+    [
+      [at('copy'), 'stopped', true],
+      [at('moved'), 'running', false],
+    ],
+  );
+  t.match(await tryIn('.', 'prune'), { code: 1, stderr: /add --yes/ });
+  await runIn('.', 'prune --yes');
+  t.strictSame(
+    (await listed()).map(({ project }) => project),
+    [at('moved')],
+  );
+  await runIn('moved/src', 'reset');
+  t.notOk(existsSync(at('moved', '.kuorum')));
+  t.strictSame(readdirSync(at('.local/state/kuorum/clusters')), []);
+});

@@ -1,0 +1,45 @@
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { saveState } from '../../cluster/layout/state.ts';
+import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { execute, kuorum, kuorumProgram } from '../testing/local-cluster.ts';
+import type { Outcome } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+const dir = mkdtempSync(join(tmpdir(), 'kuorum-reset-'));
+t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+
+/** A cluster that never ran: what it needs to be deleted. */
+function place(name: string): string {
+  const dataDir = join(dir, name);
+  saveState({ ...parseClusterConfig('', 'c.yaml'), dataDir });
+  return dataDir;
+}
+
+// script(1) gives a command a terminal; elsewhere than on Linux its flags are others
+const skip = process.platform === 'linux' ? lacking('script') : 'needs script(1) of Linux';
+
+void t.test('reset asks on a terminal, and deletes only after a yes', { skip }, async (t) => {
+  const dataDir = place('asked');
+  const { command, args, env } = kuorumProgram(['reset', '--data-dir', dataDir]);
+  const line = [command, ...args].map(shellQuote).join(' ');
+  const answer = (input: string): Promise<Outcome> => execute('script', ['-qec', line, '/dev/null'], { input, env });
+  const refused = await answer('n\n');
+  t.match(refused, {
+    code: 1,
+    stdout: /Delete the cluster kuorum with all its data in .*\? \[y\/N\][^]*nothing was deleted/,
+  });
+  t.ok(existsSync(dataDir));
+  t.match(await answer('y\n'), { code: 0, stdout: /Deleted kuorum and all its data/ });
+  t.notOk(existsSync(dataDir));
+});
+
+void t.test('reset asks no script', async (t) => {
+  const dataDir = place('script');
+  t.match(await kuorum(['reset', '--data-dir', dataDir]), { code: 0 });
+  t.notOk(existsSync(dataDir));
+});

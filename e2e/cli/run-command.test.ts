@@ -1,0 +1,127 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import t from 'tap';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { configMaps } from '../../client/resources.ts';
+import { execute, kuorumProgram } from '../testing/local-cluster.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+const manifest = `
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hello
+  namespace: shop
+data:
+  greeting: good day
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: books.example.com }
+spec:
+  group: example.com
+  scope: Namespaced
+  names: { plural: books, singular: book, kind: Book }
+  conversion:
+    strategy: Webhook
+    webhook: { conversionReviewVersions: [v1], clientConfig: { service: { namespace: shop, name: converter } } }
+  versions:
+    - { name: v2, served: true, storage: false, schema: { openAPIV3Schema: &any { type: object, x-kubernetes-preserve-unknown-fields: true } } }
+    - { name: v1, served: true, storage: true, schema: { openAPIV3Schema: *any } }
+---
+apiVersion: example.com/v1
+kind: Book
+metadata: { name: one, namespace: shop }
+pages: 7
+`;
+
+void t.test('kuorum run gives a command a cluster of its own', async (t) => {
+  // short, because sockets with long paths are elsewhere
+  const temporary = mkdtempSync(join(tmpdir(), 'run-'));
+  t.teardown(() => rmSync(temporary, { recursive: true, force: true }));
+  const folders = (): string[] => readdirSync(temporary).filter((name) => name.startsWith('kuorum-'));
+  writeFileSync(join(temporary, 'shop.yaml'), manifest);
+  const shell = ['run', '--apply', join(temporary, 'shop.yaml'), '--', 'sh', '-c'];
+
+  await t.test('the command can use the cluster, and the cluster ends with it', async (t) => {
+    const { command, args, env } = kuorumProgram([...shell, 'echo "$KUBECONFIG"; exec sleep 1000']);
+    const run = spawn(command, args, {
+      env: { ...process.env, ...env, TMPDIR: temporary },
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    t.teardown(() => run.kill('SIGTERM'));
+    const [line] = (await once(run.stdout, 'data')) as [Buffer];
+    const kubeconfig = line.toString().trim();
+    const client = createKubeClient(loadKubeconfig(kubeconfig));
+    t.same((await client.resource(configMaps).get('hello', 'shop')).data, { greeting: 'good day' });
+    await client.close();
+    run.kill('SIGTERM');
+    t.same(await once(run, 'exit'), [143, null]);
+    t.notOk(existsSync(dirname(kubeconfig)));
+    t.same(folders(), []);
+  });
+
+  await t.test('a failed command leaves a recording, which opens as a cluster', async (t) => {
+    const failing = kuorumProgram([...shell, 'cat; exit 7']);
+    const result = await execute(failing.command, failing.args, {
+      env: { ...failing.env, TMPDIR: temporary },
+      input: 'text',
+    });
+    t.match(result, { code: 7, stdout: 'text' });
+    const [name = '', ...more] = folders();
+    t.same(more, []);
+    const file = join(temporary, name);
+    t.match(result.stderr, ` replay ${file}\n`);
+    t.equal(statSync(file).mode & 0o777, 0o600);
+
+    const history = kuorumProgram(['replay', file, '--history', 'shop/configmap/hello']);
+    const changes = await execute(history.command, history.args, { env: history.env });
+    t.match(changes.stdout, /^\d\d:\d\d:\d\d +\d+ {2}ConfigMap shop\/hello created by kuorum\n$/);
+
+    const { command, args, env } = kuorumProgram([
+      'replay',
+      file,
+      '--',
+      'sh',
+      '-c',
+      'echo "$KUBECONFIG"; exec sleep 1000',
+    ]);
+    const replay = spawn(command, args, {
+      env: { ...process.env, ...env, TMPDIR: temporary },
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    t.teardown(() => replay.kill('SIGTERM'));
+    const [line] = (await once(replay.stdout, 'data')) as [Buffer];
+    const client = createKubeClient(loadKubeconfig(line.toString().trim()));
+    const maps = client.resource(configMaps);
+    t.same((await maps.get('hello', 'shop')).data, { greeting: 'good day' });
+    t.match(await maps.patch('hello', 'merge', { data: { greeting: 'bye' } }, 'shop'), { data: { greeting: 'bye' } });
+    t.match(await client.request('GET', '/apis/example.com/v1/namespaces/shop/books/one'), { pages: 7 });
+    const { versions } = (await client.request('GET', '/apis/example.com')) as { versions: unknown };
+    t.same(
+      versions,
+      [{ groupVersion: 'example.com/v1', version: 'v1' }],
+      'without its converter, only the stored version',
+    );
+    await client.close();
+    replay.kill('SIGTERM');
+    t.same(await once(replay, 'exit'), [143, null]);
+    t.same(folders(), [name], 'only the recording is left');
+  });
+
+  await t.test('an unknown command has the exit code of shells', async (t) => {
+    const { command, args, env } = kuorumProgram(['run', 'no-such-command']);
+    const result = await execute(command, args, { env: { ...env, TMPDIR: temporary } });
+    t.match(result, { code: 127, stderr: 'kuorum: no-such-command: command not found\n' });
+  });
+});

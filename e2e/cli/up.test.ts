@@ -1,0 +1,204 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import type { Test } from 'tap';
+import { parse } from 'yaml';
+import type { ClusterStatus } from '../../cluster/cluster.ts';
+import { processStateOf } from '../../base/process-table.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { Foreground } from '../testing/foreground.ts';
+import { kuorum, pause, placeCluster } from '../testing/local-cluster.ts';
+import { converged } from '../testing/outage.ts';
+import { Rest } from '../testing/rest.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+const configMaps = '/api/v1/namespaces/default/configmaps';
+
+const pidsOf = (status: ClusterStatus): number[] =>
+  [status.front, ...status.replicas, ...status.nodes].flatMap(({ pid }) => pid ?? []);
+
+/** those that still live */
+const leftOf = (pids: readonly number[]): number[] => pids.filter((pid) => processStateOf(pid) !== 'gone');
+
+async function write(kubeconfig: string, name: string): Promise<number> {
+  const rest = Rest.of(kubeconfig);
+  const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } };
+  const answer = await rest.request('POST', configMaps, { body });
+  rest.close();
+  return answer.status;
+}
+
+async function exists(kubeconfig: string, name: string): Promise<boolean> {
+  const rest = Rest.of(kubeconfig);
+  const answer = await rest.request('GET', `${configMaps}/${name}`);
+  rest.close();
+  return answer.status === 200;
+}
+
+function checkStatusFields(t: Test, status: ClusterStatus, dataDir: string): void {
+  t.match(status, {
+    name: 'kuorum',
+    dataDir,
+    kubeconfig: join(dataDir, 'kubeconfig'),
+    server: /^https:\/\/127\.0\.0\.1:\d+$/,
+    front: { name: 'front', state: 'running', pid: Number, residentBytes: Number },
+    lastLeaderChange: { at: /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/, term: Number, leader: /^replica-\d$/, reason: /./ },
+    leaders: { 'kube-controller-manager': /^replica-\d/, 'kube-scheduler': /^replica-\d/ },
+    nodes: [{ name: 'node-1', state: 'running', pid: Number, ready: 'True', runtime: /./ }],
+  });
+  for (const replica of status.replicas) {
+    t.match(replica, {
+      name: /^replica-\d$/,
+      state: 'running',
+      pid: Number,
+      residentBytes: Number,
+      health: 'healthy',
+      problems: [],
+      apiReady: true,
+      role: /^(leader|follower)$/,
+      term: Number,
+      revision: Number,
+      appliedIndex: Number,
+      dbSizeBytes: Number,
+      hash: Number,
+    });
+  }
+}
+
+void t.test('kuorum up in the foreground, down, reset', async (t) => {
+  const cluster = await placeCluster(1);
+  t.teardown(() => cluster.destroy());
+  const { dataDir, kubeconfig } = cluster;
+  const size = ['--replicas', '1', '--nodes', '1', '--runtime', 'simulated'];
+  const upArguments = ['up', ...size, '--port', `${cluster.port}`, '--data-dir', dataDir];
+
+  await t.test(
+    'prints a line a component, the kubeconfig and three commands; Ctrl-C stops every process',
+    async (t) => {
+      const up = new Foreground(upArguments);
+      t.teardown(() => up.stop('SIGKILL'));
+      await up.printed(/replicas 1\/1.*leader replica-1.*nodes 1\/1 ready/);
+      for (const component of ['replica-1', 'front', 'node-1'])
+        t.match(up.output, new RegExp(`✓ ${component} +ready +\\d+\\.\\d\\d s\n`));
+      t.match(up.output, `kubeconfig: ${kubeconfig}\n`);
+      t.equal(up.output.match(/^ {2}(kubectl|npx kuorum) .*$/gm)?.length, 3, 'three commands');
+      const status = await cluster.until('all is well', converged);
+      t.equal(await write(kubeconfig, 'before-ctrl-c'), 201);
+
+      const again = await kuorum(upArguments);
+      t.equal(again.code, 0, 'a second up waits until all is ready, and leaves it running');
+      t.match(again.stdout, /✓ replica-1 +was running[^]*The cluster was already running and stays up/);
+      t.same(pidsOf(await cluster.status()), pidsOf(status), 'and disturbs nothing');
+
+      t.equal(await up.stop('SIGINT'), 0);
+      t.match(up.output, /SIGINT: stopping\nStopped\. The data is kept/);
+      t.same(leftOf(pidsOf(status)), [], 'no process is left');
+      const stopped = await cluster.status();
+      t.ok(stopped.replicas.every(({ state, health }) => state === 'stopped' && health === 'stopped'));
+      t.equal(stopped.leaders, null);
+    },
+  );
+
+  await t.test('Ctrl-C during the start stops all started processes', async (t) => {
+    const up = new Foreground(upArguments);
+    t.teardown(() => up.stop('SIGKILL'));
+    for (let states = ''; !states.includes('running'); states = JSON.stringify(await cluster.status())) await pause(10);
+    const pids = pidsOf(await cluster.status());
+    t.equal(await up.stop('SIGINT'), 0);
+    t.same(leftOf(pids), []);
+    t.same(pidsOf(await cluster.status()), []);
+  });
+
+  await t.test('ends when another command stops the cluster', async (t) => {
+    const up = new Foreground(upArguments);
+    t.teardown(() => up.stop('SIGKILL'));
+    await up.printed(/replicas 1\/1/);
+    await cluster.run('down');
+    t.equal(await up.ended, 0);
+    t.match(up.output, /The cluster was stopped by another command/);
+  });
+
+  await t.test('the next `up` keeps the data and the flags of the first one', async (t) => {
+    await cluster.run('up', '--detach');
+    t.ok(await exists(kubeconfig, 'before-ctrl-c'));
+    t.same(
+      (await cluster.status()).nodes.map(({ name }) => name),
+      ['node-1'],
+    );
+  });
+
+  await t.test('the status has every field', async (t) => {
+    const hasLeaders = ({ leaders }: ClusterStatus): boolean =>
+      leaders !== null && Object.values(leaders).every((holder) => holder !== '');
+    const isWell = (s: ClusterStatus): boolean => converged(s) && hasLeaders(s) && s.nodes[0]?.ready === 'True';
+    await cluster.until('all is well', isWell);
+    checkStatusFields(t, JSON.parse(await cluster.run('status', '-o', 'json')) as ClusterStatus, dataDir);
+  });
+
+  await t.test('up starts only stopped components', async (t) => {
+    const before = await cluster.status();
+    await cluster.run('stop', 'node-1');
+    const stopped = await cluster.status();
+    t.equal(stopped.nodes[0]?.stopReason, 'stopped by a command');
+    t.equal(stopped.front.stopReason, null);
+    const said = await cluster.run('up', '--detach');
+    for (const what of [/replica-1 +was running/, /node-1 +ready/]) t.match(said, what);
+    const after = await cluster.until('all is well', converged);
+    const kept = (s: ClusterStatus): unknown[] => [s.front.pid, s.replicas[0]?.pid];
+    t.same(kept(after), kept(before));
+    t.ok(after.nodes[0]?.pid !== before.nodes[0]?.pid, 'the node is a new process');
+    await cluster.run('kill', 'node-1');
+    t.equal((await cluster.status()).nodes[0]?.stopReason, 'killed with `kuorum kill`');
+    await cluster.run('start', 'node-1');
+  });
+
+  await t.test('kubeconfig, logs, status as text', async (t) => {
+    t.equal(await cluster.run('kubeconfig', '--path'), `${kubeconfig}\n`);
+    t.match(parse(await cluster.run('kubeconfig')), {
+      kind: 'Config',
+      'current-context': 'kuorum',
+      clusters: [{ cluster: { server: `https://127.0.0.1:${cluster.port}` } }],
+    });
+    for (const component of ['replica-1', 'front', 'node-1']) {
+      const lines = (await cluster.run('logs', component, '--tail', '2')).trimEnd().split('\n');
+      t.ok(
+        lines.length <= 2 && lines.every((line) => typeof JSON.parse(line) === 'object'),
+        `${component}: JSON lines`,
+      );
+    }
+    const text = /replica-1 +healthy +leader[^]*node-1 +True[^]*Last leader change: /;
+    await eventually('all is shown to be well', async () => text.test(await cluster.run('status')));
+  });
+
+  await t.test('down stops every process, and the next up finds the data', async (t) => {
+    const pids = pidsOf(await cluster.status());
+    t.match(await cluster.run('down'), /stopped; its data is kept/);
+    t.same(leftOf(pids), []);
+    t.match(await cluster.run('down'), /stopped/, 'down twice is no error');
+    await cluster.run('up', '--detach');
+    t.ok(await exists(kubeconfig, 'before-ctrl-c'));
+  });
+
+  await t.test('reset deletes only a folder that holds a cluster', async (t) => {
+    const pids = pidsOf(await cluster.status());
+    t.match(await cluster.run('reset'), /Deleted .* and all its data/);
+    t.same(leftOf(pids), []);
+    t.notOk(existsSync(dataDir));
+    const again = await cluster.tryRun('reset');
+    t.equal(again.code, 1);
+    t.match(again.stderr, /^kuorum: no cluster in /);
+    rmSync(dataDir, { recursive: true, force: true });
+  });
+});
+
+void t.test('docs/reference/cli.md names every field of status -o json', (t) => {
+  const documented = readFileSync('docs/reference/cli.md', 'utf8');
+  const source = readFileSync('cluster/status/cluster-status.ts', 'utf8');
+  const fields = [...source.matchAll(/^ {2}readonly (\w+): /gm)].map((match) => match[1] ?? '');
+  t.ok(fields.length > 20);
+  t.same(
+    fields.filter((field) => !documented.includes(`"${field}"`) && field !== 'nodes'),
+    [],
+  );
+  t.end();
+});

@@ -1,0 +1,151 @@
+import { existsSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import type { ClusterStatus } from '../../cluster/cluster.ts';
+import { Foreground } from '../testing/foreground.ts';
+import { placeCluster } from '../testing/local-cluster.ts';
+import { converged, strikeLeader } from '../testing/outage.ts';
+import { Rest } from '../testing/rest.ts';
+import { countingWriter } from '../testing/writers.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+const cluster = await placeCluster(3);
+t.teardown(() => cluster.destroy());
+const configMaps = '/api/v1/namespaces/default/configmaps';
+
+async function exists(name: string): Promise<boolean> {
+  const rest = Rest.of(cluster.kubeconfig);
+  const answer = await rest.request('GET', `${configMaps}/${name}`);
+  rest.close();
+  return answer.status === 200;
+}
+
+/** `replica-1 front`: what runs */
+const runningOf = ({ replicas, front, nodes }: ClusterStatus): string =>
+  [...replicas, front, ...nodes]
+    .filter(({ state }) => state === 'running')
+    .map(({ name }) => name)
+    .join(' ');
+
+/** All processes that write into the cluster's logs. */
+const processes = (): string[] =>
+  readdirSync('/proc').filter((pid) => {
+    try {
+      return readlinkSync(`/proc/${pid}/fd/1`).startsWith(join(cluster.dataDir, 'logs'));
+    } catch {
+      return false; // no process, or one that ended in between
+    }
+  });
+
+void t.test('two `up` at once start one cluster', async (t) => {
+  const up = [
+    'up',
+    '--detach',
+    '--replicas',
+    '3',
+    '--nodes',
+    '2',
+    '--port',
+    `${cluster.port}`,
+    '--runtime',
+    'simulated',
+  ];
+  const outcomes = await Promise.all([cluster.tryRun(...up), cluster.tryRun(...up)]);
+  t.match(outcomes, [{ code: 0 }, { code: 0 }]);
+  t.equal(outcomes.filter(({ stdout }) => /replica-1 +was running/.test(stdout)).length, 1);
+  const status = await cluster.until('all is well', converged);
+  if (existsSync('/proc/self/fd')) t.equal(processes().length, 6, 'no process that no command knows');
+  t.equal(runningOf(status), 'replica-1 replica-2 replica-3 front node-1 node-2');
+});
+
+void t.test('writes go on while the leader is killed or paused, and none is lost', async (t) => {
+  const writer = countingWriter(cluster.kubeconfig, 'counter');
+  t.teardown(() => Promise.allSettled([writer.stop()]));
+  await cluster.run('start', (await strikeLeader(cluster, 'kill', [writer])).replica);
+  await cluster.until('all is well', converged);
+  await cluster.run('resume', (await strikeLeader(cluster, 'pause', [writer])).replica);
+  await cluster.until('all is well', converged);
+  await writer.stop();
+  t.same(await writer.faults(), []);
+});
+
+void t.test('`up` with fewer nodes stops the surplus nodes and starts stopped components', async (t) => {
+  await cluster.run('kill', 'replica-3');
+  await cluster.run('up', '--detach', '--nodes', '1');
+  t.equal(runningOf(await cluster.status()), 'replica-1 replica-2 replica-3 front node-1');
+  if (existsSync('/proc/self/fd')) t.equal(processes().length, 5, 'the other node has ended');
+});
+
+async function damageLog(): Promise<void> {
+  await cluster.run('down');
+  const folder = join(cluster.dataDir, 'replica-2', 'raft', 'wal');
+  for (const name of readdirSync(folder)) writeFileSync(join(folder, name), 'not a log');
+}
+
+void t.test('`up` heals a damaged replica, and the status and an event tell of it', async (t) => {
+  await cluster.kubectl(['create', 'configmap', 'kept']);
+  await damageLog();
+  t.match(await cluster.run('up', '--detach'), /replica-2 +healed/);
+  const told = /replica-2 joined as a new member, because .* is corrupt at byte 0\. Its old data is in .*\.damaged-/;
+  t.match(await cluster.run('status'), told);
+  t.match(await cluster.kubectl(['get', 'events', '--field-selector', 'reason=ReplicaHealed']), told);
+  await cluster.until('all is well', converged);
+});
+
+void t.test('without healing, a replica that cannot start does not stop the others', async (t) => {
+  await damageLog();
+  const file = join(t.testdir(), 'cluster.yaml');
+  writeFileSync(file, `healReplicas: false\nport: ${cluster.port}\nnodes: { count: 1, runtime: simulated }\n`);
+  const outcome = await cluster.tryRun('up', '--detach', '--file', file);
+  t.equal(outcome.code, 1);
+  t.comment(outcome.stderr);
+  t.match(outcome.stderr, /^kuorum: the cluster works, but some components failed:\n {2}replica-2 could not start: /);
+  t.match(outcome.stderr, /`kuorum replace replica-2`/);
+  const status = await cluster.status();
+  t.equal(runningOf(status), 'replica-1 replica-3 front node-1');
+  t.match(status.replicas[1], { stopReason: /^ended by itself: replica-2 could not start: .* is corrupt/ });
+  t.ok(await exists('kept'));
+});
+
+void t.test('without healing, `up` does not start a replica that lost its data', async (t) => {
+  await cluster.run('down');
+  rmSync(join(cluster.dataDir, 'replica-2'), { recursive: true });
+  const lost = /replica-2 was not started, because it has lost its data .*`kuorum replace replica-2`/;
+  const up = new Foreground(['up', '--data-dir', cluster.dataDir]);
+  t.teardown(() => up.stop('SIGKILL'));
+  await up.printed(/replicas 2\/3/);
+  t.match(up.output, /The cluster works, but some components failed:/);
+  t.match(up.output, lost);
+  t.match(await cluster.tryRun('start', 'replica-2'), { code: 1, stderr: lost });
+  await cluster.run('replace', 'replica-2'); // beside an `up` that goes on
+  await cluster.until('all is well', converged);
+  t.equal(await up.stop('SIGINT'), 0);
+  t.equal(runningOf(await cluster.status()), '');
+});
+
+void t.test('`up` starts nothing when a majority lost its data', async (t) => {
+  for (const name of ['replica-1', 'replica-3']) rmSync(join(cluster.dataDir, name), { recursive: true });
+  for (const command of [
+    ['up', '--detach'],
+    ['start', 'replica-1'],
+  ]) {
+    const outcome = await cluster.tryRun(...command);
+    t.match(outcome, { code: 1, stderr: /replica-1, replica-3 of 3 replicas .* lost their data.*`kuorum recover`/ });
+  }
+  t.equal(runningOf(await cluster.status()), '');
+  await cluster.run('recover', '--yes');
+  await cluster.run('up', '--detach');
+  await cluster.until('all is well', converged);
+  t.ok(await exists('kept'));
+});
+
+void t.test('reset deletes the cluster and keeps other files in its folder', async (t) => {
+  const notes = join(cluster.dataDir, 'notes.txt');
+  writeFileSync(notes, 'mine');
+  writeFileSync(join(cluster.dataDir, 'cluster.json'), 'damaged');
+  t.match(await cluster.tryRun('status'), { code: 1, stderr: /cluster.json is damaged .*`kuorum reset`/ });
+  t.match(await cluster.run('reset'), /Deleted .* and all its data in .*notes\.txt/);
+  t.ok(existsSync(notes));
+  t.notOk(existsSync(join(cluster.dataDir, 'replica-1')) || existsSync(join(cluster.dataDir, 'cluster.json')));
+});

@@ -1,0 +1,67 @@
+import t from 'tap';
+import type { ClusterStatus } from '../../cluster/cluster.ts';
+import { startCluster } from '../testing/local-cluster.ts';
+import { converged, median, strikeLeader, usualWriteMs } from '../testing/outage.ts';
+import { countingWriter, creatingWriter } from '../testing/writers.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+const kills = 3;
+const electionTimeoutMs = 1000;
+/** connections and elections take as long as so many writes, on any machine */
+const writesBesides = 30;
+const rounded = (values: readonly number[]): string => values.map((ms) => `${Math.round(ms)} ms`).join(', ');
+
+void t.test('a cluster of three survives kill -9, pauses and the end of all processes', async (t) => {
+  const cluster = await startCluster({ nodes: 0 });
+  t.teardown(() => cluster.destroy());
+  const counting = countingWriter(cluster.kubeconfig, 'counter');
+  const creating = creatingWriter(cluster.kubeconfig, 'created');
+  const writers = [counting, creating];
+  t.teardown(() => Promise.allSettled(writers.map((writer) => writer.stop())));
+
+  await t.test(`kill leader ${kills} times, each followed by start: writes continue`, async (t) => {
+    const outagesMs: number[] = [];
+    for (let kill = 1; kill <= kills; kill++) {
+      const outage = await strikeLeader(cluster, 'kill', writers);
+      outagesMs.push(...outage.outagesMs);
+      t.comment(`measured: outage of kill ${kill}, ${outage.replica}: ${rounded(outage.outagesMs)} (two writers)`);
+      await cluster.run('start', outage.replica);
+    }
+    t.comment(`measured: outage: median ${rounded([median(outagesMs)])}, worst ${rounded([Math.max(...outagesMs)])}`);
+    const boundMs = Math.round(electionTimeoutMs + writesBesides * usualWriteMs(writers));
+    // a busy machine makes some outages long, a slow election all of them
+    t.ok(Math.min(...outagesMs) <= boundMs, `the shortest outage takes at most ${boundMs} ms`, { outagesMs });
+    await cluster.until('all replicas hold the same', converged);
+  });
+
+  await t.test('pause leader: another one leads; after resume the old one follows', async (t) => {
+    const outage = await strikeLeader(cluster, 'pause', writers);
+    t.comment(`measured: outage of the pause of ${outage.replica}: ${rounded(outage.outagesMs)}`);
+    const leaderOf = ({ replicas }: ClusterStatus) => replicas.find(({ role }) => role === 'leader');
+    const isAnother = (status: ClusterStatus): boolean =>
+      leaderOf(status) !== undefined && leaderOf(status)?.name !== outage.replica;
+    const next = leaderOf(await cluster.until('another replica leads', isAnother));
+    await cluster.run('resume', outage.replica);
+    const last = leaderOf(await cluster.until('all replicas hold the same', converged));
+    // a busy machine may have elections of its own
+    t.ok(last?.name !== outage.replica || (last.term ?? 0) > (next?.term ?? 0), 'it does not lead on', { next, last });
+    const boundMs = Math.round(5 * electionTimeoutMs + writesBesides * usualWriteMs(writers));
+    t.ok(Math.min(...outage.outagesMs) < boundMs, `writes go on within a few election timeouts: ${boundMs} ms`);
+  });
+
+  await t.test('kill -9 of all replicas at once, then up: no acknowledged write is lost', async (t) => {
+    for (const { pid } of (await cluster.status()).replicas) if (pid !== null) process.kill(pid, 'SIGKILL');
+    const before = writers.map((writer) => writer.acknowledged.length);
+    await cluster.run('up', '--detach');
+    await cluster.until('all replicas hold the same', converged);
+    await Promise.all(writers.map((writer) => writer.stop()));
+    t.ok(
+      writers.every((writer, i) => writer.acknowledged.length > (before[i] ?? 0)),
+      'writes go on',
+    );
+  });
+
+  t.comment(`acknowledged: ${counting.acknowledged.length} increments, ${creating.acknowledged.length} objects`);
+  t.same(await counting.faults(), [], 'every acknowledged increment is there, none twice');
+  t.same(await creating.faults(), [], 'every acknowledged object is there, none twice');
+});

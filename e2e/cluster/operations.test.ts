@@ -1,0 +1,51 @@
+/** Runs the commands of the guides on operations, in order and on one cluster, and compares their output with the pages. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { playSession, sessionOf } from '../testing/documented-session.ts';
+import { execute, freePortBlock } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+const guides = [
+  'start-and-stop',
+  'monitoring',
+  'access',
+  'members',
+  'recovery',
+  'backup',
+  'standalone-store',
+  'store-maintenance',
+];
+
+/** The pages have the default ports: of the cluster 64xx, of the store's members x23xx. */
+const withPorts = (text: string, cluster: number, store: number): string =>
+  text
+    .replaceAll(/(?<=127\.0\.0\.1:)64(\d\d)\b/g, (_, port) => String(cluster + Number(port) - 43))
+    .replaceAll(/:(\d?)23(79|80)\b/g, (_, member, port) => `:${store + 10 * Number(member) + Number(port) - 79}`);
+
+void t.test('the commands of the guides on operations', { skip: lacking('kubectl', 'etcdctl', 'curl') }, async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-operations-'));
+  const port = await freePortBlock(3);
+  const pages = guides.map((name) => readFileSync(`docs/guides/${name}.md`, 'utf8')).join('\n');
+  const steps = sessionOf(withPorts(pages, port, await freePortBlock(3)));
+  t.ok(steps.length > 30, 'the pages show commands');
+  const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.mjs')}`;
+  const run = (command: string) => {
+    // the reader's cluster is in ./.kuorum, as is this one's, in a folder and with a port of its own
+    const own = command
+      .replaceAll(/\bkuorum (?=[a-z])/g, `${program} `)
+      .replace(/ up (?=--replicas)/, ` up --port ${port} --runtime simulated `)
+      .replace(/&$/, '& echo $! >> members.pid');
+    const env = { KUBECONFIG: join(folder, '.kuorum', 'kubeconfig'), HOME: folder, NO_COLOR: '1', ETCDCTL_API: '3' };
+    return execute('sh', ['-c', own], { env, cwd: folder, timeoutMs: 180_000 });
+  };
+  t.teardown(async () => {
+    await run('kuorum reset');
+    await run('kill -KILL $(cat members.pid)');
+    rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // they may still be ending
+  });
+  await playSession(t, steps, run);
+});

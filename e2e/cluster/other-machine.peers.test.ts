@@ -1,0 +1,29 @@
+import t from 'tap';
+import { onOtherMachine, otherMachineLacks } from '../machines/other-machine.ts';
+import { findPeer, lacking } from '../testing/peers.ts';
+
+t.setTimeout(3_000_000); // for a file that hangs; busy machines are slow
+
+const cases: Readonly<Record<string, { differences: string[]; needs?: string; says?: RegExp }>> = {
+  'only runc may create namespaces': { differences: ['apparmor', 'docker', 'without=crun'], needs: 'runc' },
+  'only crun may create namespaces': { differences: ['apparmor', 'without=runc'], needs: 'crun' },
+  'there is no uidmap': { differences: ['apparmor', 'without=newuidmap'], says: /newuidmap is not installed\. Run / },
+  'the kernel refuses nft': { differences: ['refusing=nft'], needs: 'iptables', says: /Services use iptables/ },
+  'the kernel refuses all rules': {
+    differences: ['refusing=nft', 'refusing=iptables-restore'],
+    needs: 'iptables',
+    says: /NetworkPolicies have no effect/,
+  },
+};
+for (const [name, { differences, needs = 'nft', says = /Ready/ }] of Object.entries(cases)) {
+  void t.test(`real containers run if ${name}`, { skip: otherMachineLacks(needs) }, async (t) => {
+    const { isRight, output } = await onOtherMachine(differences);
+    t.ok(isRight, 'all steps pass', { output });
+    t.match(output, says);
+  });
+}
+
+void t.test('read-only holds with runc 1.4', { skip: otherMachineLacks() || lacking('runc-1.4') }, async (t) => {
+  const { isRight, output } = await onOtherMachine(['without=crun', `program=runc:${findPeer('runc-1.4')}`]);
+  t.ok(isRight, 'all steps pass', { output });
+});

@@ -1,0 +1,134 @@
+/** Pods that are replaced under load cost no request, whichever way clients take from this machine. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { get } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { eventually } from '../../client/testing/eventually.ts';
+import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
+import { ociMissing } from '../../node/runtime/testing/busybox.ts';
+import { startCluster } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+
+t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
+
+const restartsCount = Number(process.env['KUORUM_RESTARTS'] ?? 20);
+const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 1_400_000 };
+/** so much later a request counts as one that hangs */
+const answerMsMax = 30_000;
+
+interface Way {
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+  /** of the request's header */
+  readonly authority?: string;
+}
+
+/** Over a connection of its own. Resolves with what went wrong. */
+const ask = ({ host, port, authority = host }: Way): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    const options = { host, port, headers: { host: authority }, agent: false, timeout: answerMsMax };
+    const request = get(options, (response) => {
+      let text = '';
+      response.on('data', (chunk) => (text += String(chunk)));
+      response.on('error', (error) => resolve(error.message));
+      response.on('end', () =>
+        resolve(text.startsWith('Hello from pod web-') ? undefined : `${response.statusCode} ${text.slice(0, 200)}`),
+      );
+    });
+    request.on('timeout', () => request.destroy(new Error('no answer')));
+    request.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
+  });
+
+const objects = [
+  {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: 'web' },
+    spec: {
+      replicas: 2,
+      selector: { matchLabels: { app: 'web' } },
+      template: {
+        metadata: { labels: { app: 'web' } },
+        spec: {
+          containers: [
+            {
+              name: 'c',
+              image: 'kuorum.dev/hello',
+              readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 10 },
+            },
+          ],
+        },
+      },
+    },
+  },
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web' },
+    spec: { type: 'LoadBalancer', selector: { app: 'web' }, ports: [{ port: 8090, targetPort: 8080 }] },
+  },
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'inner' },
+    spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8080 }] },
+  },
+];
+
+if (!hasOwnNetwork) void t.test('rolling restarts under load', options, (t) => inOwnNetwork(t, 1_400_000));
+else {
+  void t.test(`${restartsCount} rolling restarts cost no request`, options, async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), 'kuorum-restarts-'));
+    t.teardown(() => rm(folder, { recursive: true }));
+    process.env['KUORUM_IMAGES'] = join(folder, 'images');
+    const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
+    t.teardown(() => cluster.destroy());
+    const kubectl = (text: string): Promise<string> => cluster.kubectl(text.split(' '));
+    const list = { apiVersion: 'v1', kind: 'List', items: objects };
+    await cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify(list) });
+    await kubectl('rollout status deployment web');
+
+    let balancer = '';
+    await eventually('the load balancer has an address', async () => {
+      balancer = await kubectl('get service web -o jsonpath={.status.loadBalancer.ingress[0].ip}');
+      return balancer !== '';
+    });
+    const nodePort = Number(await kubectl('get service web -o jsonpath={.spec.ports[0].nodePort}'));
+    const external = '{.status.addresses[?(@.type=="ExternalIP")].address}';
+    const ofNode = await kubectl(`get node node-2 -o jsonpath=${external}`);
+    const named = new URL((await cluster.run('url', 'service/inner')).trim());
+    const ways: Way[] = [
+      { name: 'load balancer', host: balancer, port: 8090 },
+      { name: 'NodePort', host: '127.0.0.1', port: nodePort },
+      { name: 'NodePort of a node', host: ofNode, port: nodePort },
+      { name: 'name', host: '127.0.0.1', port: Number(named.port), authority: named.host },
+    ];
+    for (const way of ways) await eventually(`${way.name} answers`, async () => (await ask(way)) === undefined);
+
+    const failures: string[] = [];
+    const answers = new Map(ways.map(({ name }) => [name, 0]));
+    const over = new AbortController();
+    let restart = 0;
+    const clients = ways.map(async (way) => {
+      while (!over.signal.aborted) {
+        const failure = await ask(way);
+        if (failure === undefined) answers.set(way.name, (answers.get(way.name) ?? 0) + 1);
+        else failures.push(`restart ${restart}, ${way.name}: ${failure}`);
+      }
+    });
+    for (restart = 1; restart <= restartsCount; restart++) {
+      await kubectl('rollout restart deployment web');
+      await kubectl('rollout status deployment web');
+    }
+    await eventually(
+      'the old pods are gone',
+      async () => (await kubectl('get pods -l app=web -o name')).trim().split('\n').length === 2,
+    );
+    over.abort();
+    await Promise.all(clients);
+    t.comment(`measured: answers ${JSON.stringify(Object.fromEntries(answers))}`);
+    t.same(failures, []);
+  });
+}

@@ -1,0 +1,72 @@
+/** `cloud: external`, as docs/guides/cloud-providers.md tells authors of providers to try it. */
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import type { Node, Service } from '../../api/types/core-v1.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { startCluster, startKuorum } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+void t.test(
+  'a cloud controller manager of its own serves the cluster',
+  { skip: lacking('kubectl'), timeout: 600_000 },
+  async (t) => {
+    const settings = { cloud: 'external', timeouts: { nodeGracePeriod: '20s' } };
+    const cluster = await startCluster({ replicas: 1, nodes: 2, settings });
+    t.teardown(() => cluster.destroy());
+    const kubectl = (text: string): Promise<string> => cluster.kubectl(text.split(' '));
+    const get = async <T>(text: string): Promise<T> => JSON.parse(await kubectl(`get ${text} -o json`)) as T;
+    const taintsOf = async (name: string): Promise<(string | undefined)[]> =>
+      ((await get<Node>(`node ${name}`)).spec?.taints ?? []).map(({ key }) => key);
+    const provider = join(cluster.dataDir, 'my-provider.ts');
+    const shown = /```ts\n(import .*?)```/s.exec(readFileSync('docs/guides/cloud-providers.md', 'utf8'))?.[1] ?? '';
+    writeFileSync(provider, shown);
+    const startManager = (): (() => Promise<void>) => {
+      const flags = [`--kubeconfig=${cluster.kubeconfig}`, `--cloud-provider=${provider}`];
+      const manager = startKuorum(['cloud-controller-manager', ...flags]);
+      let isOver = false;
+      const stop = async (): Promise<void> => {
+        if (isOver) return;
+        isOver = true;
+        const ended = once(manager, 'exit');
+        manager.kill('SIGTERM');
+        await ended;
+      };
+      t.teardown(stop);
+      manager.stdout?.resume();
+      manager.stderr?.resume();
+      return stop;
+    };
+
+    await kubectl('create deployment web --image=kuorum.dev/hello --replicas=2');
+    await kubectl('expose deployment web --type=LoadBalancer --port=80');
+    // a node that has just started can also have the taint not-ready
+    t.ok((await taintsOf('node-1')).includes('node.cloudprovider.kubernetes.io/uninitialized'));
+    await eventually('pods wait for the provider', async () =>
+      (await kubectl('get events')).includes('untolerated taint'),
+    );
+
+    const stopFirst = startManager();
+    await kubectl('rollout status deployment web');
+    const node = await get<Node>('node node-1');
+    t.equal(node.spec?.providerID, 'racks://rack-a/node-1');
+    t.equal(node.metadata?.labels?.['topology.kubernetes.io/zone'], 'rack-a');
+    await eventually('the load balancer has an address', async () => {
+      const { status } = await get<Service>('service web');
+      return status?.loadBalancer?.ingress?.[0]?.ip === '192.0.2.1';
+    });
+
+    await stopFirst();
+    writeFileSync(provider, shown.replace(", 'node-2': 'rack-b'", ''));
+    startManager();
+    await cluster.run('kill', 'node-2');
+    await eventually(
+      'the Node goes with its machine',
+      async () => (await kubectl('get nodes -o name')) === 'node/node-1\n',
+    );
+    await kubectl('delete service web --timeout=60s');
+  },
+);

@@ -1,0 +1,62 @@
+/** The controller of ResourcePoolStatusRequests, with the rights that it has in a cluster. */
+import t from 'tap';
+import type { ResourcePoolStatusRequestStatus } from '../../api/types/resource-v1alpha3.ts';
+import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { silentLog } from '../../base/log.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { resourcePoolStatusRequests, resourceSlices } from '../../client/resources.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
+
+t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+
+void t.test('a request waits for all slices of a pool, and fails for a pool that its answer cannot name', async (t) => {
+  const ca = await TestCa.make();
+  const api = await startTestServer({
+    ca,
+    featureGates: new Map([['DRAResourcePoolStatus', true]]),
+    runtimeConfig: new Map([['resource.k8s.io/v1alpha3', true]]),
+  });
+  const clientOf = async (subject: string) =>
+    createKubeClient({ servers: [`https://127.0.0.1:${api.server.port}`], ca: ca.cert, ...(await ca.issue(subject)) });
+  const admin = await clientOf('O=system:masters,CN=admin');
+  const own = await clientOf('CN=system:kube-controller-manager');
+  const manager = startControllerManager({
+    client: own,
+    identity: 'm',
+    log: silentLog,
+    leaderElect: false,
+    controllers: ['resourcepoolstatusrequest-controller'],
+  });
+  t.teardown(async () => {
+    await manager.stop();
+    await Promise.all([admin.close(), own.close()]);
+    await api.stop();
+  });
+  const publish = (name: string, driver: string, generation: number) =>
+    admin.resource(resourceSlices).create({
+      metadata: { name },
+      spec: { driver, nodeName: 'n', pool: { name: 'p', generation, resourceSliceCount: 2 }, devices: [{ name }] },
+    });
+  const requests = admin.resource(resourcePoolStatusRequests);
+  const answer = async (driver: string): Promise<ResourcePoolStatusRequestStatus | undefined> => {
+    let status: ResourcePoolStatusRequestStatus | undefined;
+    await eventually(`${driver} has an answer`, async () => {
+      ({ status } = await requests.get(driver));
+      return status !== undefined;
+    });
+    return status;
+  };
+
+  await publish('a', 'd.io', 1);
+  for (const driver of ['other.io', 'd.io']) await requests.create({ metadata: { name: driver }, spec: { driver } });
+  t.match(await answer('other.io'), { poolCount: 0 });
+  t.equal((await requests.get('d.io')).status, undefined, 'a slice is missing');
+  await publish('b', 'd.io', 1);
+  t.match(await answer('d.io'), { pools: [{ totalDevices: 2 }], conditions: [{ type: 'Complete' }] });
+
+  for (const name of ['c', 'd']) await publish(name, 'zero.io', 0);
+  await requests.create({ metadata: { name: 'zero.io' }, spec: { driver: 'zero.io' } });
+  t.match(await answer('zero.io'), { conditions: [{ type: 'Failed', message: /generation: Required value/ }] });
+});

@@ -1,0 +1,82 @@
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import t from 'tap';
+import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { addEvent, createNamespace, createWorkload, running, waitingFor } from '../../dashboard/testing/demo-shop.ts';
+import { openDashboard, openPage, reboundName, startBrowser } from '../testing/browser.ts';
+import { lacking } from '../testing/peers.ts';
+
+t.setTimeout(300_000); // busy machines are slow
+
+const markup = '<img src=x onerror="document.title=1">';
+
+void t.test('a page of the dashboard', { skip: lacking('chromium') }, async (t) => {
+  const [server, browser] = await Promise.all([startTestServer(), startBrowser(t)]);
+  t.teardown(() => server.stop());
+  const { admin } = server;
+  await createNamespace(admin, 'shop');
+  await createWorkload(admin, { namespace: 'shop', name: 'cart', image: 'cart:1', pods: [running] });
+  const broken = waitingFor('ImagePullBackOff', `${markup}: not found`);
+  await createWorkload(admin, { namespace: 'shop', name: 'web', image: 'web:9', pods: [broken] });
+  await addEvent(admin, { namespace: 'shop', app: 'web', reason: 'Failed', message: markup });
+  const dashboard = await openDashboard(t, await server.kubeconfig());
+  const link = dashboard.newLink();
+  const { page, faults } = await openPage(browser, link);
+
+  await t.test('says what is wrong, and shows the wrong field after a click', async (t) => {
+    await page.getByRole('button', { name: /web cannot start: its image does not exist/ }).click();
+    await page.locator('.marked', { hasText: 'image: web:9' }).waitFor();
+    await page.locator('.events', { hasText: markup }).waitFor();
+    t.equal(await page.locator('img').count(), 0, "users' text that looks like HTML stays text");
+    t.notOk(page.url().includes('link'), 'the address keeps no secret');
+  });
+
+  await t.test('finds an object, and scales it after a dry run', async () => {
+    await page.keyboard.press('Control+k');
+    await page.getByRole('combobox', { name: 'Name, kind or namespace' }).fill('cart');
+    await page.getByRole('option', { name: /Deployment in shop/ }).waitFor();
+    await page.keyboard.press('Enter');
+    await page.getByRole('button', { name: 'Scale' }).click();
+    await page.getByLabel('Replicas').fill('3');
+    await page.locator('.differences', { hasText: 'spec.replicas' }).waitFor();
+    await page.getByRole('button', { name: 'Apply' }).click();
+    await eventually('the API has the new number', async () => {
+      const { text } = await admin.request('GET', '/apis/apps/v1/namespaces/shop/deployments/cart');
+      return text.includes('"replicas":3');
+    });
+    await page.getByRole('link', { name: 'What changed' }).click();
+    await page.locator('.change', { hasText: 'by dashboard' }).first().waitFor();
+    // the API server remembers it
+    await page.locator('.change', { hasText: 'web was created' }).first().waitFor();
+  });
+
+  await t.test('other sites, other names and used links get nothing', async (t) => {
+    const other = createServer((_request, response) => response.setHeader('content-type', 'text/html').end('<p>other'));
+    await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
+    t.teardown(() => other.close());
+    const foreign = await browser.newPage();
+    await foreign.goto(`http://127.0.0.1:${(other.address() as AddressInfo).port}/`);
+    const address = `127.0.0.1:${dashboard.port}`;
+    const found = await foreign.evaluate(`(async () => {
+      const read = await fetch('http://${address}/').then((answer) => answer.text(), () => 'refused');
+      const socket = await new Promise((resolve) => {
+        const socket = new WebSocket('ws://${address}/', ['kuorum.dashboard.v1', 'key.x']);
+        socket.onopen = () => resolve('open');
+        socket.onerror = () => resolve('refused');
+      });
+      return [read, socket];
+    })()`);
+    t.same(found, ['refused', 'refused']);
+    const rebound = await foreign.goto(`http://${reboundName}:${dashboard.port}/`);
+    t.equal(rebound?.status(), 403, 'DNS rebinding');
+    await foreign.goto(link);
+    await foreign.getByText('This link was used before').waitFor();
+  });
+
+  t.same(faults, [], 'the page has no faults');
+  await dashboard.close();
+  await page.getByText('The dashboard has ended').waitFor();
+  t.notOk((await page.content()).includes('cart'), 'nothing of the cluster stays in the page');
+  t.same(await page.evaluate('[document.cookie, sessionStorage.length, localStorage.length]'), ['', 0, 0]);
+});

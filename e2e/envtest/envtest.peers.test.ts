@@ -1,0 +1,33 @@
+/** controller-runtime's envtest, unmodified, with Kuorum as its kube-apiserver and etcd: what an operator's own tests do. */
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+import { execute } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+
+t.setTimeout(1_800_000); // the first run compiles client-go; busy machines are slow
+
+const source = fileURLToPath(new URL('.', import.meta.url));
+const kuorum = fileURLToPath(new URL('../../bin/kuorum.mjs', import.meta.url));
+const timeoutMs = 1_700_000;
+
+void t.test("an operator's tests run on Kuorum", { skip: lacking('go', 'kubectl') }, async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-envtest-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const program = join(folder, 'operator.test');
+  const built = await execute('go', ['-C', source, 'test', '-c', '-o', program, '.'], { timeoutMs });
+  t.equal(built.code, 0, built.stderr);
+  const assets = await execute(process.execPath, [kuorum, 'envtest'], { timeoutMs });
+
+  const own = mkdtempSync(join(folder, 'tmp-'));
+  const env = { KUBEBUILDER_ASSETS: assets.stdout.trim(), TMPDIR: own, KUBEBUILDER_CONTROLPLANE_START_TIMEOUT: '5m' };
+  const { stdout, stderr } = await execute(program, ['-test.v'], { cwd: source, env, timeoutMs });
+  const outcomes = stdout.match(/^--- (PASS|FAIL): \w+/gm);
+  const passed = ['--- PASS: TestOperator', '--- PASS: TestUsers', '--- PASS: TestSideBySide'];
+  if (!t.same(outcomes, passed)) t.comment(`${stdout}\n${stderr}`);
+
+  t.same(readdirSync(own), [], 'no folder is left');
+  t.notOk((await execute('ps', ['-eo', 'args'], { timeoutMs })).stdout.includes(own), 'no process is left');
+});

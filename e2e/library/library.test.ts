@@ -1,0 +1,174 @@
+/** The library for the users' test suites, as the package offers it. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+import type { Test } from 'tap';
+import { processStateOf } from '../../base/process-table.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { configMaps, deployments, leases } from '../../client/resources.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import type { KubeClient } from '../../client/types.ts';
+import type * as library from '../../library/types.ts';
+import { execute, kuorum } from '../testing/local-cluster.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+await kuorum(['--version']); // builds
+const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));
+const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
+
+const definition = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'books.example.com' },
+  spec: {
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { plural: 'books', singular: 'book', kind: 'Book' },
+    versions: [
+      {
+        name: 'v1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', properties: { pages: { type: 'integer' } } } },
+      },
+    ],
+  },
+};
+const book = { apiVersion: 'example.com/v1', kind: 'Book', metadata: { name: 'one', namespace: 'shop' }, pages: 7 };
+const web = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'web' },
+  spec: {
+    selector: { matchLabels: { app: 'web' } },
+    template: { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web', image: 'web' }] } },
+  },
+};
+
+function clientOf(test: Test, { kubeconfig }: library.RunningCluster): KubeClient {
+  const client = createKubeClient(loadKubeconfig(kubeconfig));
+  test.teardown(() => client.close());
+  return client;
+}
+
+void t.test('startCluster starts a cluster with manifests from a folder, and leaves nothing behind', async (t) => {
+  const folder = join(t.testdir(), 'manifests');
+  mkdirSync(folder);
+  // by their names, the object comes before its namespace and its definition
+  writeFileSync(join(folder, 'a.json'), JSON.stringify(book));
+  writeFileSync(join(folder, 'b.yaml'), `apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n`);
+  writeFileSync(join(folder, 'c.yml'), JSON.stringify(definition));
+  const cluster = await startCluster();
+  t.teardown(() => cluster.stop());
+  const client = clientOf(t, cluster);
+  await cluster.apply(folder, web);
+  const books = '/apis/example.com/v1/namespaces/shop/books/one';
+  t.match(await client.request('GET', books), { pages: 7 });
+  await cluster.apply({ ...book, pages: 8 });
+  t.match(await client.request('GET', books), { pages: 8 });
+  await eventually('the Deployment has a pod that runs', async () => {
+    const { status } = await client.resource(deployments).get('web', 'default');
+    return status?.availableReplicas === 1;
+  });
+
+  const unknown = { apiVersion: 'example.com/v2', kind: 'Book', metadata: { name: 'two' } };
+  await t.rejects(cluster.apply(unknown), { message: 'Book two: the API has no Book in example.com/v2' });
+  const absent = { code: 404, message: /^deployments\.apps "late" not found$/ };
+  await t.rejects(cluster.get('deployment/late'), absent);
+  await t.rejects(cluster.patch('deployment/late', {}), absent);
+  await t.rejects(cluster.setStatus('deployment/late', {}), absent);
+  await t.rejects(cluster.apply(join(folder, 'none')), { message: /none: no such file or folder/ });
+  await cluster.stop();
+  t.notOk(existsSync(cluster.dataDir));
+  await t.rejects(cluster.apply(web), { message: 'the cluster has ended' });
+});
+
+void t.test('without controllers, only the API server works, and accepts pods at once', async (t) => {
+  const flags = { 'kube-apiserver': { 'runtime-config': 'batch/v1=false' } };
+  const cluster = await startCluster({ controllers: false, flags });
+  t.teardown(() => cluster.stop());
+  const client = clientOf(t, cluster);
+  const { template } = web.spec;
+  const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'own' } };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'pod', namespace: 'own' }, spec: template.spec };
+  await cluster.apply(pod, namespace);
+  const { items } = await client.resource(leases).list({ namespace: 'kube-system' });
+  t.notOk(items.some(({ metadata }) => /^kube-(controller-manager|scheduler)$/.test(metadata?.name ?? '')));
+  t.match(await client.request('GET', '/api/v1/nodes'), { items: [] });
+  await t.rejects(client.request('GET', '/apis/batch/v1'), { code: 404 }, 'as its flag says');
+});
+
+void t.test('startCluster refuses impossible options, and leaves no folder', async (t) => {
+  await t.rejects(startCluster({ replicas: 2 }), { message: /^replicas must be one of 1, 3, 5, 7/ });
+  await t.rejects(startCluster({ runtime: 'docker' }), {
+    message: /^runtime must be auto, oci, simulated or a socket/,
+  });
+});
+
+void t.test('a cluster of three replicas works while its leader is dead, paused or cut off', async (t) => {
+  const cluster = await startCluster({ replicas: 3, nodes: 0 });
+  t.teardown(() => cluster.stop());
+  const client = clientOf(t, cluster);
+  const write = (name: string): Promise<unknown> =>
+    eventually(`${name} is written`, () =>
+      client
+        .resource(configMaps)
+        .create({ metadata: { name, namespace: 'default' } })
+        .then(
+          () => true,
+          () => false,
+        ),
+    );
+  const killed = await cluster.killLeader();
+  await write('killed');
+  await cluster.start(killed);
+  const paused = await cluster.pause();
+  await write('paused');
+  await cluster.resume(paused);
+  const cutOff = await cluster.partition();
+  await write('cut-off');
+  await cluster.heal(cutOff);
+  await t.rejects(cluster.partition('replica-4'), { message: 'there is no replica "replica-4"' });
+  await t.rejects(cluster.clock.advance('1h'), { message: /^only a cluster in a single process has a clock/ });
+});
+
+void t.test('a cluster ends with its program, even if that is killed', async (t) => {
+  const program = `require(${JSON.stringify(path)}).startCluster({ nodes: 0 }).then((cluster) => {
+    console.log(cluster.dataDir); setInterval(() => {}, 1000);
+  })`;
+  const child = spawn(process.execPath, ['-e', program], { stdio: ['ignore', 'pipe', 'inherit'] });
+  t.teardown(() => child.kill('SIGKILL'));
+  const [output] = (await once(child.stdout, 'data')) as [Buffer];
+  const dataDir = output.toString().trim();
+  t.match(readFileSync(join(dataDir, 'kubeconfig'), 'utf8'), /server: https:\/\/127\.0\.0\.1:/);
+  child.kill('SIGKILL');
+  await eventually('its folder is gone', () => Promise.resolve(!existsSync(dataDir)));
+  t.equal(processStateOf(child.pid ?? 0), 'gone');
+});
+
+void t.test('a program learns that its cluster has ended during the start', async (t) => {
+  const program = `
+    const starting = require(${JSON.stringify(path)}).startCluster({ nodes: 0 });
+    const stop = () => require('node:child_process').spawnSync('pkill', ['-P', String(process.pid)]);
+    setTimeout(stop, 400);
+    starting.catch((error) => console.log(error.message));`;
+  const { stdout } = await execute(process.execPath, ['-e', program]);
+  t.match(stdout, /^the cluster has ended: /);
+});
+
+void t.test('a cluster with a named folder keeps its data', async (t) => {
+  const dataDir = join(t.testdir(), 'kept');
+  const first = await startCluster({ dataDir, nodes: 0 });
+  t.teardown(() => first.stop());
+  await first.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' } });
+  await first.stop();
+  const second = await startCluster({ dataDir });
+  t.teardown(() => second.stop());
+  t.match(await clientOf(t, second).resource(configMaps).get('kept', 'default'), { metadata: { name: 'kept' } });
+});

@@ -1,0 +1,177 @@
+/** A cluster with IPv6 and IPv4, IPv6 first: nodes, pods, Services and names of both families. */
+import { execFileSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { existsSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { get } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t, { type Test } from 'tap';
+import type { Node, Pod, PodSpec, Service } from '../../api/types/core-v1.ts';
+import { hostPort } from '../../base/host-port.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
+import { ociMissing } from '../../node/runtime/testing/busybox.ts';
+import { startCluster } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+const ipv6Missing = existsSync('/proc/sys/net/ipv6') ? false : 'the kernel has no IPv6';
+const options = { skip: ociMissing() ?? (ipv6Missing || lacking('kubectl')), timeout: 300_000 };
+
+/** Answers with the client's address. */
+const server = `require('node:http')
+  .createServer(({ socket }, response) => response.end(socket.remoteAddress)).listen(8080, '::');`;
+
+/** Addresses of the machine around the nodes (for documentation), in which a server answers by UDP. */
+const outside = ['203.0.113.2', '2001:db8:99::2'];
+
+/** Prints the answers of these servers to a datagram each. Repeats it, because the way outward opens seconds after the nodes' start. */
+const datagrams = `
+const ask = (host) => new Promise((resolve) => {
+  const socket = require('node:dgram').createSocket(host.includes(':') ? 'udp6' : 'udp4');
+  const again = setInterval(() => socket.send('hello', 5353, host, () => {}), 200);
+  socket.on('error', () => {}).on('message', (text) => {
+    clearInterval(again);
+    socket.close();
+    console.log(host, String(text));
+    resolve();
+  });
+});
+(async () => { for (const host of process.argv.slice(1)) await ask(host); })();`;
+
+/** Answers datagrams at the addresses, which it gives to this network. */
+async function answerOutside(t: Test): Promise<void> {
+  for (const host of outside) {
+    const isV6 = host.includes(':');
+    execFileSync('ip', ['address', 'add', `${host}/${isV6 ? 128 : 32}`, 'dev', 'lo']);
+    const socket = createSocket(isV6 ? 'udp6' : 'udp4');
+    socket.on('message', (text, from) => socket.send(text, from.port, from.address));
+    await new Promise<void>((resolve) => socket.bind(5353, host, resolve));
+    t.teardown(() => socket.close());
+  }
+}
+
+/** Prints its addresses, and for each URL of its arguments the status of the answer. */
+const client = `
+const { get } = require(process.env.SCHEME === 'https' ? 'node:https' : 'node:http');
+const ask = (url, family) =>
+  new Promise((resolve) =>
+    get(url, { family, rejectUnauthorized: false, timeout: 5000 }, (response) => resolve(response.resume().statusCode))
+      .on('timeout', function () { this.destroy(new Error('timeout')); })
+      .on('error', (error) => resolve(error.message)));
+(async () => {
+  console.log(process.env.IPS);
+  for (const text of process.argv.slice(1)) {
+    const [url, family] = text.split(' ');
+    console.log(text, await ask(url, Number(family ?? 0)));
+  }
+})();`;
+
+const statusAt = (host: string, port: number): Promise<number | undefined> =>
+  new Promise((resolve) => {
+    const request = get({ host, port, agent: false, timeout: 5000 }, (response) => {
+      response.resume();
+      resolve(response.statusCode);
+    });
+    request.on('error', () => resolve(undefined)).on('timeout', () => request.destroy());
+  });
+
+const families = (ips: readonly string[] | undefined): string[] =>
+  (ips ?? []).map((ip) => (ip.includes(':') ? 'IPv6' : 'IPv4'));
+const both = ['IPv6', 'IPv4'];
+
+if (!hasOwnNetwork) void t.test('dual stack', options, inOwnNetwork);
+else {
+  void t.test('nodes, pods, Services and names have both families', options, async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), 'kuorum-dual-'));
+    t.teardown(() => rm(folder, { recursive: true }));
+    process.env['KUORUM_IMAGES'] = join(folder, 'images');
+    const network = { podCidr: 'fd00:10:244::/56,10.244.0.0/16' };
+    const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci', settings: { network } });
+    t.teardown(() => cluster.destroy());
+    const apply = (kind: string, name: string, spec: object): Promise<string> => {
+      const object = { apiVersion: 'v1', kind, metadata: { name, labels: { app: name } }, spec };
+      return cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify(object) });
+    };
+    const read = async <T>(...what: string[]): Promise<T> =>
+      JSON.parse(await cluster.kubectl(['get', ...what, '-o', 'json'])) as T;
+    const run = (name: string, nodeName: string, args: string[], more: object = {}): Promise<string> => {
+      const IPS = { name: 'IPS', valueFrom: { fieldRef: { fieldPath: 'status.podIPs' } } };
+      const container = {
+        name: 'c',
+        image: 'kuorum.dev/hello',
+        command: [process.execPath, '-e'],
+        args,
+        env: [IPS],
+        ...more,
+      };
+      const spec: PodSpec = {
+        nodeName,
+        containers: [container],
+        restartPolicy: 'Never',
+        terminationGracePeriodSeconds: 0,
+      };
+      return apply('Pod', name, spec);
+    };
+
+    const node = await read<Node>('node', 'node-1');
+    t.same(families(node.spec?.podCIDRs), both);
+    const internal = node.status?.addresses?.filter(({ type }) => type === 'InternalIP');
+    t.same(families(internal?.map(({ address }) => address)), both);
+
+    await run('web', 'node-1', [server], { readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 } });
+    const ports = [{ port: 80, targetPort: 8080 }];
+    await apply('Service', 'web', {
+      type: 'NodePort',
+      selector: { app: 'web' },
+      ports,
+      ipFamilyPolicy: 'RequireDualStack',
+    });
+    await cluster.kubectl(['wait', 'pod/web', '--for=condition=Ready', '--timeout=120s']);
+    const podIps = (await read<Pod>('pod', 'web')).status?.podIPs?.map(({ ip }) => ip);
+    t.same(families(podIps), both);
+    const { spec } = await read<Service>('service', 'web');
+    t.same(families(spec?.clusterIPs), both);
+
+    const urls = [
+      ...(podIps ?? []).map((ip) => `http://${hostPort(ip, 8080)}/`),
+      ...(spec?.clusterIPs ?? []).map((ip) => `http://${hostPort(ip, 80)}/`),
+      'http://web/ 6',
+      'http://web/ 4',
+    ];
+    const answersOf = async (name: string): Promise<string[]> => {
+      await cluster.kubectl(['wait', `pod/${name}`, '--for=jsonpath={.status.phase}=Succeeded', '--timeout=120s']);
+      return (await cluster.kubectl(['logs', name])).trim().split('\n');
+    };
+    await run('client', 'node-2', [client, ...urls]);
+    const [own = '', ...answers] = await answersOf('client');
+    t.same(families(own.split(',')), both, 'the downward API tells both');
+    t.same(
+      answers,
+      urls.map((url) => `${url} 200`),
+    );
+    const api = ['https://kubernetes.default/version'];
+    await run('admin', 'node-1', [client, ...api], { env: [{ name: 'SCHEME', value: 'https' }] });
+    t.same(
+      (await answersOf('admin')).slice(1),
+      api.map((url) => `${url} 200`),
+    );
+
+    if (!lacking('slirp4netns')) {
+      await answerOutside(t);
+      await run('datagrams', 'node-1', [datagrams, ...outside]);
+      t.same(
+        await answersOf('datagrams'),
+        outside.map((host) => `${host} hello`),
+        'UDP reaches the world',
+      );
+    }
+
+    const nodePort = spec?.ports?.[0]?.nodePort ?? 0;
+    for (const host of ['127.0.0.1', '::1']) {
+      await eventually(`the NodePort answers at ${host}`, async () => (await statusAt(host, nodePort)) === 200);
+    }
+  });
+}

@@ -1,0 +1,131 @@
+/** People reach Services of real pods on this machine. */
+import { Resolver } from 'node:dns/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { get } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { eventually } from '../../client/testing/eventually.ts';
+import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
+import { ociMissing } from '../../node/runtime/testing/busybox.ts';
+import { startCluster } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+import { freePorts } from '../testing/ports.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 300_000 };
+
+/** Over a connection of its own: those that are open outlive their port. */
+const answers = (port: number, host = '127.0.0.1'): Promise<boolean> =>
+  new Promise((resolve) => {
+    const request = get({ host, port, agent: false, timeout: 5000 }, (response) => {
+      response.resume();
+      resolve(response.statusCode === 200);
+    });
+    request.on('error', () => resolve(false)).on('timeout', () => request.destroy());
+  });
+
+/** Runs in a pod, with a host and a port: prints the first word of the answer. */
+const askFromPod = `
+const [host, port] = process.argv.slice(1);
+const request = require('node:http').get({ host, port, timeout: 20000 }, (response) => {
+  response.once('data', (chunk) => (console.log(String(chunk).split(' ')[0]), process.exit()));
+});
+request.on('timeout', () => request.destroy(new Error('silence')));
+request.on('error', (error) => console.log(error.code ?? error.message));`;
+
+/** Browsers know that names under .localhost are this machine; not every resolver does. */
+async function pageOf(url: string): Promise<string> {
+  const { host, port } = new URL(url);
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    get({ host: '127.0.0.1', port, headers: { host }, agent: false }, resolve).on('error', reject);
+  });
+  let text = '';
+  for await (const chunk of response) text += String(chunk);
+  return text;
+}
+
+if (!hasOwnNetwork) void t.test('Services at 127.0.0.1', options, inOwnNetwork);
+else {
+  void t.test('NodePorts, load balancers and names answer on this machine', options, async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), 'kuorum-host-ports-'));
+    t.teardown(() => rm(folder, { recursive: true }));
+    process.env['KUORUM_IMAGES'] = join(folder, 'images');
+    const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
+    t.teardown(() => cluster.destroy());
+    const kubectl = (text: string): Promise<string> => cluster.kubectl(text.split(' '));
+    const [port = 0] = await freePorts(1);
+    await kubectl('create deployment hello --image=kuorum.dev/hello');
+    await kubectl('expose deployment hello --type=NodePort --port=80 --target-port=8080');
+    const nodePort = Number(await kubectl('get service hello -o jsonpath={.spec.ports[0].nodePort}'));
+    await eventually('the NodePort answers', () => answers(nodePort));
+
+    const nodeAddresses = (
+      await kubectl('get nodes -o jsonpath={.items[*].status.addresses[?(@.type=="ExternalIP")].address}')
+    )
+      .trim()
+      .split(' ');
+    t.equal(new Set(nodeAddresses).size, 2, 'each node has an address of its own on this machine');
+    for (const address of nodeAddresses)
+      await eventually(`the NodePort answers at ${address}`, () => answers(nodePort, address));
+
+    t.equal(await cluster.run('url', 'hello'), `http://127.0.0.1:${nodePort}\n`);
+    await kubectl('expose deployment hello --name=inner --port=80 --target-port=8080');
+    const inner = (await cluster.run('url', 'service/inner')).trim();
+    t.match(inner, /^http:\/\/inner\.default\.localhost:\d+$/);
+    t.match(await cluster.tryRun('url', 'helo'), {
+      code: 1,
+      stderr: /there is no Service default\/helo. Did you mean hello\?/,
+    });
+    t.match(await pageOf(inner), /^Hello from pod hello-/);
+    const dns = '-n kube-system service kube-dns';
+    await cluster.kubectl(['patch', ...dns.split(' '), '-p', '{"spec":{"type":"NodePort"}}']);
+    const resolver = new Resolver({ timeout: 5000 });
+    resolver.setServers([`127.0.0.1:${await kubectl(`get ${dns} -o jsonpath={.spec.ports[0].nodePort}`)}`]);
+    await eventually('a NodePort of UDP answers', async () => {
+      const addresses = await resolver.resolve4('kubernetes.default.svc.cluster.local').catch(() => []);
+      return addresses.join() === '10.96.0.1';
+    });
+
+    const addresses: string[] = [];
+    for (const name of ['first', 'second']) {
+      await kubectl(`expose deployment hello --name=${name} --type=LoadBalancer --port=${port} --target-port=8080`);
+      await eventually(`${name} has an address`, async () => {
+        addresses.push(await kubectl(`get service ${name} -o jsonpath={.status.loadBalancer.ingress[0].ip}`));
+        return addresses.at(-1)?.startsWith('127.') === true;
+      });
+    }
+    const [first = '', second = ''] = addresses.filter((address) => address !== '');
+    t.not(first, second, 'load balancers with the same port have addresses of their own');
+    t.ok(await answers(port, first));
+    t.ok(await answers(port, second));
+    t.ok(await answers(port), 'the first one answers at localhost, too');
+
+    const [pod = ''] = (await kubectl('get pods -o name')).split('\n');
+    const fromPod = async (host: string, at: number): Promise<string> =>
+      (await cluster.kubectl(['exec', pod, '--', process.execPath, '-e', askFromPod, host, String(at)])).trim();
+    t.equal(await fromPod(second, port), 'Hello', 'pods reach it, too, also the one that answers');
+    t.equal(await fromPod(nodeAddresses[1] ?? '', nodePort), 'Hello', 'and NodePorts');
+    t.equal(await fromPod(second, 9), 'ECONNREFUSED');
+    t.equal(await fromPod('127.0.0.1', 8080), 'Hello', 'localhost is still the pod');
+    t.equal(await fromPod('127.0.0.1', port), 'ECONNREFUSED');
+
+    await cluster.run('kill', 'front');
+    t.notOk(await answers(nodePort));
+    await cluster.run('start', 'front');
+    await eventually('the next front opens the ports again', () => answers(nodePort));
+
+    await eventually('and those of load balancers', () => answers(port, second));
+
+    await kubectl('delete service first');
+    t.notOk(await answers(port, first), 'a port closes before its Service is gone');
+    await cluster.kubectl(['patch', 'service', 'second', '-p', '{"spec":{"type":"ClusterIP"}}']);
+    await eventually('a port closes with its load balancer', async () => !(await answers(port, second)));
+    await eventually(
+      'the address goes, too',
+      async () => (await kubectl('get service second -o jsonpath={.status.loadBalancer}')) === '{}',
+    );
+  });
+}

@@ -1,0 +1,28 @@
+import { existsSync } from 'node:fs';
+import t from 'tap';
+import { eventually } from '../../client/testing/eventually.ts';
+import { certificateAt, startJoiningKubelet } from '../testing/joining-kubelet.ts';
+import { startOneNode } from '../testing/one-node.ts';
+
+t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+
+const issuerAt = async (port: number): Promise<string> => String((await certificateAt(port)).issuer.CN);
+
+void t.test('a kubelet joins with bootstrap credentials, and gets certificates for both of its uses', async (t) => {
+  const { node, kubeconfig, clientCertificate, servingRequest, approve } = await startJoiningKubelet(
+    t,
+    await startOneNode(t),
+  );
+  await eventually('the node is there', async () => (await node())?.status?.daemonEndpoints !== undefined);
+  const { status } = (await node()) ?? {};
+  t.match(status, { capacity: { pods: '7' } }, 'the configuration counts');
+  t.not(status?.allocatable?.['cpu'], status?.capacity?.['cpu']);
+  t.ok(existsSync(kubeconfig) && existsSync(clientCertificate));
+
+  const port = status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
+  await eventually('it asks for a serving certificate', async () => (await servingRequest()) !== undefined);
+  t.not(await issuerAt(port), 'test', 'until then it shows one of its own');
+  const request = await servingRequest();
+  if (request) await approve(request);
+  await eventually('it shows the certificate of the cluster', async () => (await issuerAt(port)) === 'test');
+});

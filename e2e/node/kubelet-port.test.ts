@@ -1,0 +1,32 @@
+import t from 'tap';
+import { ask, tokenFor } from '../testing/kubelet-port.ts';
+import { startOneNode } from '../testing/one-node.ts';
+
+t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+
+void t.test(
+  "the kubelet's port takes bearer tokens, and asks for the rights on subresources of the node",
+  async (t) => {
+    const node = await startOneNode(t);
+    const metrics = await tokenFor(node, 'metrics', ['nodes/metrics', 'nodes/stats']);
+    const configuration = await tokenFor(node, 'configuration', ['nodes/configz']);
+    const codes = async (token: string): Promise<Record<string, number>> => {
+      const paths = ['/metrics', '/metrics/resource', '/stats/summary', '/configz', '/pods', '/healthz'];
+      const answers = await Promise.all(
+        paths.map(async (path) => [path, (await ask(node, path, token)).code] as const),
+      );
+      return Object.fromEntries(answers);
+    };
+    const [yes, no] = [200, 403];
+    const seen = { '/metrics': yes, '/metrics/resource': yes, '/stats/summary': yes };
+    t.same(await codes(metrics), { ...seen, '/configz': no, '/pods': no, '/healthz': no });
+    t.same((await codes(configuration))['/configz'], yes);
+    t.equal((await ask(node, '/metrics', '')).code, 401, 'nobody');
+    t.equal((await ask(node, '/metrics', `${metrics}x`)).code, 401, 'a token that nobody issued');
+    t.match(await ask(node, '/pods', metrics), {
+      text: 'Forbidden (user=system:serviceaccount:default:metrics, verb=get, resource=nodes, subresource(s)=[pods proxy])',
+    });
+    t.match(JSON.parse((await ask(node, '/configz', configuration)).text), { kubeletconfig: { maxPods: 110 } });
+    t.match((await ask(node, '/metrics', metrics)).text, /^kubelet_node_name\{node="n1"\} 1$/m);
+  },
+);

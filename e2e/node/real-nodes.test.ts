@@ -1,0 +1,164 @@
+import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { chmod, chown, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import type { Test } from 'tap';
+import type { Pod } from '../../api/types/core-v1.ts';
+import type { ClusterStatus, ProcessStatus } from '../../cluster/cluster.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { pods } from '../../client/resources.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { subordinateIds } from '../../node/namespaces/subordinate-ids.ts';
+import { busyboxImage } from '../../node/images/testing/busybox-image.ts';
+import { named, pointerTo, writeLayout } from '../../node/images/testing/images.ts';
+import { ociMissing } from '../../node/runtime/testing/busybox.ts';
+import { execute, kuorumProgram } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+import { freePortBlock } from '../testing/ports.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+interface User {
+  readonly uid: number;
+  readonly gid: number;
+  readonly home: string;
+}
+
+/** A user of this machine with subordinate ids for containers. */
+function ordinaryUser(): User | undefined {
+  const ids = existsSync('/etc/subuid') ? readFileSync('/etc/subuid', 'utf8') : '';
+  for (const line of readFileSync('/etc/passwd', 'utf8').split('\n')) {
+    const [name = '', , uid = '', gid = '', , home = ''] = line.split(':');
+    if (Number(uid) > 0 && subordinateIds(ids, [name, uid]) !== undefined) {
+      return { uid: Number(uid), gid: Number(gid), home };
+    }
+  }
+  return undefined;
+}
+
+const image = 'kuorum.test/busybox:1';
+/** It keeps a file that only its own user can delete, and runs a program that can be told from all others. */
+const program = (seconds: number): string =>
+  `mkdir /v/own; chmod 700 /v/own; touch /v/own/file; trap 'exit 0' TERM; sleep ${seconds} & wait`;
+
+const podWith = (seconds: number): Pod => ({
+  metadata: { name: 'app' },
+  spec: {
+    volumes: [{ name: 'v', emptyDir: {} }],
+    securityContext: { runAsUser: 1000, fsGroup: 2000 },
+    containers: [
+      { name: 'c', image, command: ['sh', '-c', program(seconds)], volumeMounts: [{ name: 'v', mountPath: '/v' }] },
+    ],
+  },
+});
+
+const textOf = (read: () => string): string => {
+  try {
+    return read();
+  } catch {
+    return ''; // gone in between
+  }
+};
+
+/** Processes whose command line or folder has this text, with their states. */
+const processesWith = (text: string): { readonly pid: string; readonly state: string }[] =>
+  readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name) && name !== String(process.pid))
+    .flatMap((pid) => {
+      const words = textOf(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')).replaceAll('\0', ' ');
+      const folder = textOf(() => readlinkSync(`/proc/${pid}/cwd`));
+      if (!words.includes(text) && !folder.startsWith(text)) return [];
+      return [
+        { pid, state: /^State:\s+(\S)/m.exec(textOf(() => readFileSync(`/proc/${pid}/status`, 'utf8')))?.[1] ?? '' },
+      ];
+    });
+
+async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'kuorum-real-'));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  await chmod(folder, 0o755);
+  const busybox = await busyboxImage();
+  await writeLayout(join(folder, 'layout'), [pointerTo(busybox, named(image))], [busybox]);
+  if (user !== undefined) await chown(folder, user.uid, user.gid);
+  const dataDir = join(folder, 'data');
+  const kuorum = async (...words: string[]): Promise<string> => {
+    const { command, args, env } = kuorumProgram(words);
+    const as = user && ['setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'];
+    const [first = '', ...more] = [...(as ?? []), command, ...args];
+    const images = { KUORUM_IMAGES: join(folder, 'images'), ...(user && { HOME: user.home }) };
+    const { code, stdout, stderr } = await execute(first, more, { env: { ...env, ...images } });
+    if (code !== 0) throw new Error(`kuorum ${words.join(' ')}: ${stderr}${stdout}`);
+    return stdout;
+  };
+  const at = ['--data-dir', dataDir];
+  t.teardown(() => (existsSync(dataDir) ? kuorum('reset', ...at) : undefined));
+
+  await kuorum('image', 'load', join(folder, 'layout'));
+  const port = await freePortBlock(1);
+  const size = ['--replicas', '1', '--nodes', '1', '--port', `${port}`, '--runtime', 'oci'];
+  await kuorum('up', '--detach', ...size, ...at);
+  const client = createKubeClient({ ...loadKubeconfig(join(dataDir, 'kubeconfig')), userAgent: 'test' });
+  t.teardown(() => client.close());
+  const seconds = 1_000_000 + process.pid + (user === undefined ? 0 : 5_000_000);
+  await client.resource(pods).create(podWith(seconds), 'default');
+  const container = async () => (await client.resource(pods).get('app', 'default')).status?.containerStatuses?.[0];
+  const runs = async (restarts: number): Promise<boolean> => {
+    const { state, restartCount } = (await container().catch(() => undefined)) ?? {};
+    return state?.running !== undefined && restartCount === restarts;
+  };
+  const sleeper = () => processesWith(`sleep ${seconds} `);
+  const one = () =>
+    sleeper().find(({ pid }) => !textOf(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')).startsWith('sh'));
+  await eventually('the container runs', () => runs(0));
+  await eventually('its program runs', () => one() !== undefined);
+  const { pid } = one()!;
+
+  await kuorum('pause', 'node-1', ...at);
+  t.equal(one()?.state, 'T', 'a node that is paused stands still with its containers');
+  await kuorum('resume', 'node-1', ...at);
+
+  await kuorum('kill', '--kubelet-only', 'node-1', ...at);
+  t.match(one(), { pid, state: 'S' }, 'containers outlive the kubelet');
+  await kuorum('start', 'node-1', ...at);
+  t.ok(await client.request('GET', '/api/v1/nodes/node-1/proxy/configz'), 'start waits until the kubelet answers');
+  t.equal(one()?.pid, pid, 'the next kubelet takes them over');
+  t.equal((await container())?.restartCount, 0);
+
+  const boundary = async (): Promise<ProcessStatus | undefined> =>
+    (JSON.parse(await kuorum('status', '-o', 'json', ...at)) as ClusterStatus).boundary;
+  const before = (await boundary())?.pid ?? 0;
+  process.kill(before, 'SIGKILL');
+  await eventually('the boundary comes back when it dies', async () => {
+    const now = await boundary();
+    return now?.state === 'running' && now.pid !== before;
+  });
+  await kuorum('kill', 'boundary', ...at);
+  t.match(await boundary(), { state: 'stopped', stopReason: /kuorum kill/ }, 'unless it was killed by a command');
+  await kuorum('start', 'boundary', ...at);
+  t.match(await boundary(), { state: 'running' });
+  t.equal(one()?.pid, pid, 'containers go on meanwhile');
+
+  await kuorum('kill', 'node-1', ...at);
+  t.same(sleeper(), [], 'a power cut ends containers');
+  await kuorum('start', 'node-1', ...at);
+  await eventually('the container starts anew', () => runs(1));
+
+  await kuorum('down', ...at);
+  t.same([...sleeper(), ...processesWith(dataDir)], [], 'down leaves no process');
+  t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), dataDir, 'and no mount');
+  await kuorum('reset', ...at);
+  t.notOk(existsSync(dataDir), 'reset deletes files of all users');
+}
+
+const missing = ociMissing();
+void t.test('root runs nodes with real containers', { skip: missing ?? false }, (t) => lifeAndDeath(t, undefined));
+
+const user = missing === undefined ? ordinaryUser() : undefined;
+const noUser = user === undefined ? 'needs an ordinary user with subordinate ids' : false;
+void t.test(
+  'an ordinary user runs nodes with real containers',
+  { skip: missing ?? (lacking('newuidmap', 'setpriv') || noUser) },
+  (t) => lifeAndDeath(t, user),
+);

@@ -1,0 +1,109 @@
+import { X509Certificate } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import t from 'tap';
+import { silentLog } from '../../base/log.ts';
+import { loadState } from '../../cluster/layout/state.ts';
+import type { Layout } from '../../cluster/layout/layout.ts';
+import { certificateRenewal } from '../../cluster/components/certificate-renewal.ts';
+import { ensurePki, readPair } from '../../cluster/pki/cluster-pki.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { pause, startCluster } from '../testing/local-cluster.ts';
+import { Rest } from '../testing/rest.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+const lifeMs = 60_000;
+const dayMs = 86_400_000;
+const names = [
+  'replica-1-etcd',
+  'apiserver',
+  'apiserver-etcd-client',
+  'apiserver-kubelet-client',
+  'node-1',
+  'node-1-server',
+  'controller-manager',
+  'scheduler',
+  'admin',
+  'front-proxy-client',
+];
+
+/** All certificates are new, and end soon. */
+async function shorten(layout: Layout): Promise<void> {
+  const { config, pkiDir } = layout;
+  const short = { ...layout, config: { ...config, tls: { ...config.tls, certificateDays: lifeMs / dayMs } } };
+  for (const name of names) rmSync(join(pkiDir, `${name}.crt`));
+  t.equal((await ensurePki(short)).length, names.length);
+}
+
+/** how long the certificate that a port shows still lasts */
+const leftMs = (url: string, layout: Layout): Promise<number> =>
+  new Promise((resolve, reject) => {
+    const { hostname: host, port } = new URL(url);
+    const socket = connect({
+      host,
+      port: Number(port),
+      rejectUnauthorized: false,
+      ...readPair(layout.pkiDir, 'admin'),
+    });
+    socket.on('error', reject).once('secureConnect', () => {
+      resolve(Date.parse(socket.getPeerCertificate().valid_to) - Date.now());
+      socket.destroy();
+    });
+  });
+
+void t.test('a running cluster renews its certificates without a restart', async (t) => {
+  const cluster = await startCluster({ replicas: 1, nodes: 1 });
+  t.teardown(() => cluster.destroy());
+  const layout = loadState(cluster.dataDir);
+  const api = layout.replicas[0]!.apiUrl;
+  const before = (await cluster.status()).replicas[0]?.pid;
+  await shorten(layout);
+  const endMs = Date.now() + lifeMs;
+  await eventually('the port shows the short one', async () => (await leftMs(api, layout)) < lifeMs, 60_000);
+
+  const again = await cluster.tryRun('up', '--detach');
+  t.equal(again.code, 0, again.stderr);
+  await eventually('the port shows a new one', async () => (await leftMs(api, layout)) > dayMs, 60_000);
+
+  await pause(Math.max(0, endMs + 2000 - Date.now()));
+  const rest = Rest.of(cluster.kubeconfig);
+  t.teardown(() => rest.close());
+  const labels = { app: 'late' };
+  const spec = {
+    replicas: 1,
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'nginx' }] } },
+  };
+  const made = await rest.request('POST', '/apis/apps/v1/namespaces/default/deployments', {
+    body: { metadata: { name: 'late' }, spec },
+  });
+  t.equal(made.status, 201, made.text);
+  const pods = async () => {
+    const { json } = await rest.request('GET', '/api/v1/namespaces/default/pods');
+    return json['items'] as { metadata: { name: string }; status?: { phase?: string } }[];
+  };
+  await eventually(
+    'controllers, scheduler and kubelet work',
+    async () => (await pods())[0]?.status?.phase === 'Running',
+    120_000,
+  );
+  const log = await rest.request('GET', `/api/v1/namespaces/default/pods/${(await pods())[0]?.metadata.name}/log`);
+  t.equal(log.status, 200, log.text);
+  t.equal((await cluster.status()).replicas[0]?.pid, before, 'nothing was started anew');
+
+  await t.test('the front renews them by itself', async (t) => {
+    await shorten(layout);
+    const renewal = certificateRenewal(layout, silentLog, 100);
+    t.teardown(() => renewal.stop());
+    const isNew = (name: string): boolean =>
+      Date.parse(new X509Certificate(readPair(layout.pkiDir, name).cert).validTo) > Date.now() + dayMs;
+    await eventually('all are new', () => names.every(isNew), 60_000);
+  });
+
+  await t.test('a key without its certificate is replaced together with it', async (t) => {
+    writeFileSync(join(layout.pkiDir, 'scheduler.key'), readPair(layout.pkiDir, 'admin').key);
+    t.same(await ensurePki(layout), ['scheduler']);
+    t.same(await ensurePki(layout), []);
+  });
+});

@@ -1,0 +1,38 @@
+/** Runs the commands that docs/reference/security.md shows, in order, and compares what is printed with what the page says. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { playSession, sessionOf } from '../testing/documented-session.ts';
+import { execute, freePortBlock } from '../testing/local-cluster.ts';
+import { lacking } from '../testing/peers.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+/** The page has ports of its own: 6450 of the API, 2379 and 2380 of the store. */
+const withPorts = (text: string, first: number): string =>
+  text
+    .replaceAll('6450', String(first))
+    .replaceAll(':2379', `:${first + 1}`)
+    .replaceAll(':2380', `:${first + 2}`);
+
+void t.test(
+  'the commands of docs/reference/security.md',
+  { skip: lacking('kubectl', 'etcdctl', 'curl') },
+  async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'kuorum-security-'));
+    const steps = sessionOf(withPorts(readFileSync('docs/reference/security.md', 'utf8'), await freePortBlock(3)));
+    t.ok(steps.length > 15, 'the page shows commands');
+    const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.mjs')}`;
+    const run = (command: string) => {
+      const own = command.replaceAll(/\bkuorum (?=[a-z])/g, `${program} `).replace(/&$/, '& echo $! >> pids');
+      const env = { KUBECONFIG: '/dev/null', HOME: folder, NO_COLOR: '1', ETCDCTL_API: '3' };
+      return execute('sh', ['-c', own], { env, cwd: folder, timeoutMs: 180_000 });
+    };
+    t.teardown(async () => {
+      await run('kill -KILL $(cat pids)');
+      rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // they may still be ending
+    });
+    await playSession(t, steps, run);
+  },
+);

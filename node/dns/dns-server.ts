@@ -1,0 +1,108 @@
+import { createSocket } from 'node:dgram';
+import { createServer, isIPv6 } from 'node:net';
+import type { Socket } from 'node:net';
+import { messageOf } from '../../base/message-of.ts';
+import { framed, isQuery, messageReader } from './dns-message.ts';
+import { fitted } from './dns-records.ts';
+import { targetText } from '../../base/connect-target.ts';
+import type { Target } from '../../base/connect-target.ts';
+
+/** Answers a query, synchronously if it can. Never rejects. */
+export type AnswerQuery = (query: Buffer) => Buffer | Promise<Buffer>;
+
+export interface DnsServer {
+  stop(): Promise<void>;
+}
+
+export const dnsPort = 53;
+const connectionsMax = 1000;
+const idleMs = 30_000;
+/** The most unread bytes for a client. */
+const unreadBytesMax = 1024 * 1024;
+
+/** Answers the queries of a connection, each as soon as its answer is ready. */
+export function serveQueries(client: Socket, answer: AnswerQuery): void {
+  let pending = 0;
+  client.on('error', () => client.destroy());
+  const endWhenAnswered = (): void => {
+    if (client.readableEnded && pending === 0) client.end();
+  };
+  const reply = async (query: Buffer): Promise<void> => {
+    pending++;
+    const found = await answer(query);
+    pending--;
+    if (client.destroyed) return;
+    client.write(framed(found));
+    if (client.writableLength > unreadBytesMax) client.destroy();
+    endWhenAnswered();
+  };
+  client.on(
+    'data',
+    messageReader((query) => {
+      if (isQuery(query)) void reply(query);
+      else client.destroy();
+    }),
+  );
+  client.once('end', endWhenAnswered);
+}
+
+async function listenUdp({ host, port }: Target, answer: AnswerQuery): Promise<DnsServer> {
+  const type = isIPv6(host) ? 'udp6' : 'udp4';
+  // clients are known by address, so no lookup is needed
+  const socket = createSocket({
+    type,
+    ipv6Only: type === 'udp6', // allows 0.0.0.0 and [::] at the same time
+    lookup: (name, _options, done) => done(null, name, type === 'udp6' ? 6 : 4),
+  });
+  socket.on('message', (query, { port: clientPort, address: client }) => {
+    if (!isQuery(query)) return;
+    const reply = (found: Buffer): void => socket.send(fitted(found, query), clientPort, client, () => {}); // the client may be gone
+    const found = answer(query);
+    if (Buffer.isBuffer(found)) reply(found);
+    else void found.then(reply);
+  });
+  await new Promise<void>((resolve, reject) => {
+    socket.once('error', reject);
+    socket.bind(port, host, resolve);
+  });
+  socket.on('error', () => {});
+  return { stop: () => new Promise((resolve) => socket.close(resolve)) };
+}
+
+async function listenTcp({ host, port }: Target, answer: AnswerQuery): Promise<DnsServer> {
+  const open = new Set<Socket>();
+  const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => {
+    open.add(client);
+    client.once('close', () => open.delete(client));
+    client.setTimeout(idleMs, () => client.destroy());
+    serveQueries(client, answer);
+  });
+  server.maxConnections = connectionsMax;
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen({ host, port, ipv6Only: isIPv6(host) }, resolve);
+  });
+  const stop = async (): Promise<void> => {
+    const closed = new Promise((resolve) => server.close(resolve));
+    for (const client of open) client.destroy();
+    await closed;
+  };
+  return { stop };
+}
+
+/** Starts a nameserver at all `places`, for UDP and TCP. The error names the place that is in use. */
+export async function startDnsServer(places: readonly Target[], answer: AnswerQuery): Promise<DnsServer> {
+  const servers: DnsServer[] = [];
+  const stop = async (): Promise<void> => void (await Promise.all(servers.map((server) => server.stop())));
+  for (const place of places) {
+    for (const listen of [listenUdp, listenTcp]) {
+      try {
+        servers.push(await listen(place, answer));
+      } catch (error) {
+        await stop();
+        throw new Error(`cannot listen on ${targetText(place)}: ${messageOf(error)}`, { cause: error });
+      }
+    }
+  }
+  return { stop };
+}

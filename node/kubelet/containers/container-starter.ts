@@ -1,0 +1,195 @@
+import type { Container, Pod } from '../../../api/types/core-v1.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import type { CriClient } from '../../cri/client.ts';
+import type { PodSandboxConfig } from '../../cri/types.ts';
+import { containerConfigOf } from './container-config.ts';
+import { environmentOf } from '../sources/environment.ts';
+import type { NodeFacts } from '../sources/field-ref.ts';
+import { StartError, ensureImage } from '../images/image-puller.ts';
+import type { PullContext } from '../images/image-puller.ts';
+import type { MissingImages } from '../missing-images.ts';
+import type { KubeletOptions } from '../kubelet-options.ts';
+import { isMadeOfObjects } from '../plan/mounted-volumes.ts';
+import { makeMountPoints } from '../volumes/nested-mounts.ts';
+import type { PodFiles } from '../pod-files.ts';
+import { MissingSourceError } from '../sources/missing-source.ts';
+import type { PodSources } from '../sources/pod-sources.ts';
+import { handlerFeatures } from '../runtime/runtime-features.ts';
+import type { RuntimeFeatures } from '../runtime/runtime-features.ts';
+import { placeSubPath, subPathOf } from '../volumes/sub-path.ts';
+
+export type EventSink = (type: 'Normal' | 'Warning', reason: string, message: string) => void;
+
+export interface StarterOptions {
+  readonly cri: CriClient;
+  readonly clock: Clock;
+  readonly files: PodFiles;
+  readonly sources: PodSources;
+  readonly node: () => NodeFacts;
+  readonly machineMemory: number;
+  /** Returns true if this sandbox or container is simulated, so that it has no processes. */
+  readonly isSimulated: (id: string) => boolean;
+  readonly features: () => RuntimeFeatures;
+  /** absent if pods wait for their images */
+  readonly missingImages?: MissingImages;
+  readonly untilUnused?: KubeletOptions['untilUnused'];
+}
+
+export interface StartInput {
+  readonly pod: Pod;
+  readonly container: Container;
+  readonly attempt: number;
+  readonly sandboxId: string;
+  readonly sandboxConfig: PodSandboxConfig;
+  readonly podIps: readonly string[];
+  /** the path on the host for each mounted volume */
+  readonly volumes: ReadonlyMap<string, string>;
+  readonly volumeGroups: ReadonlySet<number>;
+  /** how often all containers of the pod have restarted together */
+  readonly round: number;
+  readonly targetId?: string;
+  readonly event: EventSink;
+  /** aborts when the pod is deleted */
+  readonly signal: AbortSignal;
+}
+
+/** Resolves with undefined as soon as the signal aborts. The work itself continues. */
+const unlessAborted = <T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> =>
+  new Promise((resolve, reject) => {
+    const onAbort = (): void => resolve(undefined);
+    signal.addEventListener('abort', onAbort, { once: true });
+    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
+  });
+
+async function step<T>(reason: string, action: () => Promise<T>): Promise<T> {
+  try {
+    return await action();
+  } catch (error) {
+    if (error instanceof StartError) throw error;
+    throw new StartError(reason, messageOf(error), { cause: error });
+  }
+}
+
+function refuseRoot({ spec }: Pod, container: Container, imageUser: number | string | undefined): void {
+  const nonRoot = container.securityContext?.runAsNonRoot ?? spec?.securityContext?.runAsNonRoot;
+  const user = container.securityContext?.runAsUser ?? spec?.securityContext?.runAsUser;
+  if (!nonRoot) return;
+  if (user === 0) throw new Error("container's runAsUser breaks non-root policy");
+  if (user !== undefined) return;
+  if (imageUser === 0) throw new Error('container has runAsNonRoot and image will run as root');
+  if (typeof imageUser !== 'string') return;
+  throw new Error(
+    `container has runAsNonRoot and image has non-numeric user (${imageUser}), cannot verify user is non-root`,
+  );
+}
+
+/** Returns the paths of the block devices that a container uses. */
+const devicePathsOf = ({ volumeDevices = [] }: Container, volumes: ReadonlyMap<string, string>): string[] =>
+  volumeDevices.map(({ name }) => {
+    const path = volumes.get(name);
+    if (path === undefined) throw new MissingSourceError(`cannot find volume "${name}" to pass into container`);
+    return path;
+  });
+
+/** Returns the path of each volume that a container mounts; '' for images, which the runtime mounts. */
+async function hostPathsOf(
+  { volumeMounts = [] }: Container,
+  volumes: ReadonlyMap<string, string>,
+  images: ReadonlyMap<string, string>,
+  environment: ReadonlyMap<string, string>,
+): Promise<string[]> {
+  const paths: string[] = [];
+  for (const mount of volumeMounts) {
+    if (images.has(mount.name)) {
+      paths.push('');
+      continue;
+    }
+    const volume = volumes.get(mount.name);
+    if (volume === undefined) throw new MissingSourceError(`cannot find volume "${mount.name}" to mount`);
+    const subPath = subPathOf(mount, environment);
+    paths.push(subPath === '' ? volume : await placeSubPath(volume, subPath));
+  }
+  return paths;
+}
+
+/** Pulls the images that a container mounts. Returns the runtime's names by volume. */
+async function imageVolumesOf(context: PullContext): Promise<Map<string, string>> {
+  const { pod, container } = context;
+  const images = new Map<string, string>();
+  for (const { name, image } of pod.spec?.volumes ?? []) {
+    if (!image || !container.volumeMounts?.some((mount) => mount.name === name)) continue;
+    const wanted = { name: container.name, image: image.reference, imagePullPolicy: image.pullPolicy };
+    images.set(name, (await ensureImage({ ...context, container: wanted })).ref);
+  }
+  return images;
+}
+
+/** Adds advice for a cluster that has never reached a registry. */
+function adviseToLoad(error: unknown): never {
+  if (!(error instanceof StartError) || error.reason !== 'ErrImagePull') throw error;
+  const advice = 'No registry has answered yet. To run without a network, load the image with `kuorum image load`';
+  throw new StartError(error.reason, `${error.message}. ${advice}`, { cause: error });
+}
+
+/**
+ * Pulls the image, and creates and starts the container. Resolves with its id, or undefined if the pod was deleted
+ * before. Rejects with a StartError.
+ */
+export async function startContainer(options: StarterOptions, input: StartInput): Promise<string | undefined> {
+  const { cri, clock, files, sources, node, machineMemory, isSimulated } = options;
+  const { pod, container, attempt, sandboxId, sandboxConfig, podIps, volumes, round, targetId, event, signal } = input;
+  const nowMs = (): number => clock.monotonicMs();
+  // a pull can take minutes, and a deletion must not wait for it
+  const isOffline = options.missingImages?.isOffline ?? false;
+  const pull = { cri, pod, container, sandboxConfig, sources, nowMs, event, isOffline };
+  const image = await unlessAborted(isOffline ? ensureImage(pull).catch(adviseToLoad) : ensureImage(pull), signal);
+  const imageVolumes = image && (await unlessAborted(imageVolumesOf(pull), signal));
+  if (image === undefined || imageVolumes === undefined) return undefined;
+  const config = await step('CreateContainerConfigError', async () => {
+    refuseRoot(pod, container, isSimulated(sandboxId) ? undefined : image.user);
+    const environment = await environmentOf({
+      pod,
+      container,
+      sources,
+      node: node(),
+      podIps,
+      volumes,
+      isSimulated: isSimulated(sandboxId),
+    });
+    const extraMounts = await files.containerMounts(pod, container, attempt, podIps);
+    const hostPaths = await hostPathsOf(container, volumes, imageVolumes, environment);
+    const made = containerConfigOf({
+      pod,
+      container,
+      attempt,
+      imageRef: image.ref,
+      imageUser: image.user,
+      environment,
+      hostPaths,
+      devicePaths: devicePathsOf(container, volumes),
+      imageVolumes,
+      volumeGroups: input.volumeGroups,
+      extraMounts,
+      machineMemory,
+      round,
+      targetId,
+      userNamespace: sandboxConfig.linux?.securityContext?.namespaceOptions?.usernsOptions,
+      handler: handlerFeatures(options.features(), pod.spec?.runtimeClassName),
+      seccompFolder: files.seccompFolder,
+    });
+    const ofObjects = (pod.spec?.volumes ?? []).filter(isMadeOfObjects).map(({ name }) => name);
+    const paths = hostPaths.filter((_, i) => ofObjects.includes(container.volumeMounts?.[i]?.name ?? ''));
+    await makeMountPoints(made.mounts ?? [], ({ hostPath }) => paths.includes(hostPath));
+    return made;
+  });
+  if (signal.aborted) return undefined;
+  const { containerId } = await step('CreateContainerError', () =>
+    cri.call('CreateContainer', { podSandboxId: sandboxId, config, sandboxConfig }),
+  );
+  event('Normal', 'Created', `Created container: ${container.name}`);
+  await step('RunContainerError', () => cri.call('StartContainer', { containerId }));
+  await files.logLinks?.add(sandboxConfig, config, containerId);
+  event('Normal', 'Started', `Started container ${container.name}`);
+  return containerId;
+}

@@ -1,0 +1,98 @@
+import type { LifecycleHandler, Pod } from '../../../api/types/core-v1.ts';
+import { atMost } from '../at-most.ts';
+import type { EventSink, StarterOptions } from './container-starter.ts';
+import { runHook } from './lifecycle-hooks.ts';
+import type { StopAction } from '../plan/plan.ts';
+import type { ProbeTarget } from '../probes/probe-runner.ts';
+
+/** extra time for StopContainer after the grace period */
+const stopSlackMs = 30_000;
+/** the minimum time that a container gets after SIGTERM, even if its hook or earlier containers have used up the grace period */
+const leastGraceMs = 2000;
+
+type StopperOptions = Pick<StarterOptions, 'cri' | 'clock' | 'isSimulated' | 'untilUnused'>;
+
+interface End {
+  readonly ended: Promise<void>;
+  readonly resolve: () => void;
+}
+
+export interface StopInput {
+  /** undefined if only the runtime knows the pod, so that there are no hooks */
+  readonly pod: Pod | undefined;
+  readonly action: StopAction;
+  /** the end of the grace period */
+  readonly untilMs: number;
+  /** false if a later stop with a shorter grace period replaced this one */
+  readonly isCurrent: () => boolean;
+  readonly event: EventSink;
+}
+
+/** Ends containers: all preStop hooks run at once, then each container gets SIGTERM when it is its turn. */
+export class ContainerStopper {
+  readonly #options: StopperOptions;
+  readonly #closing: AbortSignal;
+  /** the calls of hooks by container id. A repeated stop does not call the hook again */
+  readonly #hooks = new Map<string, Promise<void>>();
+  readonly #ends = new Map<string, End>();
+
+  /** `closing` aborts when the kubelet stops. It leaves waiting containers to the next kubelet. */
+  constructor(options: StopperOptions, closing: AbortSignal) {
+    this.#options = options;
+    this.#closing = closing;
+  }
+
+  async stop(input: StopInput): Promise<void> {
+    const { cri, clock } = this.#options;
+    const { action, untilMs, isCurrent } = input;
+    const { id, after = [] } = action;
+    const end = this.#endOf(id);
+    const before = [this.#preStop(input), this.#unused(input)].filter((each) => each !== undefined);
+    if (before.length > 0) await atMost(untilMs - clock.nowMs(), Promise.allSettled(before), clock, this.#closing);
+    const others = after.flatMap((other) => this.#ends.get(other)?.ended ?? []);
+    if (others.length > 0) await atMost(untilMs - clock.nowMs(), Promise.all(others), clock, this.#closing);
+    if (this.#closing.aborted || !isCurrent()) return;
+    const leftMs = Math.max(leastGraceMs, untilMs - clock.nowMs());
+    const request = { containerId: id, timeout: Math.ceil(leftMs / 1000) };
+    await cri.call('StopContainer', request, { timeoutMs: leftMs + stopSlackMs });
+    end.resolve();
+    this.#ends.delete(id);
+    this.#hooks.delete(id);
+  }
+
+  #endOf(id: string): End {
+    const known = this.#ends.get(id);
+    if (known) return known;
+    let resolve = (): void => {};
+    const ended = new Promise<void>((done) => (resolve = done));
+    const end = { ended, resolve };
+    this.#ends.set(id, end);
+    return end;
+  }
+
+  /** Waits until no Service leads to a deleted pod. Otherwise its server would refuse the last clients. */
+  #unused({ pod }: StopInput): Promise<void> | undefined {
+    return pod?.metadata?.deletionTimestamp === undefined ? undefined : this.#options.untilUnused?.(pod);
+  }
+
+  #preStop({ pod, action, untilMs, event }: StopInput): Promise<void> | undefined {
+    const { id, name, withoutHook } = action;
+    const known = this.#hooks.get(id);
+    if (known) return known;
+    const all = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])];
+    const container = all.find((each) => each.name === name);
+    const hook = container?.lifecycle?.preStop;
+    if (!pod || !container || !hook || withoutHook || untilMs <= this.#options.clock.nowMs()) return undefined;
+    const target = { pod, container, containerId: id, podIp: pod.status?.podIP ?? '' };
+    const done = this.#run(hook, target, event);
+    this.#hooks.set(id, done);
+    return done;
+  }
+
+  async #run(hook: LifecycleHandler, target: ProbeTarget, event: EventSink): Promise<void> {
+    const failure = await runHook(hook, target, this.#options, this.#closing);
+    if (this.#closing.aborted) return;
+    // The output may be secret, and more people can read events than logs.
+    if (failure !== undefined) event('Warning', 'FailedPreStopHook', 'PreStopHook failed');
+  }
+}

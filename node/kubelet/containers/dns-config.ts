@@ -1,0 +1,86 @@
+import { readFile } from 'node:fs/promises';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { DnsConfig } from '../../cri/types.ts';
+
+export interface ClusterDns {
+  readonly servers: readonly string[];
+  readonly domain: string;
+}
+type Resolver = Required<DnsConfig>;
+
+const serversMax = 3;
+const searchesMax = 32;
+const searchBytesMax = 2048;
+/** Some resolvers fail at longer names. */
+const domainBytesMax = 253;
+
+const unique = (texts: readonly string[]): string[] => [...new Set(texts)];
+
+/** Returns the options without duplicates. The last one counts: `ndots:5` and `ndots:2` become `ndots:2`. */
+const mergedOptions = (options: readonly string[]): string[] => [
+  ...new Map(options.map((option) => [option.split(':')[0], option])).values(),
+];
+
+/** Reads a resolver's file. As in the C library, the last `search` counts. */
+export function parseResolvConf(text: string): Resolver {
+  const resolver: Resolver = { servers: [], searches: [], options: [] };
+  for (const line of text.split('\n')) {
+    const [keyword, ...values] = line.trim().split(/\s+/);
+    if (keyword === 'nameserver' && values[0] !== undefined) resolver.servers.push(values[0]);
+    else if (keyword === 'search') {
+      resolver.searches = values.filter((domain) => domain !== '.').map((domain) => domain.replace(/\.$/, ''));
+    } else if (keyword === 'options') resolver.options = mergedOptions([...resolver.options, ...values]);
+  }
+  return resolver;
+}
+
+const isLoopback = (server: string): boolean => server.startsWith('127.') || server === '::1';
+const hostFile = '/etc/resolv.conf';
+/** The file with the real servers of systemd-resolved, whose local address pods cannot reach. */
+const systemdFile = '/run/systemd/resolve/resolv.conf';
+
+/** Reads the machine's resolver configuration, without the parts that pods cannot use. */
+export async function hostResolver(): Promise<Resolver> {
+  const read = async (path: string): Promise<Resolver> => parseResolvConf(await readFile(path, 'utf8').catch(() => ''));
+  const own = await read(hostFile);
+  if (!own.servers.every(isLoopback)) return own;
+  const behind = await read(systemdFile);
+  return behind.servers.length > 0 ? behind : own;
+}
+
+function policyResolver({ metadata, spec }: Pod, cluster: ClusterDns, host: Resolver): Resolver {
+  const policy = spec?.dnsPolicy ?? 'ClusterFirst';
+  if (policy === 'None') return { servers: [], searches: [], options: [] };
+  const asksCluster = policy === 'ClusterFirstWithHostNet' || (policy === 'ClusterFirst' && !spec?.hostNetwork);
+  if (!asksCluster || cluster.servers.length === 0) return host;
+  const { servers, domain } = cluster;
+  const searches = [`${metadata?.namespace ?? ''}.svc.${domain}`, `svc.${domain}`, domain, ...host.searches];
+  return { servers: [...servers], searches, options: ['ndots:5'] };
+}
+
+/** Returns a pod's resolver configuration, from its policy and its own dnsConfig. `cut` names the values that were too many. */
+export function dnsConfigOf(pod: Pod, cluster: ClusterDns, host: Resolver): { config: Resolver; cut: string[] } {
+  const base = policyResolver(pod, cluster, host);
+  const { nameservers = [], searches = [], options = [] } = pod.spec?.dnsConfig ?? {};
+  const own = options.map(({ name = '', value }) => (value ? `${name}:${value}` : name));
+  const wanted = {
+    servers: unique([...base.servers, ...nameservers]),
+    searches: unique([...base.searches, ...searches]),
+  };
+  const config = {
+    servers: wanted.servers.slice(0, serversMax),
+    searches: wanted.searches.slice(0, searchesMax).filter((domain) => domain.length <= domainBytesMax),
+    options: mergedOptions([...base.options, ...own]),
+  };
+  while (config.searches.join(' ').length > searchBytesMax) config.searches.pop();
+  const cut: string[] = [];
+  if (config.servers.length < wanted.servers.length) {
+    const applied = `the applied nameserver line is: ${config.servers.join(' ')}`;
+    cut.push(`Nameserver limits were exceeded, some nameservers have been omitted, ${applied}`);
+  }
+  if (config.searches.length < wanted.searches.length) {
+    const applied = `the applied search line is: ${config.searches.join(' ')}`;
+    cut.push(`Search Line limits were exceeded, some search paths have been omitted, ${applied}`);
+  }
+  return { config, cut };
+}

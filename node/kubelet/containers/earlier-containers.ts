@@ -1,0 +1,52 @@
+import { parseTime } from '../../../api/meta/time.ts';
+import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import { simulatedRuntimeName } from '../../../base/simulated-runtime.ts';
+
+/** A simulated container that a pod's status shows. */
+export interface EarlierContainer {
+  readonly container: Container;
+  readonly attempt: number;
+  readonly id: string;
+  readonly startedAtMs: number;
+  /** undefined if it ran */
+  readonly end: { readonly atMs: number; readonly exitCode: number } | undefined;
+}
+
+const idOf = (containerId = ''): string | undefined =>
+  containerId.startsWith(`${simulatedRuntimeName}://`) ? containerId.slice(simulatedRuntimeName.length + 3) : undefined;
+
+const msOf = (time: string | undefined): number => (time === undefined ? 0 : parseTime(time).seconds * 1000);
+
+function ended(container: Container, attempt: number, end: ContainerStateTerminated): EarlierContainer[] {
+  const id = idOf(end.containerID);
+  if (id === undefined) return [];
+  const { startedAt, finishedAt, exitCode } = end;
+  return [{ container, attempt, id, startedAtMs: msOf(startedAt), end: { atMs: msOf(finishedAt), exitCode } }];
+}
+
+/** Returns a container's last run and the one before. While it waits for its next start, the last run is in `lastState`. */
+function runsOf(container: Container, status: ContainerStatus): EarlierContainer[] {
+  const { state = {}, lastState, restartCount } = status;
+  const id = idOf(status.containerID);
+  const before = lastState?.terminated;
+  if (state.waiting) return before ? ended(container, restartCount, before) : [];
+  const earlier = before ? ended(container, restartCount - 1, before) : [];
+  if (state.terminated) return [...earlier, ...ended(container, restartCount, state.terminated)];
+  if (state.running === undefined || id === undefined) return earlier;
+  const startedAtMs = msOf(state.running.startedAt);
+  return [...earlier, { container, attempt: restartCount, id, startedAtMs, end: undefined }];
+}
+
+/**
+ * Returns the simulated containers of a pod's status. If the runtime does not know them, the pod comes from a snapshot, and they
+ * continue with their old ids.
+ */
+export function earlierContainers({ spec, status = {} }: Pod): EarlierContainer[] {
+  const told = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];
+  const statuses = told.flatMap((list) => list ?? []);
+  const containers = [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
+  return containers.flatMap((container) => {
+    const found = statuses.find(({ name }) => name === container.name);
+    return found ? runsOf(container, found) : [];
+  });
+}

@@ -1,0 +1,98 @@
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { protocolNumber } from '../../cri/types.ts';
+import type { DnsConfig, PodSandboxConfig, UserNamespace } from '../../cri/types.ts';
+import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
+import { podLabels } from '../plan/observed-pod.ts';
+import { dottedSysctl } from './security-admission.ts';
+import { groupsPolicyOf, namespaceOptionsOf, profileOf } from './security-context.ts';
+
+export const podLabelsOf = ({ metadata }: Pod): Record<string, string> => ({
+  [podLabels.name]: metadata?.name ?? '',
+  [podLabels.namespace]: metadata?.namespace ?? '',
+  [podLabels.uid]: metadata?.uid ?? '',
+});
+
+const hostnameBytesMax = 63;
+
+/** Returns a pod's hostname. Like in Kubernetes, a name that is too long is shortened. */
+export function hostnameOf({ metadata, spec }: Pod): string {
+  const name = spec?.hostnameOverride || spec?.hostname || metadata?.name || '';
+  return name.slice(0, hostnameBytesMax).replace(/[-.]+$/, '');
+}
+
+const fqdnBytesMax = 64;
+
+/** The pod's host name for the kernel. Throws if the full domain name is wanted and too long. */
+function kernelHostname(pod: Pod, clusterDomain: string): string {
+  const { metadata, spec } = pod;
+  const name = hostnameOf(pod);
+  if (spec?.setHostnameAsFQDN !== true || !spec.subdomain || spec.hostnameOverride) return name;
+  const whole = `${name}.${spec.subdomain}.${metadata?.namespace ?? ''}.svc.${clusterDomain}`;
+  if (whole.length <= fqdnBytesMax) return whole;
+  throw new Error(
+    `failed to construct FQDN from pod hostname and cluster domain, FQDN ${whole} is too long ` +
+      `(${fqdnBytesMax} characters is the max, ${whole.length} characters requested)`,
+  );
+}
+
+export interface SandboxConfigInput {
+  readonly pod: Pod;
+  readonly attempt: number;
+  readonly logDirectory: string;
+  readonly dnsConfig: DnsConfig;
+  readonly clusterDomain: string;
+  readonly userNamespace?: UserNamespace;
+  /** why the pod is simulated although it could run */
+  readonly simulatedBecause?: string;
+  /** the pod's cgroup, in which the containers' cgroups are created; '' if the runtime chooses */
+  readonly cgroupParent?: string;
+}
+
+export function sandboxConfigOf(input: SandboxConfigInput): PodSandboxConfig {
+  const { pod, attempt, logDirectory, dnsConfig, clusterDomain, userNamespace, simulatedBecause } = input;
+  const { cgroupParent = '' } = input;
+  const { metadata, spec } = pod;
+  const security = spec?.securityContext;
+  const value = (number: number | undefined) => (number === undefined ? undefined : { value: number });
+  const containers = [spec?.containers, spec?.initContainers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
+  return {
+    metadata: {
+      name: metadata?.name ?? '',
+      uid: metadata?.uid ?? '',
+      namespace: metadata?.namespace ?? '',
+      attempt,
+    },
+    hostname: spec?.hostNetwork ? '' : kernelHostname(pod, clusterDomain),
+    logDirectory,
+    dnsConfig,
+    portMappings: spec?.hostNetwork
+      ? []
+      : (spec?.containers ?? [])
+          .flatMap(({ ports }) => ports ?? [])
+          .map(({ protocol = 'TCP', containerPort, hostPort = 0, hostIP }) => ({
+            protocol: protocolNumber[protocol] ?? 0,
+            containerPort,
+            hostPort,
+            hostIp: hostIP,
+          })),
+    labels: { ...metadata?.labels, ...podLabelsOf(pod) },
+    annotations: {
+      ...metadata?.annotations,
+      ...(simulatedBecause !== undefined && { [simulatedBecauseAnnotation]: simulatedBecause }),
+    },
+    linux: {
+      cgroupParent,
+      securityContext: {
+        namespaceOptions: namespaceOptionsOf(pod, userNamespace),
+        runAsUser: value(security?.runAsUser),
+        runAsGroup: value(security?.runAsGroup),
+        supplementalGroups: security?.supplementalGroups ?? [],
+        supplementalGroupsPolicy: groupsPolicyOf(pod),
+        selinuxOptions: security?.seLinuxOptions,
+        privileged: containers.some(({ securityContext }) => securityContext?.privileged === true),
+        seccomp: profileOf({ type: 'RuntimeDefault' }),
+      },
+      sysctls: Object.fromEntries((security?.sysctls ?? []).map((sysctl) => [dottedSysctl(sysctl.name), sysctl.value])),
+    },
+  };
+}

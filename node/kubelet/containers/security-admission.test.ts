@@ -1,0 +1,70 @@
+import t from 'tap';
+import type { PodSpec } from '../../../api/types/core-v1.ts';
+import { securityFailure } from './security-admission.ts';
+import type { SecuritySupport } from './security-admission.ts';
+
+const none: SecuritySupport = {
+  features: { supplementalGroupsPolicy: false },
+  hasAppArmor: false,
+  allowedUnsafeSysctls: ['kernel.msg*'],
+};
+const containers = [{ name: 'c' }];
+const sysctl = (name: string, more: Partial<PodSpec> = {}): Partial<PodSpec> => ({
+  securityContext: { sysctls: [{ name, value: '1' }] },
+  ...more,
+});
+const appArmor = (type: string) => ({ appArmorProfile: { type } });
+
+void t.test('securityFailure refuses settings that the node cannot enforce, with Kubernetes’ message', async (t) => {
+  const refused: [name: string, spec: Partial<PodSpec>, reason: string, message: string][] = [
+    ['an unsafe sysctl', sysctl('net.core.somaxconn'), 'SysctlForbidden', '"net.core.somaxconn" not allowlisted'],
+    [
+      "a sysctl in the host's network",
+      sysctl('net.ipv4.tcp_syncookies', { hostNetwork: true }),
+      'SysctlForbidden',
+      '"net.ipv4.tcp_syncookies" not allowed with host net enabled',
+    ],
+    [
+      "a sysctl in the host's IPC",
+      sysctl('kernel/msgmax', { hostIPC: true }),
+      'SysctlForbidden',
+      '"kernel/msgmax" not allowed with host ipc enabled',
+    ],
+    ['AppArmor of the pod', { securityContext: appArmor('RuntimeDefault') }, 'AppArmor', 'not enabled on the host'],
+    [
+      'AppArmor of an init container',
+      { initContainers: [{ name: 'i', securityContext: appArmor('Localhost') }] },
+      'AppArmor',
+      'not enabled on the host',
+    ],
+    [
+      'strict groups',
+      { securityContext: { supplementalGroupsPolicy: 'Strict' } },
+      'SupplementalGroupsPolicyNotSupported',
+      'not supported in this node',
+    ],
+  ];
+  for (const [name, spec, reason, message] of refused) {
+    const failure = securityFailure({ spec: { containers, ...spec } }, none);
+    t.equal(failure?.reason, reason, name);
+    t.equal(failure?.message.endsWith(message), true, `${failure?.message}`);
+  }
+});
+
+void t.test('securityFailure accepts settings that the node can enforce', async (t) => {
+  const admitted: [name: string, spec: Partial<PodSpec>, support?: Partial<SecuritySupport>][] = [
+    ['nothing asked for', {}],
+    ['safe sysctls', sysctl('kernel.shm_rmid_forced')],
+    ['sysctls that the operator allows', sysctl('kernel.msgmax')],
+    ['no AppArmor wanted', { securityContext: appArmor('Unconfined') }],
+    ['AppArmor on the host', { securityContext: appArmor('RuntimeDefault') }, { hasAppArmor: true }],
+    [
+      'strict groups with a runtime that knows them',
+      { securityContext: { supplementalGroupsPolicy: 'Strict' } },
+      { features: { supplementalGroupsPolicy: true } },
+    ],
+  ];
+  for (const [name, spec, support] of admitted) {
+    t.equal(securityFailure({ spec: { containers, ...spec } }, { ...none, ...support }), undefined, name);
+  }
+});

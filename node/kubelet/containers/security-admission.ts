@@ -1,0 +1,66 @@
+import { readFileSync } from 'node:fs';
+import type { AppArmorProfile, Container, Pod } from '../../../api/types/core-v1.ts';
+import { safeSysctls } from '../../../api/pods/safe-sysctls.ts';
+import type { Failure } from '../plan/pod-record.ts';
+import type { RuntimeFeatures } from '../runtime/runtime-features.ts';
+
+/** The security settings that this node can enforce. */
+export interface SecuritySupport {
+  readonly features: Pick<RuntimeFeatures, 'supplementalGroupsPolicy'>;
+  readonly hasAppArmor: boolean;
+  /** names, or beginnings of names followed by `*` */
+  readonly allowedUnsafeSysctls: readonly string[];
+}
+
+/** In a name that begins with slashes, slashes and dots have swapped roles, as in `net/ipv4/conf/eth0.1/rp_filter`. */
+export const dottedSysctl = (name: string): string =>
+  /^[^.]*\//.test(name) ? name.replace(/[./]/g, (mark) => (mark === '.' ? '/' : '.')) : name;
+
+const isNetwork = (name: string): boolean => name.startsWith('net.');
+const matches = (name: string) => (pattern: string) =>
+  pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
+
+/** Returns why a pod may not change its kernel settings. In the host's namespace, it would change them for the whole machine. */
+function sysctlFault({ spec }: Pod, allowed: readonly string[]): string | undefined {
+  for (const { name } of spec?.securityContext?.sysctls ?? []) {
+    const key = dottedSysctl(name);
+    if (!safeSysctls.includes(key) && !allowed.some(matches(key))) return `"${name}" not allowlisted`;
+    if (spec?.hostNetwork && isNetwork(key)) return `"${name}" not allowed with host net enabled`;
+    if (spec?.hostIPC && !isNetwork(key)) return `"${name}" not allowed with host ipc enabled`;
+  }
+  return undefined;
+}
+
+export const appArmorOf = ({ spec }: Pod, { securityContext }: Container): AppArmorProfile | undefined =>
+  securityContext?.appArmorProfile ?? spec?.securityContext?.appArmorProfile;
+
+function wantsAppArmor(pod: Pod): boolean {
+  const { containers = [], initContainers = [] } = pod.spec ?? {};
+  const profiles = [...containers, ...initContainers].map((container) => appArmorOf(pod, container));
+  return profiles.some((profile) => profile !== undefined && profile.type !== 'Unconfined');
+}
+
+export function hostHasAppArmor(): boolean {
+  try {
+    return readFileSync('/sys/module/apparmor/parameters/enabled', 'utf8').startsWith('Y');
+  } catch {
+    return false; // this kernel lacks the feature
+  }
+}
+
+/** Refuses a pod whose security settings this node cannot enforce, with Kubernetes' message. */
+export function securityFailure(pod: Pod, support: SecuritySupport): Failure | undefined {
+  const sysctl = sysctlFault(pod, support.allowedUnsafeSysctls);
+  if (sysctl !== undefined) return { reason: 'SysctlForbidden', message: `forbidden sysctl: ${sysctl}` };
+  if (!support.hasAppArmor && wantsAppArmor(pod)) {
+    return { reason: 'AppArmor', message: 'Cannot enforce AppArmor: AppArmor is not enabled on the host' };
+  }
+  const policy = pod.spec?.securityContext?.supplementalGroupsPolicy;
+  if (policy === 'Strict' && !support.features.supplementalGroupsPolicy) {
+    return {
+      reason: 'SupplementalGroupsPolicyNotSupported',
+      message: 'SupplementalGroupsPolicy=Strict is not supported in this node',
+    };
+  }
+  return undefined;
+}

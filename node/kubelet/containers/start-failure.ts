@@ -1,0 +1,38 @@
+import type { Container } from '../../../api/types/core-v1.ts';
+import { pullErrors } from '../images/arrived-images.ts';
+import type { EventSink } from './container-starter.ts';
+import type { StartError } from '../images/image-puller.ts';
+import type { PodRecord } from '../plan/pod-record.ts';
+import { nextBackoff } from '../plan/restart-backoff.ts';
+
+const startRetryMs = 2000;
+
+/** Puts the reason into the container's status and tries again. For images, each delay is longer than the last. */
+export function startFailed(
+  record: PodRecord,
+  container: Container,
+  error: StartError,
+  event: EventSink,
+  nowMs: number,
+): void {
+  const isPull = pullErrors.has(error.reason);
+  let retryAtMs = nowMs + startRetryMs;
+  if (isPull) {
+    const entry = nextBackoff(record.pulls.get(container.name), nowMs);
+    record.pulls.set(container.name, entry);
+    retryAtMs = nowMs + entry.delayMs;
+    event('Warning', 'Failed', `Failed to pull image "${container.image}": ${error.message}`);
+    event('Warning', 'Failed', `Error: ${error.reason}`);
+    const message = `Back-off pulling image "${container.image}"`;
+    event('Normal', 'BackOff', message);
+    const waiting = { reason: 'ImagePullBackOff', message: `${message}: ${error.message}`, retryAtMs };
+    const repeated = record.waiting.has(container.name);
+    record.waiting.set(
+      container.name,
+      repeated ? waiting : { reason: error.reason, message: error.message, retryAtMs },
+    );
+    return;
+  }
+  event('Warning', 'Failed', `Error: ${error.message}`);
+  record.waiting.set(container.name, { reason: error.reason, message: error.message, retryAtMs });
+}

@@ -1,0 +1,109 @@
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeWholeSync } from '../../../base/write-whole.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { IdMapping, UserNamespace } from '../../cri/types.ts';
+import { namespaceMode } from '../../cri/types.ts';
+import { shiftOwners } from '../../runtime/oci/shift-owners.ts';
+import { ownIds } from '../../runtime/id-ranges.ts';
+import { howToGetIds, idsPerPod, podRanges } from '../../runtime/pod/pod-users.ts';
+import type { ExistingIds } from '../../runtime/pod/pod-users.ts';
+
+/** The name that Kubernetes' kubelet uses. */
+const fileName = 'userns';
+
+const mappingTo = (hostId: number): IdMapping => ({ hostId, containerId: 0, length: idsPerPod });
+
+interface Mappings {
+  readonly uidMappings: readonly IdMapping[];
+  readonly gidMappings: readonly IdMapping[];
+}
+
+/**
+ * Allocates ranges of the host's user ids for pods with `hostUsers: false`, so that a pod's root has no rights on the host and in
+ * other pods. The pod's folder records the range, which is free when the folder is gone.
+ */
+export class UserNamespaces {
+  readonly #podsDir: string;
+  readonly #podsMax: number;
+  readonly #changesOwners: boolean;
+  readonly #existingIds: () => Promise<ExistingIds>;
+
+  /** `changesOwners` means that the runtime changes the owners of the pod's volumes. */
+  constructor(podsDir: string, podsMax: number, changesOwners = false, existingIds = ownIds) {
+    this.#podsDir = podsDir;
+    this.#podsMax = podsMax;
+    this.#changesOwners = changesOwners;
+    this.#existingIds = existingIds;
+  }
+
+  /** Returns the pod's range, which is always the same. Throws if all ranges are in use. */
+  async of(uid: string): Promise<UserNamespace> {
+    const ids = await this.#existingIds();
+    const hostId = this.#hostIdOf(uid) ?? this.#take(uid, ids);
+    const mapping = mappingTo(hostId);
+    return { mode: namespaceMode.pod, uids: [mapping], gids: [mapping] };
+  }
+
+  /** Resolves with why no pod can have its own users here, and the remedy; '' for root. */
+  async missing(): Promise<string> {
+    const ids = await this.#existingIds();
+    return podRanges(ids, 1).length > 0 ? '' : howToGetIds(ids);
+  }
+
+  /**
+   * Changes the owners of new files in the pod's volumes, which belong to the machine's root. Our own runtime does this at a container's start, and this method
+   * while it runs. Other runtimes map the ids of mounts.
+   */
+  async giveFiles({ metadata, spec }: Pod): Promise<void> {
+    const uid = metadata?.uid ?? '';
+    const hostId = this.#changesOwners && spec?.hostUsers === false ? this.#hostIdOf(uid) : undefined;
+    if (hostId === undefined) return;
+    for (const { name, configMap, secret, downwardAPI, projected } of spec?.volumes ?? []) {
+      if (!(configMap ?? secret ?? downwardAPI ?? projected)) continue;
+      await shiftOwners(join(this.#podsDir, uid, 'volumes', name), { first: hostId, count: idsPerPod });
+    }
+  }
+
+  #take(uid: string, ids: ExistingIds): number {
+    const taken = new Set(this.#pods().map((pod) => this.#hostIdOf(pod)));
+    const ranges = podRanges(ids, this.#podsMax);
+    const hostId = ranges.find((first) => !taken.has(first));
+    if (hostId === undefined) {
+      const advice = ranges.length < this.#podsMax ? `: ${howToGetIds(ids)}` : '';
+      throw new Error(`could not find an empty slot to allocate a user namespace${advice}`);
+    }
+    this.#write(uid, hostId);
+    return hostId;
+  }
+
+  #write(uid: string, hostId: number): void {
+    const mapping = mappingTo(hostId);
+    const content: Mappings = { uidMappings: [mapping], gidMappings: [mapping] };
+    const path = this.#fileOf(uid);
+    mkdirSync(join(path, '..'), { recursive: true });
+    writeWholeSync(path, JSON.stringify(content));
+  }
+
+  #hostIdOf(uid: string): number | undefined {
+    try {
+      return (JSON.parse(readFileSync(this.#fileOf(uid), 'utf8')) as Mappings).uidMappings[0]?.hostId;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+      throw error;
+    }
+  }
+
+  #fileOf(uid: string): string {
+    return join(this.#podsDir, uid, fileName);
+  }
+
+  #pods(): string[] {
+    try {
+      return readdirSync(this.#podsDir);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,25 @@
+import type { Clock } from '../../../base/clock.ts';
+import type { CriClient } from '../../cri/client.ts';
+import type { PodRecord } from '../plan/pod-record.ts';
+
+export const pullErrors: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePullBackOff']);
+const lookMs = 10_000;
+
+/**
+ * Ends the back-off of containers whose images have arrived in another way, for example by `kuorum image load`. An image that was already here
+ * when its registry refused the pod does not count. Resolves with the time of the next look, or Infinity.
+ */
+export async function lookForImages(record: PodRecord, cri: Pick<CriClient, 'call'>, clock: Clock): Promise<number> {
+  const nowMs = clock.nowMs();
+  const { containers = [], initContainers = [] } = record.pod?.spec ?? {};
+  let nextMs = Infinity;
+  for (const { name, image = '' } of [...initContainers, ...containers]) {
+    const waiting = record.waiting.get(name);
+    if (waiting === undefined || !pullErrors.has(waiting.reason) || waiting.retryAtMs <= nowMs) continue;
+    const isHere = Boolean((await cri.call('ImageStatus', { image: { image } })).image);
+    if (isHere && waiting.lacksImage === true) record.waiting.set(name, { ...waiting, retryAtMs: nowMs });
+    else nextMs = nowMs + lookMs;
+    if (!isHere) record.waiting.set(name, { ...waiting, lacksImage: true });
+  }
+  return nextMs;
+}

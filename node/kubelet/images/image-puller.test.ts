@@ -1,0 +1,22 @@
+import t from 'tap';
+import { processorMs } from '../../../base/testing/processor-ms.ts';
+import { referencePattern } from './image-puller.ts';
+
+void t.test('references of images', (t) => {
+  const digest = `sha256:${'0'.repeat(64)}`;
+  const sound = [
+    'nginx',
+    'nginx:1.27',
+    'a/b/c',
+    'localhost:5000/a_b/c-d.e:v1',
+    `ghcr.io/x/y:1@${digest}`,
+    `x@${digest}`,
+  ];
+  for (const image of sound) t.ok(referencePattern.test(image), image);
+  for (const image of ['Nginx', 'a//b', 'a/', '/a', 'a:', 'a b', 'a@sha256:0', '-a', 'x/-a']) {
+    t.notOk(referencePattern.test(image), image);
+  }
+  const ms = processorMs(() => t.notOk(referencePattern.test(`ghcr.io/${'paymentbackend'.repeat(1000)}Server`)));
+  t.ok(ms < 1000, 'a wrong letter at its end is found soon');
+  t.end();
+});

@@ -1,0 +1,111 @@
+/** Finds the credentials for an image in a pod's pull secrets, by the rules of Docker's configuration file. */
+import type { Secret } from '../../../api/types/core-v1.ts';
+import type { AuthConfig } from '../../cri/types.ts';
+import { secretData } from '../sources/pod-sources.ts';
+
+interface Login {
+  readonly username?: string;
+  readonly password?: string;
+  /** `username:password` in base64, which overrides the two fields */
+  readonly auth?: string;
+}
+type Logins = Readonly<Record<string, Login>>;
+
+/** Returns the full name without a tag: `docker.io/library/nginx` for `nginx:1`. */
+export function repositoryOf(image: string): string {
+  const [named = ''] = image.split('@');
+  const name = named.replace(/:[^/:]*$/, '');
+  const first = name.split('/')[0] ?? '';
+  const hasHost = name.includes('/') && (/[.:]/.test(first) || first === 'localhost');
+  const host = hasHost ? first.replace(/^index\.docker\.io$/, 'docker.io') : 'docker.io';
+  const path = hasHost ? name.slice(first.length + 1) : name;
+  return `${host}/${host === 'docker.io' && !path.includes('/') ? 'library/' : ''}${path}`;
+}
+
+/** Reads both formats of a pull secret. The current one has the logins below `auths`. Errors never show the content. */
+function loginsOf(secret: Secret): Logins {
+  const data = secretData(secret);
+  const parse = (key: string): unknown => {
+    try {
+      return JSON.parse(data.get(key)?.toString() || '{}');
+    } catch {
+      throw new Error(`pull secret "${secret.metadata?.name}": ${key} is not valid JSON`);
+    }
+  };
+  const { auths } = parse('.dockerconfigjson') as { auths?: Logins };
+  return auths ?? (parse('.dockercfg') as Logins);
+}
+
+interface Server {
+  /** the parts of the host's name, which may have wildcards */
+  readonly names: readonly string[];
+  readonly port: string;
+  readonly path: string;
+}
+
+/** Returns `index.docker.io` for `https://index.docker.io/v1/`, because the version of a registry's API is no path of images. */
+const keyOf = (server: string): string =>
+  server
+    .replace(/^https?:\/\//, '')
+    .replace(/^([^/]*)\/v[12](?=\/)/, '$1')
+    .replace(/^([^/]*)\/$/, '$1');
+
+function parts(key: string): Server {
+  const slash = key.indexOf('/');
+  const host = slash < 0 ? key : key.slice(0, slash);
+  const port = /:(\d+)$/.exec(host)?.[1] ?? '';
+  return {
+    names: host.slice(0, host.length - (port === '' ? 0 : port.length + 1)).split('.'),
+    port,
+    path: slash < 0 ? '' : key.slice(slash),
+  };
+}
+
+/** Matches `*` with any text and `?` with any letter. It returns only to the last `*`, so that no pattern takes long. */
+export function matchesWildcards(pattern: string, text: string): boolean {
+  let [at, i, star, starAt] = [0, 0, -1, 0];
+  while (i < text.length) {
+    if (pattern[at] === '*') [star, starAt] = [at++, i];
+    else if (pattern[at] === '?' || pattern[at] === text[i]) {
+      at++;
+      i++;
+    } else if (star >= 0) [at, i] = [star + 1, ++starAt];
+    else return false;
+  }
+  return /^\**$/.test(pattern.slice(at));
+}
+
+function isFor(key: string, repository: string): boolean {
+  const [server, image] = [parts(key), parts(repository)];
+  return (
+    server.port === image.port &&
+    server.names.length === image.names.length &&
+    image.path.startsWith(server.path) &&
+    server.names.every((name, i) => matchesWildcards(name, image.names[i] ?? ''))
+  );
+}
+
+function authOf({ username, password, auth }: Login): AuthConfig {
+  if (!auth) return { username, password };
+  const text = Buffer.from(auth, 'base64').toString();
+  const colon = text.indexOf(':');
+  if (colon < 0) throw new Error('unable to parse auth field, must be formatted as base64(username:password)');
+  return { username: text.slice(0, colon), password: text.slice(colon + 1).replace(/\0+$/, '') };
+}
+
+/**
+ * Returns all credentials for an image, the most specific first, because some may be outdated. They name no server, because a runtime would
+ * compare it with the registry's host, which has another name for Docker Hub.
+ */
+export function credentialsFor(image: string, secrets: readonly Secret[]): AuthConfig[] {
+  const logins = secrets.flatMap((secret) =>
+    Object.entries(loginsOf(secret)).map(([server, login]) => ({ key: keyOf(server), login })),
+  );
+  const repository = repositoryOf(image);
+  const found = logins
+    .filter(({ key }) => isFor(key, repository))
+    .sort((a, b) => (a.key < b.key ? 1 : a.key > b.key ? -1 : 0));
+  const isDockerHub = repository.startsWith('docker.io/');
+  const all = found.length > 0 || !isDockerHub ? found : logins.filter(({ key }) => key === 'index.docker.io');
+  return all.map(({ login }) => authOf(login));
+}

@@ -1,0 +1,19 @@
+import { systemClock } from '../../../base/clock.ts';
+import { imagesFolder } from '../../images/images-folder.ts';
+import { pullsUnderWay } from '../../images/pull-progress.ts';
+import { nameOf, parseReference } from '../../images/reference.ts';
+import { sizeText } from '../../images/size-text.ts';
+
+const eventMs = 15_000;
+
+/** Reports the progress of a long pull regularly, until the caller calls the returned function. Only our own runtime has this. */
+export function tellProgress(image: string, tell: (message: string) => void, everyMs = eventMs): () => void {
+  const look = async (): Promise<void> => {
+    const name = nameOf(parseReference(image));
+    const pull = (await pullsUnderWay(imagesFolder())).find((each) => each.name === name);
+    if (pull === undefined) return;
+    tell(`Pulling image "${image}": ${sizeText(pull.receivedBytes)} of ${sizeText(pull.totalBytes)}`);
+  };
+  // the pull itself refuses a malformed name
+  return systemClock.every(everyMs, () => void look().catch(() => {}));
+}

@@ -1,0 +1,207 @@
+import type { Lease } from '../../../api/types/coordination-v1.ts';
+import type { Node, NodeStatus } from '../../../api/types/core-v1.ts';
+import { rfc3339Micro, sleep } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { isAlreadyExists, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { leases, nodes, resourcePath } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { cidrsOf, nodeAnnotations, nodeLabels, nodeObject, nodeStatus, nodeStatusPatch } from './node-object.ts';
+import type { NodeInput } from './node-object.ts';
+
+export interface NodeAgentOptions {
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** returns the node's current facts */
+  readonly input: () => NodeInput;
+  /** called with the API server's version of the node */
+  readonly observed: (node: Node) => void;
+  /** how often to check the status. It is written after changes, and every five minutes */
+  readonly statusUpdateMs: number;
+  readonly leaseMs: number;
+}
+
+export const leaseDurationSeconds = 40;
+export const leaseNamespace = 'kube-node-lease';
+
+/**
+ * Returns the time until the next multiple of the period. So all nodes of a machine write at the same instants, and the store's members
+ * wake up only once.
+ */
+function untilNext(periodMs: number, nowMs: number): number {
+  const restMs = periodMs - (nowMs % periodMs);
+  return restMs < periodMs / 4 ? restMs + periodMs : restMs;
+}
+const statusReportMs = 300_000;
+const retryMsFirst = 200;
+const retryMsMax = 7000;
+const retryMsAfterFailure = 1000;
+
+/** Returns the parts of a status that matter to others, without the times of heartbeats. */
+const substanceOf = (status: NodeStatus | undefined): string =>
+  JSON.stringify([
+    status?.capacity,
+    status?.allocatable,
+    status?.addresses,
+    status?.daemonEndpoints,
+    status?.nodeInfo,
+    status?.images ?? [],
+    status?.conditions?.map(({ type, status: value, reason, message }) => [type, value, reason, message]),
+  ]);
+
+/** Registers the node, and reports to the API server that it is alive. */
+export class NodeAgent {
+  readonly #options: NodeAgentOptions;
+  readonly #abort = new AbortController();
+  #loops: Promise<unknown> = Promise.resolve();
+  #node: Node | undefined;
+  #lease: Lease | undefined;
+  #reportedMs = -Infinity;
+
+  constructor(options: NodeAgentOptions) {
+    this.#options = options;
+  }
+
+  get node(): Node | undefined {
+    return this.#node;
+  }
+
+  /** Reads the node again, because others may have changed it. Without an answer, the known state stays. */
+  async lookAgain(): Promise<void> {
+    const { client, input } = this.#options;
+    this.#node = await client
+      .resource(nodes)
+      .get(input().name)
+      .catch(() => this.#node);
+  }
+
+  /** Resolves when the node is registered; retries until then. */
+  async start(): Promise<void> {
+    const { clock, log } = this.#options;
+    const { signal } = this.#abort;
+    for (let delayMs = retryMsFirst; !signal.aborted; delayMs = Math.min(retryMsMax, delayMs * 2)) {
+      try {
+        await this.#register();
+        break;
+      } catch (error) {
+        log.warn({ error: messageOf(error) }, 'could not register the node with the API server; trying again');
+        await sleep(delayMs, clock, signal).catch(() => {});
+      }
+    }
+    this.#loops = Promise.all([
+      this.#each(this.#options.leaseMs, () => this.#renewLease()),
+      this.#each(this.#options.statusUpdateMs, () => this.updateStatus()),
+    ]);
+  }
+
+  async stop(): Promise<void> {
+    this.#abort.abort(new Error('the kubelet was stopped'));
+    await this.#loops;
+  }
+
+  async #each(periodMs: number, action: () => Promise<void>): Promise<void> {
+    const { clock, log } = this.#options;
+    const { signal } = this.#abort;
+    while (!signal.aborted) {
+      try {
+        await action();
+      } catch (error) {
+        log.warn({ error: messageOf(error) }, "could not update the node's heartbeat; trying again");
+        await sleep(Math.min(periodMs, retryMsAfterFailure), clock, signal).catch(() => {});
+        continue;
+      }
+      await sleep(untilNext(periodMs, clock.nowMs()), clock, signal).catch(() => {});
+    }
+  }
+
+  /** Reads the node from an API server's cache, as Kubernetes' kubelet does. That costs the store's members no work. */
+  async #current(name: string): Promise<Node> {
+    const { client } = this.#options;
+    try {
+      return await client.request<Node>('GET', `${resourcePath(nodes, '', name)}?resourceVersion=0`);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+      return client.resource(nodes).get(name); // the cache may lack a very new node
+    }
+  }
+
+  async #register(): Promise<void> {
+    const { client, log, observed } = this.#options;
+    const input = this.#options.input();
+    try {
+      this.#node = await client.resource(nodes).create(nodeObject(input));
+      log.info({ node: input.name }, 'registered the node');
+    } catch (error) {
+      if (!isAlreadyExists(error)) throw error;
+      this.#node = await client.resource(nodes).get(input.name);
+      await this.#reconcileMetadata(input);
+    }
+    observed(this.#node);
+    this.#reportedMs = -Infinity;
+    await this.updateStatus();
+  }
+
+  /** Updates an existing node's labels and annotations, and its CIDR if it has none. Foreign labels and annotations stay. */
+  async #reconcileMetadata(input: NodeInput): Promise<void> {
+    const labels = nodeLabels(input);
+    const annotations = nodeAnnotations(input);
+    const has = { ...this.#node?.metadata?.annotations, ...this.#node?.metadata?.labels };
+    const wanted = Object.entries({ ...annotations, ...labels });
+    const needsCidr = input.podCidr !== undefined && !this.#node?.spec?.podCIDR;
+    if (!needsCidr && wanted.every(([key, value]) => has[key] === value)) return;
+    const spec = needsCidr ? cidrsOf(input.podCidr) : undefined;
+    const change = { metadata: { labels, annotations }, ...(spec ? { spec } : {}) };
+    this.#node = await this.#options.client.resource(nodes).patch(input.name, 'strategic', change);
+  }
+
+  /** Writes the status if it has changed or the last write is too old. */
+  async updateStatus(): Promise<void> {
+    const { client, clock, observed } = this.#options;
+    const input = this.#options.input();
+    try {
+      this.#node = await this.#current(input.name);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+      await this.#register();
+      return;
+    }
+    observed(this.#node);
+    const status = nodeStatus(input, this.#node.status);
+    const isStale = clock.monotonicMs() - this.#reportedMs >= statusReportMs;
+    if (!isStale && substanceOf(status) === substanceOf(this.#node.status)) return;
+    this.#node = await client
+      .resource(nodes)
+      .patch(input.name, 'strategic', nodeStatusPatch(status, this.#node.status), '', 'status');
+    this.#reportedMs = clock.monotonicMs();
+  }
+
+  async #renewLease(): Promise<void> {
+    const { client, clock } = this.#options;
+    const { name } = this.#options.input();
+    const resource = client.resource(leases);
+    const renewTime = rfc3339Micro(clock.nowMs());
+    const owner = this.#node?.metadata?.uid;
+    const fresh: Lease = {
+      metadata: {
+        name,
+        namespace: leaseNamespace,
+        ...(owner ? { ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name, uid: owner }] } : {}),
+      },
+      spec: { holderIdentity: name, leaseDurationSeconds, renewTime },
+    };
+    try {
+      this.#lease ??= await resource.get(name, leaseNamespace);
+      const spec = { ...this.#lease.spec, holderIdentity: name, leaseDurationSeconds, renewTime };
+      this.#lease = await resource.update({ ...this.#lease, spec });
+    } catch (error) {
+      this.#lease = undefined;
+      if (isConflict(error)) {
+        this.#lease = await resource.get(name, leaseNamespace);
+        throw error;
+      }
+      if (!isNotFound(error)) throw error;
+      this.#lease = await resource.create(fresh, leaseNamespace);
+    }
+  }
+}

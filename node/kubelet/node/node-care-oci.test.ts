@@ -1,0 +1,152 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import type { Container } from '../../../api/types/core-v1.ts';
+import { nodes } from '../../../client/resources.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
+import { createCriClient } from '../../cri/client.ts';
+import { makeImage } from '../../images/testing/images.ts';
+import { ociMissing } from '../../runtime/testing/busybox.ts';
+import { defaultSettings } from '../configuration/fields.ts';
+import { startOciNode } from '../testing/oci-node.ts';
+import { hasOwnNetwork, inOwnNetwork } from '../testing/own-network.ts';
+
+const image = 'kuorum.test/busybox:1';
+const volumeMounts = [{ name: 'scratch', mountPath: '/scratch' }];
+const shell = (script: string, more: Partial<Container> = {}): Container[] => [
+  { name: 'c', image, command: ['sh', '-c', `${script}; exec sleep 1000`], ...more },
+];
+const fill = (path: string, mebibytes: number): string =>
+  `i=0; while [ $i -lt ${mebibytes} ]; do cat /bin/busybox; i=$((i+1)); done | head -c ${mebibytes << 20} >${path}`;
+t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+const options = { skip: ociMissing() ?? false, timeout: 300_000 };
+
+if (!hasOwnNetwork) void t.test('a node of real containers under pressure', options, inOwnNetwork);
+else {
+  void t.test('a full disk: images go first, then the pod that uses most', options, async (t) => {
+    const disk = mkdtempSync(join(tmpdir(), 'kuorum-disk-'));
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=128m', 'tmpfs', disk]);
+    t.teardown(() => {
+      execFileSync('umount', ['--lazy', disk]);
+      rmSync(disk, { recursive: true });
+      delete process.env['TMPDIR'];
+    });
+    process.env['TMPDIR'] = disk; // of everything that the node keeps
+    const settings = {
+      ...defaultSettings,
+      evictionHard: { 'nodefs.available': '64Mi' },
+      evictionPressureTransitionPeriod: 1000,
+    };
+    const node = await startOciNode(t, { settings });
+    const { create, phase, get, reasons, client } = node;
+    const pressure = async (): Promise<string | undefined> =>
+      (await client.resource(nodes).get('n1')).status?.conditions?.find(({ type }) => type === 'DiskPressure')?.status;
+    await node.load('kuorum.test/unused:1', makeImage([[{ path: 'file', content: Buffer.alloc(1 << 20) }]]));
+    await node.load(image);
+    const volumes = [{ name: 'scratch', emptyDir: {} }];
+    create('modest', { containers: shell('echo I stay') });
+    create('limited', {
+      containers: shell(fill('/scratch/file', 3), { volumeMounts }),
+      volumes: [{ name: 'scratch', emptyDir: { sizeLimit: '1Mi' } }],
+    });
+    create('writer', {
+      containers: shell(fill('/file', 3), { resources: { limits: { 'ephemeral-storage': '2Mi' } } }),
+    });
+    await eventually('the pod with a full emptyDir failed', () => phase('limited') === 'Failed');
+    await eventually('the pod that wrote too much failed', () => phase('writer') === 'Failed');
+    t.match(get('limited')?.status?.message, 'Usage of EmptyDir volume "scratch" exceeds the limit "1Mi". ');
+    t.match(
+      get('writer')?.status?.message,
+      'Pod ephemeral local storage usage exceeds the total limit of containers 2Mi. ',
+    );
+
+    create('greedy', { containers: shell(fill('/scratch/file', 80), { volumeMounts }), volumes });
+    await eventually('the node says that its disk is full', async () => (await pressure()) === 'True');
+    await eventually('the greedy pod failed', () => phase('greedy') === 'Failed');
+    t.match(get('greedy')?.status, {
+      reason: 'Evicted',
+      message: /^The node was low on resource: ephemeral-storage\. Threshold quantity: 64Mi, available: \d+Ki\. $/,
+    });
+    t.ok(reasons().includes('EvictionThresholdMet'));
+    await eventually('the disk has room again', async () => (await pressure()) === 'False');
+    t.equal(phase('modest'), 'Running', 'other pods stay');
+    const cri = createCriClient(node.kubelet.runtimeEndpoint);
+    const { images } = await cri.call('ListImages', {}).finally(() => cri.close());
+    t.same(
+      images.flatMap(({ repoTags }) => repoTags).filter((name) => name.startsWith('kuorum.test')),
+      [image],
+      'an image that no pod uses is gone',
+    );
+    t.match(get('greedy')?.status?.containerStatuses, [{ state: { terminated: { exitCode: 137 } } }]);
+    const folder = (name: string): string =>
+      join(node.dataDir, 'pods', get(name)?.metadata?.uid ?? '', 'volumes/scratch');
+    t.notOk(existsSync(folder('greedy')), 'the volumes of a pod that has ended are gone');
+    for (const name of ['modest', 'limited', 'writer', 'greedy']) await node.end(name);
+  });
+
+  void t.test('little memory: the pod that is furthest above its request goes first', options, async (t) => {
+    const evictionHard = { 'memory.available': '1Ei' };
+    const node = await startOciNode(t, { settings: { ...defaultSettings, evictionHard } });
+    await node.load(image);
+    const requests = { memory: '2Gi' };
+    node.create('modest', { containers: shell('echo I ask for more than I use', { resources: { requests } }) });
+    node.create('hungry', { containers: shell('echo I ask for nothing') });
+    await eventually('the pod without a request failed', () => node.phase('hungry') === 'Failed');
+    t.match(node.get('hungry')?.status, { reason: 'Evicted', message: /low on resource: memory\. .* 1Ei, available/ });
+    const evictedAt = (name: string): string | undefined =>
+      node.get(name)?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')?.lastTransitionTime;
+    t.ok((evictedAt('hungry') ?? '') < (evictedAt('modest') ?? 'never'), 'the other one goes later, if at all');
+    const { status } = await node.client.resource(nodes).get('n1');
+    t.match(
+      status?.conditions?.find(({ type }) => type === 'MemoryPressure'),
+      {
+        status: 'True',
+        reason: 'KubeletHasInsufficientMemory',
+      },
+    );
+    node.create('late', { containers: shell('echo I come too late') });
+    await eventually('the node takes no pod without requests', () => node.phase('late') === 'Failed');
+    t.match(node.get('late')?.status, {
+      reason: 'Evicted',
+      message: 'The node had condition: [MemoryPressure]. ',
+    });
+    for (const name of ['modest', 'hungry', 'late']) await node.end(name);
+  });
+
+  void t.test('a node that stops ends its pods, critical ones last', options, async (t) => {
+    const settings = {
+      ...defaultSettings,
+      evictionHard: {},
+      shutdownGracePeriod: 60_000,
+      shutdownGracePeriodCriticalPods: 30_000,
+    };
+    const node = await startOciNode(t, { settings, podsEndWithinMs: 5000 });
+    await node.load(image);
+    const ends = (seconds: number) => [
+      { name: 'c', image, command: ['sh', '-c', `trap 'sleep ${seconds}; exit 0' TERM; sleep 1000 & wait`] },
+    ];
+    node.create('web', { containers: ends(2), terminationGracePeriodSeconds: 60 });
+    node.create('dns', { containers: ends(0), priority: 2_000_000_000 });
+    await eventually('both run', () => node.phase('web') === 'Running' && node.phase('dns') === 'Running');
+    await node.kubelet.stop();
+    const message = 'Pod was terminated in response to imminent node shutdown.';
+    const endOf = (name: string): string => node.statusOf(name)?.state?.terminated?.finishedAt ?? '';
+    for (const name of ['web', 'dns']) {
+      t.match(node.get(name)?.status, { phase: 'Failed', reason: 'Terminated', message });
+      t.equal(node.statusOf(name)?.state?.terminated?.exitCode, 0, 'it had time to end by itself');
+    }
+    t.ok(endOf('web') <= endOf('dns'), `${endOf('web')} ${endOf('dns')}`);
+    const { status } = await node.client.resource(nodes).get('n1');
+    t.match(
+      status?.conditions?.find(({ type }) => type === 'Ready'),
+      {
+        status: 'False',
+        message: 'node is shutting down',
+      },
+    );
+    await node.restart();
+    for (const name of ['web', 'dns']) await node.end(name);
+  });
+}

@@ -1,0 +1,43 @@
+import type { Node, NodeCondition } from '../../../api/types/core-v1.ts';
+import type { NodeInput } from './node-object.ts';
+
+interface Note {
+  readonly type: string;
+  readonly textOf: (input: NodeInput) => string | undefined;
+  readonly reason: string;
+  /** the reason and message if there is no text */
+  readonly otherwise: readonly [reason: string, message: string];
+}
+
+const notes: readonly Note[] = [
+  {
+    type: 'kuorum.dev/Simulated',
+    textOf: ({ simulationNote }) => simulationNote,
+    reason: 'ContainersSimulated',
+    otherwise: ['ContainersReal', 'containers are real, or simulated by choice'],
+  },
+  {
+    type: 'kuorum.dev/Limited',
+    textOf: ({ limitations = [] }) => (limitations.length > 0 ? limitations.join('; ') : undefined),
+    reason: 'NotPossible',
+    otherwise: ['NoLimitation', 'containers have had all that they asked for since the kubelet started'],
+  },
+];
+
+/** Returns the notes for users as conditions. A node without notes gets no condition, unless it had one before. */
+export const noteConditions = (input: NodeInput, before: readonly NodeCondition[]): NodeCondition[] =>
+  notes.flatMap(({ type, textOf, reason, otherwise }): NodeCondition[] => {
+    const message = textOf(input);
+    if (message !== undefined) return [{ type, status: 'True', reason, message }];
+    if (!before.some((condition) => condition.type === type)) return [];
+    return [{ type, status: 'False', reason: otherwise[0], message: otherwise[1] }];
+  });
+
+/** Joins the texts of these conditions. */
+export function nodeNoteOf({ status }: Node): string | undefined {
+  const texts = notes.flatMap(({ type }) => {
+    const condition = status?.conditions?.find((each) => each.type === type);
+    return condition?.status === 'True' ? [condition.message ?? ''] : [];
+  });
+  return texts.length > 0 ? texts.join('; ') : undefined;
+}

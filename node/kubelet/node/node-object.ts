@@ -1,0 +1,213 @@
+import type {
+  ContainerImage,
+  Node,
+  NodeAddress,
+  NodeCondition,
+  NodeSpec,
+  NodeStatus,
+  Taint,
+} from '../../../api/types/core-v1.ts';
+import { rfc3339 } from '../../../base/clock.ts';
+import { familyItems } from '../../../base/ip-block.ts';
+import { isOfSimulatedRuntime } from '../../../base/simulated-runtime.ts';
+import {
+  blockVolumesAnnotation,
+  volumesFolderAnnotation,
+  volumesIdAnnotation,
+} from '../../../api/volumes/local-volumes.ts';
+import type { Machine } from './machine.ts';
+import { noteConditions } from './node-notes.ts';
+
+export const kubeletVersion = 'v1.37.0+kuorum';
+
+export interface NodeInput {
+  readonly name: string;
+  /** one address for each family, the main one first */
+  readonly ips: readonly string[];
+  /** the kubelet's port, or 0 */
+  readonly port?: number;
+  readonly labels: Readonly<Record<string, string>>;
+  /** one range, or one for each family with a comma between them */
+  readonly podCidr: string | undefined;
+  readonly waitsForCloud?: boolean;
+  /** the taints with which the node registers */
+  readonly taints?: readonly Taint[];
+  /** the folder for persistent volumes */
+  readonly volumesFolder: string;
+  readonly volumesId?: string;
+  readonly capacity: Readonly<Record<string, string>>;
+  /** the resources that pods may request */
+  readonly allocatable: Readonly<Record<string, string>>;
+  /** the types of pressure conditions that are True */
+  readonly pressures: ReadonlySet<string>;
+  readonly machine: Machine;
+  /** the runtime's name and version, such as `containerd://1.6.20` */
+  readonly runtimeVersion: string;
+  readonly images: readonly ContainerImage[];
+  /** why pods cannot run now; undefined if they can */
+  readonly notReady: string | undefined;
+  /** why the node simulates pods without the user's wish */
+  readonly simulationNote?: string;
+  /** the features that real containers lack on this machine, one sentence for each */
+  readonly limitations?: readonly string[];
+  readonly nowMs: number;
+}
+
+/** Returns the fields of a node's `spec` for its pods' addresses. */
+export const cidrsOf = (podCidr = ''): Pick<NodeSpec, 'podCIDR' | 'podCIDRs'> => {
+  const podCIDRs = familyItems(podCidr);
+  return podCIDRs.length === 0 ? {} : { podCIDR: podCIDRs[0], podCIDRs };
+};
+
+/** Returns the machine's resources, replaced by those in the options. */
+export const capacityOf = (machine: Machine, given: Readonly<Record<string, string>> = {}): Record<string, string> => ({
+  cpu: String(machine.cpus),
+  memory: `${Math.floor(machine.memoryBytes / 1024)}Ki`,
+  'ephemeral-storage': `${Math.floor(machine.diskBytes / 1024)}Ki`,
+  'hugepages-1Gi': '0',
+  'hugepages-2Mi': '0',
+  pods: '110',
+  ...given,
+});
+
+interface Pressure {
+  readonly type: string;
+  readonly no: readonly [reason: string, message: string];
+  readonly yes: readonly [reason: string, message: string];
+}
+
+const pressureTypes: readonly Pressure[] = [
+  {
+    type: 'MemoryPressure',
+    no: ['KubeletHasSufficientMemory', 'kubelet has sufficient memory available'],
+    yes: ['KubeletHasInsufficientMemory', 'kubelet has insufficient memory available'],
+  },
+  {
+    type: 'DiskPressure',
+    no: ['KubeletHasNoDiskPressure', 'kubelet has no disk pressure'],
+    yes: ['KubeletHasDiskPressure', 'kubelet has disk pressure'],
+  },
+  {
+    type: 'PIDPressure',
+    no: ['KubeletHasSufficientPID', 'kubelet has sufficient PID available'],
+    yes: ['KubeletHasInsufficientPID', 'kubelet has insufficient PID available'],
+  },
+];
+
+function pressureConditions({ pressures }: NodeInput): NodeCondition[] {
+  return pressureTypes.map(({ type, no, yes }) => {
+    const isThere = pressures.has(type);
+    const [reason, message] = isThere ? yes : no;
+    return { type, status: isThere ? 'True' : 'False', reason, message };
+  });
+}
+
+function conditionsOf(input: NodeInput, before: readonly NodeCondition[]): NodeCondition[] {
+  const { notReady, nowMs } = input;
+  const ready: NodeCondition =
+    notReady === undefined
+      ? { type: 'Ready', status: 'True', reason: 'KubeletReady', message: 'kubelet is posting ready status' }
+      : { type: 'Ready', status: 'False', reason: 'KubeletNotReady', message: notReady };
+  const ours = [...pressureConditions(input), ready, ...noteConditions(input, before)].map(
+    (condition): NodeCondition => {
+      const old = before.find(({ type }) => type === condition.type);
+      const since = old?.status === condition.status ? old.lastTransitionTime : undefined;
+      const now = rfc3339(nowMs);
+      return { ...condition, lastHeartbeatTime: now, lastTransitionTime: since ?? now };
+    },
+  );
+  return [...before.filter(({ type }) => !ours.some((condition) => condition.type === type)), ...ours];
+}
+
+/** Schedulers place pods that need one of these features only on nodes that declare it. */
+const declaredFeatures = ['RestartAllContainersOnContainerExits'];
+
+export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatus {
+  const { machine, ips, port = 0, name, capacity, runtimeVersion } = input;
+  const addresses: NodeAddress[] = [
+    ...ips.map((address) => ({ type: 'InternalIP', address })),
+    { type: 'Hostname', address: name },
+  ];
+  // keep the types of a cloud provider, such as ExternalIP
+  const given = (before.addresses ?? []).filter(({ type }) => !addresses.some((own) => own.type === type));
+  return {
+    capacity: { ...capacity },
+    allocatable: { ...input.allocatable },
+    conditions: conditionsOf(input, before.conditions ?? []),
+    addresses: [...addresses, ...given],
+    ...(port > 0 && { daemonEndpoints: { kubeletEndpoint: { Port: port } } }),
+    images: [...input.images],
+    declaredFeatures: [...declaredFeatures],
+    nodeInfo: {
+      machineID: machine.machineId,
+      systemUUID: machine.machineId,
+      bootID: machine.bootId,
+      kernelVersion: machine.kernelVersion,
+      osImage: machine.osImage,
+      containerRuntimeVersion: runtimeVersion,
+      kubeletVersion,
+      kubeProxyVersion: '',
+      operatingSystem: machine.operatingSystem,
+      architecture: machine.architecture,
+    },
+  };
+}
+
+const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
+  addresses.map(({ type, address }) => `${type} ${address}`).toSorted();
+
+/**
+ * Returns a strategic merge patch. It merges addresses by their type, so two of one type must replace all of them. The patch omits them if
+ * they are equal in `before`, because a cloud provider may have added one since.
+ */
+export function nodeStatusPatch(status: NodeStatus, before: NodeStatus = {}): object {
+  const { addresses = [], ...others } = status;
+  const isSingle = new Set(addresses.map(({ type }) => type)).size === addresses.length;
+  if (isSingle) return { status };
+  if (addressTexts(status).join() === addressTexts(before).join()) return { status: others };
+  return { status: { ...others, addresses: [...addresses, { $patch: 'replace' }] } };
+}
+
+/** Returns the labels that describe the node. They replace the user's labels with the same names. */
+export const nodeLabels = ({ name, labels, machine }: NodeInput): Record<string, string> => ({
+  ...labels,
+  'kubernetes.io/hostname': name,
+  'kubernetes.io/os': machine.operatingSystem,
+  'kubernetes.io/arch': machine.architecture,
+  'beta.kubernetes.io/os': machine.operatingSystem,
+  'beta.kubernetes.io/arch': machine.architecture,
+});
+
+export const nodeAnnotations = ({
+  volumesFolder,
+  volumesId,
+  machine,
+  runtimeVersion,
+}: NodeInput): Record<string, string> => ({
+  'volumes.kubernetes.io/controller-managed-attach-detach': 'true',
+  [volumesFolderAnnotation]: volumesFolder,
+  ...(volumesId !== undefined && { [volumesIdAnnotation]: volumesId }),
+  [blockVolumesAnnotation]: String(machine.hasLoopDevices || isOfSimulatedRuntime(runtimeVersion)),
+});
+
+const cloudTaint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' };
+
+function taintsOf({ taints = [], waitsForCloud }: NodeInput): Pick<NodeSpec, 'taints'> {
+  const all = waitsForCloud ? [...taints, cloudTaint] : [...taints];
+  return all.length === 0 ? {} : { taints: all };
+}
+
+export const nodeObject = (input: NodeInput): Node => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: {
+    name: input.name,
+    labels: nodeLabels(input),
+    annotations: nodeAnnotations(input),
+  },
+  spec: {
+    ...cidrsOf(input.podCidr),
+    ...taintsOf(input),
+  },
+  status: nodeStatus(input),
+});

@@ -1,0 +1,25 @@
+import type { Container, Pod, Volume } from '../../../api/types/core-v1.ts';
+
+export const containersOf = ({ spec }: Pod): Container[] =>
+  [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
+
+/** Returns the volumes that a container uses. The pod does not wait for others. */
+export function mountedVolumes(pod: Pod): Volume[] {
+  const used = new Set(
+    containersOf(pod).flatMap(({ volumeMounts = [], volumeDevices = [], env = [] }) => [
+      ...[...volumeMounts, ...volumeDevices].map(({ name }) => name),
+      ...env.map(({ valueFrom }) => valueFrom?.fileKeyRef?.volumeName),
+    ]),
+  );
+  return (pod.spec?.volumes ?? []).filter(({ name }) => used.has(name));
+}
+
+/** Returns true if a container mounts the volume for writing. */
+export const isWritten = (pod: Pod, volume: Volume): boolean =>
+  containersOf(pod).some(({ volumeMounts }) =>
+    volumeMounts?.some(({ name, readOnly }) => name === volume.name && !readOnly),
+  );
+
+/** Returns true for volumes with the content of API objects, which are read-only. */
+export const isMadeOfObjects = ({ configMap, secret, downwardAPI, projected }: Volume): boolean =>
+  (configMap ?? secret ?? downwardAPI ?? projected) !== undefined;

@@ -1,0 +1,89 @@
+import { containerState, sandboxState } from '../../cri/types.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { CriClient } from '../../cri/client.ts';
+import type { ContainerStatus, PodSandboxStatus } from '../../cri/types.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+
+/** Labels by which the kubelet finds its pods in a runtime; crictl shows them too. */
+export const podLabels = {
+  name: 'io.kubernetes.pod.name',
+  namespace: 'io.kubernetes.pod.namespace',
+  uid: 'io.kubernetes.pod.uid',
+  container: 'io.kubernetes.container.name',
+} as const;
+export const specHashAnnotation = 'io.kubernetes.container.hash';
+
+export interface ObservedContainer extends ContainerStatus {
+  readonly sandboxId: string;
+}
+
+/** A pod's state in the runtime. Both lists are newest first. */
+export interface ObservedPod {
+  readonly sandboxes: readonly PodSandboxStatus[];
+  readonly containers: readonly ObservedContainer[];
+}
+
+export const readySandbox = (observed: ObservedPod): PodSandboxStatus | undefined =>
+  observed.sandboxes.find(({ state }) => state === sandboxState.ready);
+
+/** Returns the sandbox for new containers: the newest, if it is ready, has an address and no other one is ready. */
+export function usableSandbox({ spec }: Pod, { sandboxes }: ObservedPod): PodSandboxStatus | undefined {
+  const ready = sandboxes.filter(({ state }) => state === sandboxState.ready);
+  const [newest] = sandboxes;
+  if (newest === undefined || ready.length !== 1 || ready[0] !== newest) return undefined;
+  const hasAddress = spec?.hostNetwork === true || newest.network?.ip !== '';
+  return hasAddress ? newest : undefined;
+}
+
+export const isRunning = ({ state }: ContainerStatus): boolean => state === containerState.running;
+export const isExited = ({ state }: ContainerStatus): boolean =>
+  state === containerState.exited || state === containerState.unknown;
+
+/** Returns the newest container of that name, in one sandbox or in all. */
+export const newestOf = (observed: ObservedPod, name: string, sandboxId?: string): ObservedContainer | undefined =>
+  observed.containers.find(
+    (container) => container.metadata.name === name && (sandboxId === undefined || container.sandboxId === sandboxId),
+  );
+
+const isGone = (error: unknown): boolean => error instanceof GrpcError && error.code === grpcCode.notFound;
+
+/** Resolves with undefined if the object was removed since it was listed. */
+async function maybe<T>(promise: Promise<T>): Promise<T | undefined> {
+  try {
+    return await promise;
+  } catch (error) {
+    if (isGone(error)) return undefined;
+    throw error;
+  }
+}
+
+async function containersOf(cri: CriClient, uid: string): Promise<ObservedContainer[]> {
+  const { containers } = await cri.call('ListContainers', { filter: { labelSelector: { [podLabels.uid]: uid } } });
+  const found = await Promise.all(
+    containers.map(async ({ id, podSandboxId }) => {
+      const answer = await maybe(cri.call('ContainerStatus', { containerId: id }));
+      return answer && { ...answer.status, sandboxId: podSandboxId };
+    }),
+  );
+  return found.filter((container) => container !== undefined);
+}
+
+/** Reads all sandboxes and containers of a pod from the runtime. */
+export async function observePod(cri: CriClient, uid: string): Promise<ObservedPod> {
+  const listed = await cri.call('ListPodSandbox', { filter: { labelSelector: { [podLabels.uid]: uid } } });
+  const answers = await Promise.all(
+    listed.items.map(({ id }) => maybe(cri.call('PodSandboxStatus', { podSandboxId: id }))),
+  );
+  const sandboxes = answers.filter((answer) => answer !== undefined);
+  // Runtimes that set the timestamp also list the containers in this answer. Others leave the list empty.
+  const complete = sandboxes.every(({ timestamp }) => (timestamp ?? 0) > 0);
+  const containers = complete
+    ? sandboxes.flatMap(({ status, containersStatuses }) =>
+        (containersStatuses ?? []).map((container) => ({ ...container, sandboxId: status.id })),
+      )
+    : await containersOf(cri, uid);
+  return {
+    sandboxes: sandboxes.map(({ status }) => status).sort((a, b) => b.createdAt - a.createdAt),
+    containers: containers.sort((a, b) => b.metadata.attempt - a.metadata.attempt || b.createdAt - a.createdAt),
+  };
+}

@@ -1,0 +1,41 @@
+import t from 'tap';
+import { containerState } from '../../cri/types.ts';
+import type { ObservedPod } from './observed-pod.ts';
+import { planEnd } from './plan-end.ts';
+import type { PodRecord } from './pod-record.ts';
+import { container, found, lost, observed, pod, record, text } from '../testing/pods.ts';
+
+const { running, exited } = containerState;
+const side = container('side', { restartPolicy: 'Always' });
+const stopped = (...ids: string[]): PodRecord => record({ stoppedSandboxes: new Set(ids) });
+
+void t.test('planEnd stops containers, then sidecars in reverse order, then the sandbox', (t) => {
+  const ending = pod({ initContainers: [side, container('i1'), container('side2', { restartPolicy: 'Always' })] });
+  const all = [found('c', running), found('side', running), found('side2', running)];
+  const steps: [name: string, ObservedPod, string[], finished: boolean, PodRecord?][] = [
+    [
+      'all are told at once, so that their hooks run side by side',
+      observed(all),
+      ['stop c-0', 'stop side2-0 after c-0', 'stop side-0 after c-0,side2-0'],
+      false,
+    ],
+    ['what has ended is not waited for', observed(all.slice(1, 2)), ['stop side-0'], false],
+    ['an init container', observed([found('i1', running), all[1]!]), ['stop i1-0', 'stop side-0'], false],
+    ['the sandbox', observed([found('c', exited), found('side', exited)]), ['stop-sandbox s0'], false],
+    [
+      'a sandbox that died has a network still',
+      observed([found('c', exited)], [lost('s0')]),
+      ['stop-sandbox s0'],
+      false,
+    ],
+    ['the end', observed([found('c', exited)], [lost('s0')]), [], true, stopped('s0')],
+    ['nothing', observed([], []), [], true],
+  ];
+  for (const [name, state, actions, finished, known = record()] of steps) {
+    const next = planEnd({ pod: ending, observed: state, record: known }, 1000, false);
+    t.same([next.actions.map(text), next.finished], [actions, finished], name);
+  }
+  const left = planEnd({ pod: ending, observed: observed([], [lost('s0')]), record: stopped('s0') }, 0, true);
+  t.same(left.actions.map(text), ['remove-sandbox s0']);
+  t.end();
+});

@@ -1,0 +1,59 @@
+import { isSidecar } from '../../../api/pods/restart-policy.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { containerState, sandboxState } from '../../cri/types.ts';
+import { isRunning } from './observed-pod.ts';
+import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
+import type { Action, Plan, StopAction } from './plan.ts';
+import type { PodRecord } from './pod-record.ts';
+
+export interface EndInput {
+  /** undefined if only the runtime knows the pod */
+  readonly pod: Pod | undefined;
+  readonly observed: ObservedPod;
+  readonly record: Pick<PodRecord, 'stoppedSandboxes'>;
+}
+
+/** Orders the ends: sidecars end after the containers, in the reverse order of their start. */
+function stopsOf(pod: Pod | undefined, running: readonly ObservedContainer[], graceMs: number): StopAction[] {
+  const named = (name: string) => running.filter(({ metadata }) => metadata.name === name);
+  const sidecars = (pod?.spec?.initContainers ?? []).filter(isSidecar).reverse();
+  const last = sidecars.flatMap(({ name }) => named(name));
+  const after = (pod?.spec?.containers ?? []).flatMap(({ name }) => named(name)).map(({ id }) => id);
+  const stop = ({ id, metadata: { name } }: ObservedContainer): StopAction => ({
+    type: 'stop-container',
+    id,
+    name,
+    graceMs,
+    why: `Stopping container ${name}`,
+    replaced: false,
+  });
+  const first = running.filter((container) => !last.includes(container)).map(stop);
+  return [
+    ...first,
+    ...last.map((container, i) => ({ ...stop(container), after: [...after, ...last.slice(0, i).map(({ id }) => id)] })),
+  ];
+}
+
+/**
+ * Plans the next steps for a pod that must end: first its containers, then its sandboxes. `remove` also deletes the remains
+ * in the runtime.
+ */
+export function planEnd({ pod, observed, record }: EndInput, graceMs: number, remove: boolean): Plan {
+  const running = observed.containers.filter(isRunning);
+  if (running.length > 0) {
+    return { actions: stopsOf(pod, running, graceMs), wakeAtMs: Infinity, finished: false };
+  }
+  const actions: Action[] = [];
+  for (const { id, state } of observed.containers) {
+    if (state === containerState.created) actions.push({ type: 'remove-container', id });
+  }
+  // a sandbox that ended by itself still has its network
+  const isStopped = (id: string, state: number): boolean =>
+    state === sandboxState.notReady && record.stoppedSandboxes.has(id);
+  for (const { id, state } of observed.sandboxes) {
+    if (!isStopped(id, state)) actions.push({ type: 'stop-sandbox', id });
+    if (remove) actions.push({ type: 'remove-sandbox', id });
+  }
+  const finished = observed.sandboxes.every(({ id, state }) => isStopped(id, state));
+  return { actions, wakeAtMs: Infinity, finished };
+}

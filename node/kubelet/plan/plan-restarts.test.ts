@@ -1,0 +1,187 @@
+import t from 'tap';
+import type { ContainerRestartRule, Pod, PodSpec } from '../../../api/types/core-v1.ts';
+import { containerState } from '../../cri/types.ts';
+import type { ObservedPod } from './observed-pod.ts';
+import { plan } from './plan.ts';
+import type { Plan } from './plan.ts';
+import type { PodRecord } from './pod-record.ts';
+import { podStatus } from '../status/pod-status.ts';
+import { roundAnnotation } from './restart-round.ts';
+import { allWell, container, found, nowMs, observed, pod, record, text } from '../testing/pods.ts';
+
+const { running, exited } = containerState;
+const next = (of: Pod, state: ObservedPod, more: Partial<PodRecord> = {}, probes = allWell): Plan =>
+  plan({ pod: of, observed: state, record: record(more), probes: () => probes, nowMs });
+const statusOf = (of: Pod, state: ObservedPod, more: Partial<PodRecord> = {}, ending = false) =>
+  podStatus({
+    pod: of,
+    observed: state,
+    record: record(more),
+    probes: () => allWell,
+    runtimeName: 'test',
+    hostIps: ['127.0.0.1'],
+    nowMs,
+    ending,
+  });
+const on = (action: string, ...values: number[]): ContainerRestartRule => ({
+  action,
+  exitCodes: { operator: 'In', values },
+});
+const side = container('side', { restartPolicy: 'Always' });
+const failed = (name: string, exitCode: number) => found(name, exited, { exitCode });
+
+const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actions: string[], phase: string][] = [
+  [
+    'a container may restart in a pod that restarts none',
+    { restartPolicy: 'Never', containers: [container('c', { restartPolicy: 'OnFailure' })] },
+    observed([failed('c', 1)]),
+    ['start c/1'],
+    'Running',
+  ],
+  [
+    'a container may stay down in a pod that restarts all',
+    { containers: [container('c', { restartPolicy: 'Never' }), container('d')] },
+    observed([failed('c', 1), found('d', running)]),
+    [],
+    'Running',
+  ],
+  [
+    'a pod is over when none of its containers restarts',
+    { containers: [container('c', { restartPolicy: 'Never' })] },
+    observed([failed('c', 1)]),
+    [],
+    'Failed',
+  ],
+  [
+    'an exit code for which there is a rule',
+    {
+      restartPolicy: 'Never',
+      containers: [container('c', { restartPolicy: 'Never', restartPolicyRules: [on('Restart', 42)] })],
+    },
+    observed([failed('c', 42)]),
+    ['start c/1'],
+    'Running',
+  ],
+  [
+    'an init container may be tried again in a pod that restarts none',
+    { restartPolicy: 'Never', initContainers: [container('i', { restartPolicy: 'OnFailure' })] },
+    observed([failed('i', 1)]),
+    ['start i/1'],
+    'Pending',
+  ],
+  [
+    'an init container may fail a pod that restarts all',
+    { initContainers: [container('i', { restartPolicy: 'Never' })] },
+    observed([failed('i', 1)]),
+    [],
+    'Failed',
+  ],
+  [
+    'sidecars do not keep a pod alive, and it runs until they end',
+    { restartPolicy: 'Never', initContainers: [side] },
+    observed([found('c', exited), found('side', running)]),
+    [],
+    'Running',
+  ],
+  [
+    'nor do they start again when it is over',
+    { restartPolicy: 'Never', initContainers: [side] },
+    observed([found('c', exited), found('side', exited)]),
+    [],
+    'Succeeded',
+  ],
+];
+for (const [name, spec, state, actions, phase] of ends) {
+  void t.test(`restart policies: ${name}`, (t) => {
+    t.same(next(pod(spec), state).actions.map(text), actions);
+    t.equal(statusOf(pod(spec), state).phase, phase);
+    t.end();
+  });
+}
+
+void t.test('an exit code can restart all containers, init containers first', (t) => {
+  const trigger = container('c', { restartPolicy: 'Never', restartPolicyRules: [on('RestartAllContainers', 42)] });
+  const spec = { restartPolicy: 'Never', initContainers: [container('i')], containers: [trigger, container('d')] };
+  const round = (name: string, state: number, more = {}) => {
+    const again = found(name, state, { metadata: { name, attempt: 1 }, ...more });
+    return { ...again, annotations: { ...again.annotations, [roundAnnotation]: '1' } };
+  };
+  const restarting = (state: ObservedPod) =>
+    statusOf(pod(spec), state).conditions?.find(({ type }) => type === 'AllContainersRestarting')?.status;
+  const first = [found('i', exited), failed('c', 42)];
+  const steps: [name: string, ObservedPod, actions: string[], phase: string, restarting: string][] = [
+    ['before', observed([found('i', exited), found('c', running), found('d', running)]), [], 'Running', 'False'],
+    ['what runs still is stopped', observed([...first, found('d', running)]), ['stop d-0'], 'Pending', 'True'],
+    ['then it begins anew', observed([...first, failed('d', 137)]), ['start i/1'], 'Pending', 'True'],
+    [
+      'the others wait for the init container',
+      observed([round('i', running), ...first, failed('d', 137)]),
+      [],
+      'Pending',
+      'False',
+    ],
+    [
+      'and start together',
+      observed([round('i', exited), ...first, failed('d', 137)]),
+      ['start c/1', 'start d/1'],
+      'Running',
+      'False',
+    ],
+    [
+      'the old exit code counts once',
+      observed([round('i', exited), round('c', exited, { exitCode: 1 }), round('d', running), ...first]),
+      [],
+      'Running',
+      'False',
+    ],
+    [
+      'the new one counts again',
+      observed([round('i', exited), round('c', exited, { exitCode: 42 }), round('d', running), ...first]),
+      ['stop d-1'],
+      'Pending',
+      'True',
+    ],
+  ];
+  for (const [name, state, actions, phase, condition] of steps) {
+    t.same(next(pod(spec), state).actions.map(text), actions, name);
+    t.same([statusOf(pod(spec), state).phase, restarting(state)], [phase, condition], name);
+  }
+  t.match(next(pod(spec), observed([...first, found('d', running)])).actions, [{ graceMs: 0, withoutHook: true }]);
+  t.match(next(pod(spec), observed([...first, failed('d', 137)])).actions, [{ round: 1, backsOff: false }]);
+  t.match(statusOf(pod(spec), observed([...first, failed('d', 137)])).containerStatuses, [
+    { state: { waiting: { reason: 'RestartingAllContainers' } }, lastState: { terminated: { exitCode: 42 } } },
+    { state: { waiting: { reason: 'RestartingAllContainers' } }, lastState: { terminated: { exitCode: 137 } } },
+  ]);
+  t.end();
+});
+
+void t.test('the next container starts when the postStart hook of the one before has ended', (t) => {
+  const hooked = container('a', { lifecycle: { postStart: { exec: {} } } });
+  const spec = { containers: [hooked, container('b')] };
+  const startHooks = new Set(['a-0']);
+  t.same(next(pod(spec), observed([])).actions.map(text), ['start a/0']);
+  t.same(next(pod(spec), observed([found('a', running)]), { startHooks }).actions, []);
+  t.same(next(pod(spec), observed([found('a', running)])).actions.map(text), ['start b/0']);
+  const status = statusOf(pod(spec), observed([found('a', running)]), { startHooks });
+  t.match(status.containerStatuses?.[0], { ready: false, state: { waiting: { reason: 'ContainerCreating' } } });
+
+  const sidecar = { initContainers: [{ ...hooked, restartPolicy: 'Always' }, container('i')] };
+  t.same(next(pod(sidecar), observed([found('a', running)]), { startHooks }).actions, []);
+  t.same(next(pod(sidecar), observed([found('a', running)])).actions.map(text), ['start i/0']);
+  t.end();
+});
+
+void t.test('a failed probe may have its own grace period', (t) => {
+  const livenessProbe = { terminationGracePeriodSeconds: 3 };
+  const startupProbe = { terminationGracePeriodSeconds: 60 };
+  const stop = (started: boolean, more = {}, spec = {}) => {
+    const probed = pod({ containers: [container('c', more)], terminationGracePeriodSeconds: 20, ...spec });
+    return next(probed, observed([found('c', running)]), {}, { started, ready: false, live: false }).actions;
+  };
+  const restarted = 'Container c failed liveness probe, will be restarted';
+  t.match(stop(true, { livenessProbe, startupProbe }), [{ graceMs: 3000, why: restarted }]);
+  t.match(stop(false, { livenessProbe, startupProbe }), [{ graceMs: 60_000, why: /startup/ }]);
+  t.match(stop(true, { livenessProbe: {}, startupProbe }), [{ graceMs: 20_000 }]);
+  t.match(stop(true, { livenessProbe }, { restartPolicy: 'Never' }), [{ why: 'Container c failed liveness probe' }]);
+  t.end();
+});

@@ -1,0 +1,108 @@
+import t from 'tap';
+import type { Pod, PodSpec } from '../../../api/types/core-v1.ts';
+import { containerState } from '../../cri/types.ts';
+import type { ObservedPod } from './observed-pod.ts';
+import { plan } from './plan.ts';
+import type { PlanInput } from './plan.ts';
+import { allWell, container, found, lost, nowMs, observed, pod, record, sandbox, text } from '../testing/pods.ts';
+
+const { running, exited } = containerState;
+const side = container('side', { restartPolicy: 'Always' });
+const inputOf = (of: Pod, state: ObservedPod, more = {}): PlanInput => ({
+  pod: of,
+  observed: state,
+  record: record({ stoppedSandboxes: new Set(['s0']), ...more }),
+  probes: () => allWell,
+  nowMs,
+});
+const withoutAddress = { ...sandbox('s0'), network: { ip: '' } };
+
+const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actions: string[], isOver?: boolean][] = [
+  [
+    'what runs in a sandbox that died ends first, sidecars last',
+    { initContainers: [side] },
+    observed([found('c', running), found('side', running)], [lost('s0')]),
+    ['stop c-0', 'stop side-0 after c-0'],
+  ],
+  ['then there is a new one', {}, observed([found('c', exited)], [lost('s0')]), ['sandbox 1']],
+  [
+    'of two that are ready both go',
+    {},
+    observed([found('c', exited, { sandboxId: 's1' })], [sandbox('s1', 1), sandbox('s0')]),
+    ['stop-sandbox s1', 'stop-sandbox s0'],
+  ],
+  ['one without an address goes', {}, observed([found('c', running)], [withoutAddress]), ['stop c-0']],
+  [
+    "a pod on the host's network needs none",
+    { hostNetwork: true },
+    observed([found('c', running)], [withoutAddress]),
+    [],
+  ],
+  [
+    'with Never, the end of its containers is the end of the pod',
+    { restartPolicy: 'Never' },
+    observed([found('c', exited, { exitCode: 137 })], [lost('s0')]),
+    [],
+    true,
+  ],
+  [
+    'a container with a policy of its own goes on',
+    { restartPolicy: 'Never', containers: [container('c'), container('d', { restartPolicy: 'OnFailure' })] },
+    observed([found('c', exited), found('d', exited, { exitCode: 137 })], [lost('s0')]),
+    ['sandbox 1'],
+  ],
+  [
+    'with OnFailure, work that is done is not done again',
+    { restartPolicy: 'OnFailure', containers: [container('c'), container('d')] },
+    observed([found('c', exited), found('d', exited, { exitCode: 137 })], [sandbox('s1', 1), lost('s0')]),
+    ['start d/1'],
+  ],
+  [
+    'init containers run again before it',
+    { initContainers: [container('i'), side] },
+    observed([found('i', exited), found('side', exited), found('c', exited)], [sandbox('s1', 1), lost('s0')]),
+    ['start i/1'],
+  ],
+  [
+    'an init container that was cut short fails a pod with Never',
+    { restartPolicy: 'Never', initContainers: [container('i')] },
+    observed([found('i', exited, { exitCode: 137 })], [lost('s0')]),
+    [],
+    true,
+  ],
+];
+for (const [name, spec, state, actions, isOver = false] of cases) {
+  void t.test(`plan of a pod whose sandbox is lost: ${name}`, (t) => {
+    const next = plan(inputOf(pod(spec), state));
+    t.same([next.actions.map(text), next.isOver ?? false], [actions, isOver]);
+    t.end();
+  });
+}
+
+void t.test('with OnFailure, a container that obeys SIGTERM when its sandbox died runs again', (t) => {
+  const onFailure = pod({ restartPolicy: 'OnFailure' });
+  const next = plan(inputOf(onFailure, observed([found('c', running)], [lost('s0')])));
+  t.match(next.actions, [{ type: 'stop-container', id: 'c-0', replaced: true }]);
+  const ended = observed([found('c', exited)], [lost('s0')]);
+  t.same(plan(inputOf(onFailure, ended, { replaced: new Set(['c-0']) })).actions.map(text), ['sandbox 1']);
+  t.ok(plan(inputOf(onFailure, ended)).isOver, 'one that ended by itself does not');
+  t.end();
+});
+
+void t.test('containers start only when their volumes are ready', (t) => {
+  const mounts = container('c', { volumeMounts: [{ name: 'cert', mountPath: '/cert' }] });
+  const volumes = [
+    { name: 'cert', secret: {} },
+    { name: 'unused', secret: {} },
+  ];
+  const waits = pod({ containers: [mounts], volumes });
+  const next = (state: ObservedPod, more = {}) => plan(inputOf(waits, state, more));
+  const isThere = { volumes: new Map([['cert', '/somewhere']]) };
+  t.same(next(observed([], [])).actions.map(text), ['mount']);
+  t.same(next(observed([], []), isThere).actions.map(text), ['sandbox 0']);
+  t.same(next(observed([found('c', exited)])).actions.map(text), ['mount'], 'a new kubelet finds them first');
+  t.same(next(observed([found('c', running)])).actions, [], 'what runs has them');
+  const mountFailure = { retryAtMs: nowMs + 500, delayMs: 500 };
+  t.match(next(observed([], []), { mountFailure }), { actions: [], wakeAtMs: nowMs + 500 });
+  t.end();
+});

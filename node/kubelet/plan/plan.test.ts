@@ -1,0 +1,132 @@
+import t from 'tap';
+import type { PodSpec } from '../../../api/types/core-v1.ts';
+import { containerState } from '../../cri/types.ts';
+import type { ObservedPod } from './observed-pod.ts';
+import { plan } from './plan.ts';
+import { allWell, container, found, lost, nowMs, observed, pod, record, sandbox, text } from '../testing/pods.ts';
+
+const { created, running, exited } = containerState;
+const side = container('side', { restartPolicy: 'Always' });
+const inits = { initContainers: [container('i1'), container('i2')] };
+const debugged = { ephemeralContainers: [container('debug')] };
+const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actions: string[], more?: object][] = [
+  ['a new pod gets a sandbox', {}, observed([], []), ['sandbox 0']],
+  ['then its containers', { containers: [container('a'), container('b')] }, observed([]), ['start a/0', 'start b/0']],
+  ['what runs stays', {}, observed([found('c', running)]), []],
+  ['init containers go first, one at a time', inits, observed([]), ['start i1/0']],
+  ['an init container that runs is waited for', inits, observed([found('i1', running)]), []],
+  ['the next init container', inits, observed([found('i1', exited)]), ['start i2/0']],
+  ['after the init containers', inits, observed([found('i1', exited), found('i2', exited)]), ['start c/0']],
+  ['a failed init container runs again', inits, observed([found('i1', exited, { exitCode: 1 })]), ['start i1/1']],
+  ['but not with Never', { ...inits, restartPolicy: 'Never' }, observed([found('i1', exited, { exitCode: 1 })]), []],
+  ['init containers that were removed do not run again', inits, observed([found('c', running)]), []],
+  [
+    'a sidecar must have started',
+    { initContainers: [side] },
+    observed([found('side', running)]),
+    [],
+    { started: false },
+  ],
+  ['a sidecar lets the others go on', { initContainers: [side] }, observed([found('side', running)]), ['start c/0']],
+  [
+    'a sidecar that ended runs again',
+    { initContainers: [side] },
+    observed([found('side', exited), found('c', running)]),
+    ['start side/1'],
+  ],
+  ['Always restarts', {}, observed([found('c', exited)]), ['start c/1']],
+  ['OnFailure does not restart what succeeded', { restartPolicy: 'OnFailure' }, observed([found('c', exited)]), []],
+  [
+    'OnFailure restarts what failed',
+    { restartPolicy: 'OnFailure' },
+    observed([found('c', exited, { exitCode: 1 })]),
+    ['start c/1'],
+  ],
+  ['Never does not', { restartPolicy: 'Never' }, observed([found('c', exited, { exitCode: 1 })]), []],
+  ['a start that failed is cleared away', {}, observed([found('c', created)]), ['remove c-0', 'start c/1']],
+  ['a failed liveness probe', {}, observed([found('c', running)]), ['stop c-0'], { live: false }],
+  [
+    'another image',
+    { containers: [container('c', { image: 'app:2' })] },
+    observed([found('c', running)]),
+    ['stop c-0'],
+  ],
+  ['a lost sandbox is taken down', {}, observed([found('c', exited)], [lost('s0')]), ['stop-sandbox s0']],
+  [
+    'containers of a lost sandbox do not count, but their attempts do',
+    inits,
+    observed([found('i1', exited)], [sandbox('s1', 1), lost('s0')]),
+    ['start i1/1'],
+  ],
+  [
+    'only the last two of a container are kept',
+    {},
+    observed([
+      found('c', running, { metadata: { name: 'c', attempt: 3 } }),
+      found('c', exited, { metadata: { name: 'c', attempt: 2 } }),
+      found('c', exited, { metadata: { name: 'c', attempt: 1 } }),
+    ]),
+    ['remove c-1'],
+  ],
+  ['an ephemeral container starts beside what runs', debugged, observed([found('c', running)]), ['start debug/0']],
+  [
+    'and before the init containers are done',
+    { ...inits, ...debugged },
+    observed([found('i1', running)]),
+    ['start debug/0'],
+  ],
+  ['it never runs again', debugged, observed([found('c', running), found('debug', exited, { exitCode: 1 })]), []],
+  [
+    'not even in a new sandbox',
+    debugged,
+    observed([found('c', running, { sandboxId: 's1' }), found('debug', exited)], [sandbox('s1', 1)]),
+    [],
+  ],
+  [
+    'unless it never ran',
+    debugged,
+    observed([found('c', running), found('debug', created)]),
+    ['remove debug-0', 'start debug/1'],
+  ],
+  [
+    'an empty old sandbox is removed',
+    {},
+    observed([found('c', running, { sandboxId: 's1' })], [sandbox('s1', 1), lost('s0')]),
+    ['remove-sandbox s0'],
+  ],
+];
+for (const [name, spec, state, actions, probes] of cases) {
+  void t.test(`plan: ${name}`, (t) => {
+    const results = { ...allWell, ...probes };
+    const next = plan({ pod: pod(spec), observed: state, record: record(), probes: () => results, nowMs });
+    t.same(next.actions.map(text), actions);
+    t.end();
+  });
+}
+
+void t.test('a container that was stopped for its new definition is replaced, even with Never', (t) => {
+  const containers = [container('c'), container('d', { image: 'app:2' })];
+  const input = { pod: pod({ restartPolicy: 'Never', containers }), probes: () => allWell, nowMs };
+  const stopping = plan({ ...input, observed: observed([found('c', exited), found('d', running)]), record: record() });
+  t.match(stopping.actions, [{ type: 'stop-container', id: 'd-0', replaced: true }]);
+  const stopped = observed([found('c', exited), found('d', exited)]);
+  t.same(plan({ ...input, observed: stopped, record: record() }).actions, [], 'it ended by itself');
+  const replacing = plan({ ...input, observed: stopped, record: record({ replaced: new Set(['d-0']) }) });
+  t.same(replacing.actions.map(text), ['start d/1']);
+  t.end();
+});
+
+void t.test('plan waits for the end of a back-off', (t) => {
+  const restarts = new Map([['c', { delayMs: 20_000, updatedMs: nowMs - 5000, maxMs: 300_000 }]]);
+  const input = {
+    pod: pod(),
+    observed: observed([found('c', exited)]),
+    record: record({ restarts }),
+    probes: () => allWell,
+  };
+  t.match(plan({ ...input, nowMs }), { actions: [], wakeAtMs: nowMs + 19_000 });
+  t.match(plan({ ...input, nowMs: nowMs + 19_000 }), { actions: [{ type: 'start-container' }] });
+  const waiting = new Map([['c', { reason: 'ErrImagePull', message: '', retryAtMs: nowMs + 7 }]]);
+  t.match(plan({ ...input, observed: observed([]), record: record({ waiting }), nowMs }), { wakeAtMs: nowMs + 7 });
+  t.end();
+});

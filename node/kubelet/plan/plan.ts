@@ -1,0 +1,346 @@
+import { isSidecar, restartPolicyOf, restartsOnExit } from '../../../api/pods/restart-policy.ts';
+import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
+import { containerState, sandboxState } from '../../cri/types.ts';
+import { isExited, isRunning, newestOf, specHashAnnotation, usableSandbox } from './observed-pod.ts';
+import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
+import { mountedVolumes } from './mounted-volumes.ts';
+import { planEnd } from './plan-end.ts';
+import type { PodRecord, ProbeResults } from './pod-record.ts';
+import { resizeOf } from './resize.ts';
+import { backoffLeftMs } from './restart-backoff.ts';
+import { currentRound, newestOfRound, roundOf } from './restart-round.ts';
+import { specHash } from './spec-hash.ts';
+
+export interface StopAction {
+  readonly type: 'stop-container';
+  readonly id: string;
+  readonly name: string;
+  readonly graceMs: number;
+  readonly why: string;
+  /** true if a new container replaces it, regardless of the restart policy */
+  readonly replaced: boolean;
+  /** the ids of containers that must end first, within the grace period */
+  readonly after?: readonly string[];
+  /** true if its preStop hook is not called */
+  readonly withoutHook?: boolean;
+}
+
+export type Action =
+  | { readonly type: 'mount-volumes' }
+  /** removes all sandboxes of a pod that was simulated, and forgets its failures */
+  | { readonly type: 'start-anew' }
+  | { readonly type: 'create-sandbox'; readonly attempt: number }
+  | {
+      readonly type: 'start-container';
+      /** all kinds of containers; only ephemeral ones have a target */
+      readonly container: EphemeralContainer;
+      readonly attempt: number;
+      readonly sandboxId: string;
+      readonly round: number;
+      /** true if it has exited before, so that each delay is longer */
+      readonly backsOff: boolean;
+    }
+  | StopAction
+  | { readonly type: 'resize-container'; readonly id: string; readonly container: Container }
+  | { readonly type: 'remove-container'; readonly id: string }
+  | { readonly type: 'stop-sandbox'; readonly id: string }
+  | { readonly type: 'remove-sandbox'; readonly id: string };
+
+export interface Plan {
+  readonly actions: readonly Action[];
+  /** when to plan again without a change; Infinity for never */
+  readonly wakeAtMs: number;
+  /** true if the pod must end and has no running process */
+  readonly finished: boolean;
+  /** true if no container will run again, so that the pod must end with its sidecars */
+  readonly isOver?: boolean;
+}
+
+export interface PlanInput {
+  readonly pod: Pod;
+  readonly observed: ObservedPod;
+  readonly record: Pick<
+    PodRecord,
+    | 'waiting'
+    | 'restarts'
+    | 'sandboxFailedMs'
+    | 'startsAnew'
+    | 'stoppedSandboxes'
+    | 'hookFailures'
+    | 'startHooks'
+    | 'replaced'
+    | 'resources'
+    | 'podResources'
+    | 'resizePending'
+    | 'volumes'
+    | 'mountFailure'
+  >;
+  readonly probes: (containerId: string) => ProbeResults;
+  readonly nowMs: number;
+}
+
+const sandboxRetryMs = 1000;
+export const finishedMsOf = (container: ObservedContainer): number =>
+  (container.finishedAt || container.createdAt) / 1e6;
+export const graceMsOf = (pod: Pod): number =>
+  (pod.metadata?.deletionGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30) * 1000;
+
+/** Returns true if an exited container must run again. */
+export function restartsAfter(
+  { pod, record }: Pick<PlanInput, 'pod'> & { readonly record: Pick<PodRecord, 'replaced'> },
+  container: Container,
+  { id, exitCode }: Pick<ObservedContainer, 'id' | 'exitCode'>,
+): boolean {
+  if (record.replaced.has(id)) return true;
+  const isInit = pod.spec?.initContainers?.includes(container) ?? false;
+  if (isInit && !isSidecar(container) && exitCode === 0) return false;
+  return restartsOnExit(container, pod.spec, exitCode);
+}
+
+interface Fault {
+  readonly why: string;
+  readonly graceMs: number;
+}
+
+class Planner {
+  readonly actions: Action[] = [];
+  wakeAtMs = Infinity;
+  readonly #input: PlanInput;
+  readonly #sandboxId: string;
+  readonly #round: number;
+  /** true while a postStart hook runs, for which the next containers wait */
+  #waitsForHook = false;
+
+  constructor(input: PlanInput, sandboxId: string, round: number) {
+    this.#input = input;
+    this.#sandboxId = sandboxId;
+    this.#round = round;
+  }
+
+  here(container: Container): ObservedContainer | undefined {
+    return newestOfRound(this.#input.observed, this.#round, container.name, this.#sandboxId);
+  }
+
+  /** Starts a container, unless it must wait after a failure or a crash, or for the hook of another one. */
+  start(container: Container, after?: ObservedContainer): void {
+    const { observed, record, nowMs } = this.#input;
+    if (this.#waitsForHook) return;
+    const retryAtMs = record.waiting.get(container.name)?.retryAtMs ?? 0;
+    const leftMs = after ? backoffLeftMs(record.restarts.get(container.name), finishedMsOf(after), nowMs) : 0;
+    const atMs = Math.max(retryAtMs, nowMs + leftMs);
+    if (atMs > nowMs) {
+      this.wakeAtMs = Math.min(this.wakeAtMs, atMs);
+      return;
+    }
+    const newest = newestOf(observed, container.name);
+    this.actions.push({
+      type: 'start-container',
+      container,
+      attempt: newest ? newest.metadata.attempt + 1 : 0,
+      sandboxId: this.#sandboxId,
+      round: this.#round,
+      backsOff: after !== undefined,
+    });
+    this.#waitsForHook = container.lifecycle?.postStart !== undefined;
+  }
+
+  /** Starts an ephemeral container if it has never run, in this or an earlier sandbox. */
+  startOnce(container: Container): void {
+    const newest = newestOf(this.#input.observed, container.name);
+    if (newest === undefined) this.start(container);
+    else if (newest.state === containerState.created) this.#startAnew(container, newest);
+  }
+
+  /** Replaces a container that was created but not started, because the start failed or was interrupted. */
+  #startAnew(container: Container, { id }: ObservedContainer): void {
+    this.actions.push({ type: 'remove-container', id });
+    this.start(container);
+  }
+
+  isChanged(container: Container, running: ObservedContainer): boolean {
+    const hash = running.annotations[specHashAnnotation];
+    return hash !== undefined && hash !== specHash(container);
+  }
+
+  /** Returns the reason why a running container must stop, and its grace period; undefined if it can stay. */
+  fault(container: Container, running: ObservedContainer): Fault | undefined {
+    const { pod, record, probes } = this.#input;
+    const graceMs = graceMsOf(pod);
+    const isInit = pod.spec?.initContainers?.includes(container) ?? false;
+    const what = `${isInit ? 'Init container' : 'Container'} ${container.name}`;
+    if (this.isChanged(container, running)) return { why: `${what} definition changed, will be restarted`, graceMs };
+    if (record.hookFailures.has(running.id)) return { why: 'FailedPostStartHook', graceMs };
+    const { live, started } = probes(running.id);
+    if (live) return undefined;
+    const probe = started ? container.livenessProbe : container.startupProbe;
+    const restarts = restartPolicyOf(container, pod.spec) !== 'Never';
+    return {
+      why: `${what} failed ${started ? 'liveness' : 'startup'} probe${restarts ? ', will be restarted' : ''}`,
+      graceMs: probe?.terminationGracePeriodSeconds ? probe.terminationGracePeriodSeconds * 1000 : graceMs,
+    };
+  }
+
+  /** Starts or replaces a container if necessary. Returns true if it runs correctly. With `anywhere`, its end in an earlier sandbox counts. */
+  keepRunning(container: Container, anywhere = false): boolean {
+    const { observed } = this.#input;
+    const found = anywhere ? newestOfRound(observed, this.#round, container.name) : this.here(container);
+    if (found === undefined) this.start(container);
+    else if (found.state === containerState.created) this.#startAnew(container, found);
+    else if (isExited(found)) {
+      if (restartsAfter(this.#input, container, found)) this.start(container, found);
+    } else return this.#keep(container, found);
+    return false;
+  }
+
+  #keep(container: Container, found: ObservedContainer): boolean {
+    const { record, pod } = this.#input;
+    const resize = record.resizePending ? undefined : resizeOf(this.#input, container, found);
+    const fault =
+      this.fault(container, found) ??
+      (resize === 'restart'
+        ? { why: `Container ${container.name} resize requires restart`, graceMs: graceMsOf(pod) }
+        : undefined);
+    if (fault === undefined) {
+      if (resize === 'update') this.actions.push({ type: 'resize-container', id: found.id, container });
+      const isStarting = record.startHooks.has(found.id);
+      this.#waitsForHook ||= isStarting;
+      return !isStarting;
+    }
+    this.actions.push({
+      type: 'stop-container',
+      id: found.id,
+      name: container.name,
+      ...fault,
+      // A container that obeys SIGTERM with exit code 0 has failed all the same.
+      replaced:
+        this.isChanged(container, found) ||
+        resize === 'restart' ||
+        restartPolicyOf(container, pod.spec) === 'OnFailure',
+    });
+    return false;
+  }
+}
+
+/** Plans the init containers. Returns true when they are done, so that the containers may run. */
+function runInitContainers(planner: Planner, input: PlanInput, containersStarted: boolean): boolean {
+  for (const container of input.pod.spec?.initContainers ?? []) {
+    if (isSidecar(container)) {
+      const runs = planner.keepRunning(container);
+      const found = planner.here(container);
+      const isUp = runs && found !== undefined && input.probes(found.id).started;
+      if (!isUp && !containersStarted) return false;
+      continue;
+    }
+    if (containersStarted) continue; // the init container itself may have been removed
+    const found = planner.here(container);
+    if (found && isExited(found) && found.exitCode === 0) continue;
+    planner.keepRunning(container);
+    return false;
+  }
+  return true;
+}
+
+/** Removes old containers and sandboxes, except the two newest containers of each name, which the status shows. */
+function outdated(observed: ObservedPod): Action[] {
+  const seen = new Map<string, number>();
+  const actions: Action[] = [];
+  for (const container of observed.containers) {
+    const { name } = container.metadata;
+    const count = (seen.get(name) ?? 0) + 1;
+    seen.set(name, count);
+    if (count > 2 && isExited(container)) actions.push({ type: 'remove-container', id: container.id });
+  }
+  const inUse = new Set(observed.containers.map(({ sandboxId }) => sandboxId));
+  for (const { id, state } of observed.sandboxes.slice(1)) {
+    if (state === sandboxState.notReady && !inUse.has(id)) actions.push({ type: 'remove-sandbox', id });
+  }
+  return actions;
+}
+
+/** Returns true if all containers have ended for good, or if an init container has failed for good. */
+function isOver(input: PlanInput, round: number): boolean {
+  const { pod, observed } = input;
+  const endedOf = (container: Container): ObservedContainer | undefined => {
+    const found = newestOfRound(observed, round, container.name);
+    return found && isExited(found) && !restartsAfter(input, container, found) ? found : undefined;
+  };
+  const hasFailed = pod.spec?.initContainers?.some((container) => (endedOf(container)?.exitCode ?? 0) !== 0);
+  return hasFailed === true || (pod.spec?.containers ?? []).every((container) => endedOf(container) !== undefined);
+}
+
+const over: Plan = { actions: [], wakeAtMs: Infinity, finished: false, isOver: true };
+
+/** Plans a new sandbox. The whole pod must end before. */
+function planSandbox(input: PlanInput, round: number): Plan {
+  const { pod, observed, record, nowMs } = input;
+  const left = planEnd(input, graceMsOf(pod), false);
+  if (!left.finished) {
+    // A container that obeys SIGTERM with exit code 0 has not done its work.
+    const isCutShort = (name: string): boolean => {
+      const container = pod.spec?.containers.find((each) => each.name === name);
+      return container !== undefined && restartPolicyOf(container, pod.spec) === 'OnFailure';
+    };
+    const actions = left.actions.map((action) =>
+      action.type === 'stop-container' ? { ...action, replaced: isCutShort(action.name) } : action,
+    );
+    return { ...left, actions };
+  }
+  if (isOver(input, round)) return over;
+  const retryAtMs = record.sandboxFailedMs === undefined ? 0 : record.sandboxFailedMs + sandboxRetryMs;
+  if (retryAtMs > nowMs) return { actions: [], wakeAtMs: retryAtMs, finished: false };
+  const attempt = Math.max(-1, ...observed.sandboxes.map(({ metadata }) => metadata.attempt)) + 1;
+  return { actions: [{ type: 'create-sandbox', attempt }], wakeAtMs: Infinity, finished: false };
+}
+
+/** Stops containers that still run although another one's exit restarts all of them. They get no grace period. */
+function stopsOfOldRounds({ pod, observed }: PlanInput, round: number): Action[] {
+  const isEphemeral = (name: string) => pod.spec?.ephemeralContainers?.some((each) => each.name === name) ?? false;
+  return observed.containers
+    .filter((found) => isRunning(found) && roundOf(found) < round && !isEphemeral(found.metadata.name))
+    .map(({ id, metadata: { name } }) => ({
+      type: 'stop-container',
+      id,
+      name,
+      graceMs: 0,
+      why: `Stopping container ${name}, as all containers are restarted`,
+      replaced: false,
+      withoutHook: true,
+    }));
+}
+
+function planContainers(input: PlanInput, sandboxId: string, round: number): Plan {
+  const { pod, observed } = input;
+  const stops = stopsOfOldRounds(input, round);
+  if (stops.length > 0) return { actions: stops, wakeAtMs: Infinity, finished: false };
+  if (isOver(input, round)) return over;
+  const planner = new Planner(input, sandboxId, round);
+  // Ephemeral containers start first, because users may need them to debug an init container.
+  for (const container of pod.spec?.ephemeralContainers ?? []) planner.startOnce(container);
+  const containers = pod.spec?.containers ?? [];
+  const containersStarted = containers.some((container) => planner.here(container) !== undefined);
+  if (runInitContainers(planner, input, containersStarted)) {
+    for (const container of containers) planner.keepRunning(container, true);
+  }
+  return { actions: [...planner.actions, ...outdated(observed)], wakeAtMs: planner.wakeAtMs, finished: false };
+}
+
+/** Mounts the pod's volumes before anything starts. */
+function mountFirst({ pod, record, nowMs }: PlanInput, next: Plan): Plan {
+  const needsVolumes = ({ type }: Action): boolean => type === 'create-sandbox' || type === 'start-container';
+  if (!next.actions.some(needsVolumes)) return next;
+  if (mountedVolumes(pod).every(({ name }) => record.volumes.has(name))) return next;
+  const others = next.actions.filter((action) => !needsVolumes(action));
+  const retryAtMs = record.mountFailure?.retryAtMs ?? 0;
+  if (retryAtMs > nowMs) return { ...next, actions: others, wakeAtMs: Math.min(next.wakeAtMs, retryAtMs) };
+  return { ...next, actions: [...others, { type: 'mount-volumes' }] };
+}
+
+/** Plans the next steps for a pod that must run. */
+export function plan(input: PlanInput): Plan {
+  const { pod, observed, record } = input;
+  if (record.startsAnew) return { actions: [{ type: 'start-anew' }], wakeAtMs: Infinity, finished: false };
+  const round = currentRound(pod, observed);
+  const sandbox = usableSandbox(pod, observed);
+  const next = sandbox ? planContainers(input, sandbox.id, round) : planSandbox(input, round);
+  return mountFirst(input, next);
+}

@@ -1,0 +1,128 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Pod, ResourceRequirements } from '../../../api/types/core-v1.ts';
+import { containersOf } from './mounted-volumes.ts';
+import type { ResizePending } from './resize.ts';
+import type { BackoffEntry } from './restart-backoff.ts';
+
+export interface Waiting {
+  /** a reason such as `ErrImagePull` */
+  readonly reason: string;
+  readonly message: string;
+  /** when to try the failed step again */
+  readonly retryAtMs: number;
+  /** true if the image was absent at the last check */
+  readonly lacksImage?: boolean;
+}
+
+/** An outcome that no container shows, for example a refused admission. */
+export interface Failure {
+  readonly reason: string;
+  readonly message: string;
+  /** set if the node ended the pod. Its containers get this grace period, and its conditions show it */
+  readonly disruption?: { readonly graceMs: number };
+}
+
+export interface ProbeResults {
+  readonly started: boolean;
+  readonly ready: boolean;
+  readonly live: boolean;
+}
+
+/** The kubelet's own memory of a pod, besides the API server's and the runtime's. It is lost at a restart. */
+export interface PodRecord {
+  readonly uid: string;
+  /** the last state of the API server; undefined for a pod that only the runtime knows */
+  pod: Pod | undefined;
+  /** the uid of the API's pod with its status: its own, or that of a static pod's mirror, or '' */
+  reportedAs: string;
+  /** true if the API server no longer has the pod */
+  deleted: boolean;
+  /** the pod if it came back with its old uid, which a snapshot can do. It begins anew after this record's end */
+  returned: Pod | undefined;
+  /** aborts when the pod is deleted, so that nothing of it starts any more */
+  readonly deletion: AbortController;
+  /** true if a user has changed the pod since its volumes were refreshed */
+  isEdited: boolean;
+  admitted: boolean;
+  failure: Failure | undefined;
+  startTime: string | undefined;
+  /** the waiting containers by name */
+  readonly waiting: Map<string, Waiting>;
+  readonly restarts: Map<string, BackoffEntry>;
+  readonly pulls: Map<string, BackoffEntry>;
+  /** the ends of the grace periods of stopping containers, by id. Infinity means that the stop failed and must be repeated */
+  readonly stopping: Map<string, number>;
+  /** the failures of running containers by id, such as that of a postStart hook */
+  readonly hookFailures: Map<string, string>;
+  /** the ids of containers whose postStart hook still runs */
+  readonly startHooks: Set<string>;
+  /** the ids of containers that were stopped because their definition changed */
+  readonly replaced: Set<string>;
+  /** the current resources of containers by id */
+  readonly resources: Map<string, ResourceRequirements>;
+  /** the resources of the whole pod with which each container runs, by id */
+  readonly podResources: Map<string, ResourceRequirements>;
+  /** why its containers do not get the requested resources now */
+  resizePending: ResizePending | undefined;
+  /** the paths on this host of the mounted volumes, by name */
+  volumes: ReadonlyMap<string, string>;
+  /** the groups that its persistent volumes give to its containers */
+  readonly volumeGroups: Set<number>;
+  /** set if a volume could not be mounted. Each delay is longer than the last */
+  mountFailure: { readonly retryAtMs: number; readonly delayMs: number } | undefined;
+  sandboxFailedMs: number | undefined;
+  /** the missing images because of which the pod is simulated */
+  simulatedBecause: string | undefined;
+  /** true if its images have arrived, so that it must restart with real containers */
+  startsAnew: boolean;
+  /** the ids of sandboxes whose network the runtime has removed */
+  readonly stoppedSandboxes: Set<string>;
+  /** the end of the grace period of a pod that must end */
+  endsAtMs: number | undefined;
+  /** true if it has ended for good */
+  finished: boolean;
+}
+
+export const newRecord = (uid: string): PodRecord => ({
+  uid,
+  pod: undefined,
+  reportedAs: uid,
+  deleted: false,
+  returned: undefined,
+  deletion: new AbortController(),
+  isEdited: false,
+  admitted: false,
+  failure: undefined,
+  startTime: undefined,
+  waiting: new Map(),
+  restarts: new Map(),
+  pulls: new Map(),
+  stopping: new Map(),
+  hookFailures: new Map(),
+  startHooks: new Set(),
+  replaced: new Set(),
+  resources: new Map(),
+  podResources: new Map(),
+  resizePending: undefined,
+  volumes: new Map(),
+  volumeGroups: new Set(),
+  mountFailure: undefined,
+  sandboxFailedMs: undefined,
+  simulatedBecause: undefined,
+  startsAnew: false,
+  stoppedSandboxes: new Set(),
+  endsAtMs: undefined,
+  finished: false,
+});
+
+/** Compares a pod with its last version. A container with another image need not wait for the back-off of the old one. */
+export function noteEdits(record: PodRecord, pod: Pod): void {
+  if (record.pod === undefined) return;
+  const edits = ({ metadata }: Pod) => [metadata?.labels, metadata?.annotations, metadata?.generation];
+  record.isEdited ||= !isDeepStrictEqual(edits(record.pod), edits(pod));
+  const before = containersOf(record.pod);
+  for (const { name, image } of containersOf(pod)) {
+    if (before.some((each) => each.name === name && each.image === image)) continue;
+    for (const known of [record.waiting, record.pulls, record.restarts]) known.delete(name);
+  }
+}

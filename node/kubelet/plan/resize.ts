@@ -1,0 +1,163 @@
+/** Changes the resources of running containers: https://kep.k8s.io/1287 */
+import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
+import type { Amounts } from '../../../api/pods/pod-resources.ts';
+import { isSidecar } from '../../../api/pods/restart-policy.ts';
+import type { Container, Pod, PodCondition, ResourceRequirements } from '../../../api/types/core-v1.ts';
+import type { CriClient } from '../../cri/client.ts';
+import { isRunning, newestOf } from './observed-pod.ts';
+import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
+import type { PodRecord } from './pod-record.ts';
+
+const resizable = ['cpu', 'memory'] as const;
+type Resizable = (typeof resizable)[number];
+
+/** Why a resize waits: it never fits this node, there is no room now, or a container uses more memory than its new limit. */
+export interface ResizePending {
+  readonly reason: 'Deferred' | 'Infeasible' | 'Error';
+  readonly message: string;
+}
+
+interface ResizeInput {
+  readonly pod: Pod;
+  readonly record: Pick<PodRecord, 'resources' | 'podResources'>;
+}
+
+/** A container's current resources: remembered since its start, or read from the status after a kubelet's restart. */
+export function resourcesNow(
+  { pod, record }: ResizeInput,
+  container: Container,
+  { id }: Pick<ObservedContainer, 'id'>,
+): ResourceRequirements {
+  const known = record.resources.get(id);
+  if (known !== undefined) return known;
+  const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
+  return statuses.find(({ containerID }) => containerID?.endsWith(id))?.resources ?? container.resources ?? {};
+}
+
+/** The resources of the whole pod with which a container runs. Undefined if the pod names none. */
+export function podResourcesNow(
+  { pod, record }: ResizeInput,
+  found: Pick<ObservedContainer, 'id'> | undefined,
+): ResourceRequirements | undefined {
+  const wanted = pod.spec?.resources;
+  return wanted && found ? (record.podResources.get(found.id) ?? pod.status?.resources ?? wanted) : wanted;
+}
+
+export function noteResources(
+  record: ResizeInput['record'],
+  id: string,
+  { spec }: Pod,
+  { resources = {} }: Container,
+): void {
+  record.resources.set(id, resources);
+  record.podResources.set(id, spec?.resources ?? {});
+}
+
+const isSame = (name: Resizable, a: ResourceRequirements, b: ResourceRequirements): boolean =>
+  (['requests', 'limits'] as const).every(
+    (kind) => amountOf(name, a[kind]?.[name] ?? '0') === amountOf(name, b[kind]?.[name] ?? '0'),
+  );
+
+/** A container without a limit has that of its pod. */
+const within = (ofPod: ResourceRequirements = {}, own: ResourceRequirements = {}): ResourceRequirements => ({
+  ...own,
+  limits: { ...ofPod.limits, ...own.limits },
+});
+
+/** Returns how to give a running container its pod's current resources. Undefined if it has them. */
+export function resizeOf(
+  input: ResizeInput,
+  container: Container,
+  found: Pick<ObservedContainer, 'id'>,
+): 'update' | 'restart' | undefined {
+  const ofPod = podResourcesNow(input, found) ?? {};
+  const now = within(ofPod, resourcesNow(input, container, found));
+  const changed = resizable.filter(
+    (name) => !isSame(name, now, within(input.pod.spec?.resources, container.resources)),
+  );
+  const isPodSame = resizable.every((name) => isSame(name, ofPod, input.pod.spec?.resources ?? {}));
+  if (changed.length === 0 && isPodSame) return undefined;
+  const restarts = container.resizePolicy?.some(
+    ({ resourceName, restartPolicy }) =>
+      restartPolicy === 'RestartContainer' && changed.some((name) => name === resourceName),
+  );
+  return restarts ? 'restart' : 'update';
+}
+
+/** Returns true if the pod asks for other resources than a container has, or had at its end. */
+export function asksForResize(input: ResizeInput, observed: ObservedPod): boolean {
+  const { containers = [], initContainers = [] } = input.pod.spec ?? {};
+  return [...containers, ...initContainers].some((container) => {
+    const found = newestOf(observed, container.name);
+    if (found === undefined) return false;
+    const isDone = initContainers.includes(container) && !isSidecar(container) && !isRunning(found);
+    return !isDone && resizeOf(input, container, found) !== undefined;
+  });
+}
+
+/** Returns the pod with the resources that it holds. While a resize waits, those of its status count for restarts and for other pods. */
+export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
+  const { spec, status = {} } = pod;
+  if (pending === undefined || spec === undefined) return pod;
+  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
+  const held = (container: Container): Container => ({
+    ...container,
+    resources: statuses.find(({ name }) => name === container.name)?.resources ?? container.resources,
+  });
+  const [containers, initContainers] = [spec.containers.map(held), spec.initContainers?.map(held)];
+  return { ...pod, spec: { ...spec, containers, initContainers, resources: status.resources ?? spec.resources } };
+}
+
+/** Returns why a growing pod must wait. Undefined if there is room. */
+export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amounts): ResizePending | undefined {
+  const wanted = podRequests(pod);
+  for (const name of resizable) {
+    const [requested, capacity] = [wanted[name] ?? 0, allocatable[name] ?? 0];
+    if (requested > capacity) {
+      const message = `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`;
+      return { reason: 'Infeasible', message };
+    }
+    const used = others.reduce((sum, other) => sum + (podRequests(other)[name] ?? 0), 0);
+    if (requested + used > capacity) {
+      const amounts = `requested: ${requested}, used: ${used}, capacity: ${capacity}`;
+      return { reason: 'Deferred', message: `Node didn't have enough resource: ${name}, ${amounts}` };
+    }
+  }
+  return undefined;
+}
+
+/** Returns why a memory limit cannot shrink yet. The kernel would kill the container, or refuse. */
+export async function memoryInUse(
+  input: ResizeInput,
+  observed: ObservedPod,
+  cri: CriClient,
+): Promise<ResizePending | undefined> {
+  for (const container of [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers ?? [])]) {
+    const found = newestOf(observed, container.name);
+    if (found === undefined || !isRunning(found) || resizeOf(input, container, found) !== 'update') continue;
+    const [limit = 0, before = 0] = [
+      within(input.pod.spec?.resources, container.resources),
+      within(podResourcesNow(input, found), resourcesNow(input, container, found)),
+    ].map(({ limits }) => amountOf('memory', limits?.['memory'] ?? '0') || Infinity);
+    if (limit >= before) continue;
+    const used =
+      (await cri.call('ContainerStats', { containerId: found.id })).stats.memory?.workingSetBytes?.value ?? 0;
+    if (used < limit) continue;
+    const message = `cannot decrease memory limits: attempting to set container "${container.name}" memory limit (${limit}) below current usage`;
+    return { reason: 'Error', message };
+  }
+  return undefined;
+}
+
+export const resizeConditions: ReadonlySet<string> = new Set(['PodResizePending', 'PodResizeInProgress']);
+
+/** Returns the condition of a pod while a resize waits or is in progress. */
+export function resizeCondition(
+  pending: ResizePending | undefined,
+  isResizing: boolean,
+): Pick<PodCondition, 'type' | 'status' | 'reason' | 'message'> | undefined {
+  if (!isResizing && pending === undefined) return undefined;
+  if (pending === undefined || pending.reason === 'Error')
+    return { type: 'PodResizeInProgress', status: 'True', ...pending };
+  return { type: 'PodResizePending', status: 'True', ...pending };
+}

@@ -1,0 +1,41 @@
+import { mayRestartAllContainers, restartsAllContainers } from '../../../api/pods/restart-policy.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { containerState } from '../../cri/types.ts';
+import { newestOf } from './observed-pod.ts';
+import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
+
+/**
+ * A container that exits may restart all containers of its pod in place: https://kep.k8s.io/5532
+ * Each container carries how many such restarts came before it, so that a restarted kubelet continues where the last one stopped.
+ *
+ *     setup/0 round 0, exited with 0 · c/0 round 0, exited with 42, for which a rule restarts all · d/0 round 0, running
+ *     → this is round 1: d/0 is killed, then setup/1, c/1 and d/1 start
+ */
+export const roundAnnotation = 'kuorum.dev/restart-round';
+
+export const roundOf = ({ annotations }: Pick<ObservedContainer, 'annotations'>): number =>
+  Number(annotations[roundAnnotation] ?? 0);
+
+/** Returns the current round. Ephemeral containers do not count. */
+export function currentRound({ spec }: Pod, observed: ObservedPod): number {
+  if (!mayRestartAllContainers(spec)) return 0;
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  const rounds = observed.containers.map((found) => {
+    const container = containers.find(({ name }) => name === found.metadata.name);
+    if (container === undefined) return 0;
+    const endsRound = found.state === containerState.exited && restartsAllContainers(container, found.exitCode);
+    return roundOf(found) + (endsRound ? 1 : 0);
+  });
+  return Math.max(0, ...rounds);
+}
+
+/** Returns the newest container of that name, unless all containers have restarted since. */
+export function newestOfRound(
+  observed: ObservedPod,
+  round: number,
+  name: string,
+  sandboxId?: string,
+): ObservedContainer | undefined {
+  const found = newestOf(observed, name, sandboxId);
+  return found && roundOf(found) === round ? found : undefined;
+}

@@ -1,0 +1,73 @@
+import { hostPortsOf, portsClash } from '../../../api/pods/host-ports.ts';
+import { nodeSuitsPod } from '../../../api/pods/node-selection.ts';
+import { podRequests } from '../../../api/pods/pod-resources.ts';
+import type { Amounts } from '../../../api/pods/pod-resources.ts';
+import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
+import { qosClassOf } from '../../../api/pods/qos-class.ts';
+import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import { isCritical } from '../eviction/rank-pods.ts';
+import type { Failure } from '../plan/pod-record.ts';
+
+/** Returns the reason why a node refuses a pod, regardless of the other pods there. */
+export function nodeFailure(pod: Pod, node: Node): Failure | undefined {
+  if (!nodeSuitsPod(node, pod)) {
+    return { reason: 'NodeAffinity', message: 'Pod was rejected: Predicate NodeAffinity failed' };
+  }
+  if (pod.spec?.os !== undefined && pod.spec.os.name !== (node.metadata?.labels?.['kubernetes.io/os'] ?? 'linux')) {
+    return {
+      reason: 'PodOSNotSupported',
+      message: "Pod was rejected: Failed to admit pod as the OS field doesn't match node OS",
+    };
+  }
+  if (untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoExecute'])) {
+    return { reason: 'TaintToleration', message: 'Pod was rejected: Predicate TaintToleration failed' };
+  }
+  return undefined;
+}
+
+const memoryPressure = 'MemoryPressure';
+
+/** A node that is short of a resource accepts only critical pods and those that do not use more of it. */
+export function pressureFailure(pod: Pod, pressures: ReadonlySet<string>): Failure | undefined {
+  if (pressures.size === 0 || isCritical(pod)) return undefined;
+  if (pressures.size === 1 && pressures.has(memoryPressure)) {
+    const taint = { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' };
+    const tolerates = untoleratedTaint([taint], pod.spec?.tolerations, [taint.effect]) === undefined;
+    if (qosClassOf(pod) !== 'BestEffort' || tolerates) return undefined;
+  }
+  return { reason: 'Evicted', message: `The node had condition: [${[...pressures].join(' ')}]. ` };
+}
+
+/**
+ * Checks that a pod can run on this node beside its other pods, because the scheduler may have had old data, or a user has set the node's name.
+ * Returns the reason in Kubernetes' words if it cannot.
+ */
+export function admissionFailure(
+  pod: Pod,
+  others: readonly Pod[],
+  node: Node,
+  allocatable: Amounts,
+): Failure | undefined {
+  const refused = nodeFailure(pod, node);
+  if (refused) return refused;
+  const taken = others.flatMap(hostPortsOf);
+  if (hostPortsOf(pod).some((port) => taken.some((other) => portsClash(port, other)))) {
+    return { reason: 'NodePorts', message: 'Pod was rejected: Predicate NodePorts failed' };
+  }
+  const out = (name: string, requested: number, used: number, capacity: number): Failure => ({
+    reason: `OutOf${name}`,
+    message:
+      `Pod was rejected: Node didn't have enough resource: ${name}, ` +
+      `requested: ${requested}, used: ${used}, capacity: ${capacity}`,
+  });
+  const podsMax = allocatable['pods'] ?? 0;
+  if (others.length + 1 > podsMax) return out('pods', 1, others.length, podsMax);
+  for (const [name, requested] of Object.entries(podRequests(pod))) {
+    // only the scheduler counts extended resources that a user has written into the node's status
+    if (name.includes('/') && !(name in allocatable)) continue;
+    const used = others.reduce((sum, other) => sum + (podRequests(other)[name] ?? 0), 0);
+    const capacity = allocatable[name] ?? 0;
+    if (requested > 0 && used + requested > capacity) return out(name, requested, used, capacity);
+  }
+  return undefined;
+}

@@ -1,0 +1,67 @@
+import t from 'tap';
+import { systemClock } from '../../../base/clock.ts';
+import { silentLog } from '../../../base/log.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
+import { PodActions } from './pod-actions.ts';
+import type { PodActionsOptions } from './pod-actions.ts';
+import type { ObservedPod } from '../plan/observed-pod.ts';
+import { newRecord } from '../plan/pod-record.ts';
+import { featuresOf } from '../runtime/runtime-features.ts';
+
+void t.test('a failed stop is repeated after a pause, and reported once', async (t) => {
+  const seen = { stops: 0, events: 0, wakes: 0 };
+  const pauses: (() => void)[] = [];
+  const actions = new PodActions({
+    cri: { call: () => Promise.reject(new Error(`no ${++seen.stops}`)) },
+    clock: { ...systemClock, after: (_delayMs: number, action: () => void) => pauses.push(action) },
+    log: silentLog,
+    recorder: { event: () => seen.events++ },
+    changed: () => seen.wakes++,
+  } as unknown as PodActionsOptions);
+  const record = { ...newRecord('u'), pod: {} };
+  const stop = (): void => {
+    actions.stopInBackground(record, {
+      type: 'stop-container',
+      id: 'id',
+      name: 'c',
+      graceMs: 0,
+      why: 'Stopping container c',
+      replaced: false,
+    });
+  };
+  stop();
+  await eventually('it pauses', () => pauses.length === 1);
+  stop();
+  t.same(seen, { stops: 1, events: 1, wakes: 0 }, 'nothing happens before the pause ends');
+  pauses[0]?.();
+  await eventually('the pod is woken', () => seen.wakes === 1);
+  stop();
+  await eventually('it pauses again', () => pauses.length === 2);
+  t.same(seen, { stops: 2, events: 1, wakes: 1 });
+});
+
+void t.test('a pod with hostUsers: false gets no sandbox from a runtime without user namespaces', async (t) => {
+  const calls: string[] = [];
+  const events: string[] = [];
+  const actions = new PodActions({
+    cri: { call: (method: string) => Promise.resolve(calls.push(method)) },
+    clock: systemClock,
+    log: silentLog,
+    recorder: {
+      event: (_ref: unknown, _pod: unknown, _type: string, reason: string, why: string) =>
+        events.push(`${reason}: ${why}`),
+    },
+    files: { logDir: () => '/l' },
+    dns: { servers: ['192.0.2.1'], domain: 'cluster.local' },
+    features: () => featuresOf({}),
+    userNamespaces: { missing: async () => 'add the line ann:165536:65536' },
+    simulates: () => false,
+  } as unknown as PodActionsOptions);
+  const pod = { metadata: { uid: 'u' }, spec: { hostUsers: false, containers: [] } };
+  const observed = { sandboxes: [], containers: [] } as unknown as ObservedPod;
+  await actions.perform({ ...newRecord('u'), pod }, observed, { type: 'create-sandbox', attempt: 0 });
+  t.same(calls, []);
+  t.match(events, [
+    /FailedCreatePodSandBox: .*`spec.hostUsers: false`, runtime does not support user namespaces.*add the line/,
+  ]);
+});

@@ -1,0 +1,381 @@
+import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
+import { sleep } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import type { EventRecorder } from '../../../client/events.ts';
+import { pods } from '../../../client/resources.ts';
+import { keyOf } from '../../../client/types.ts';
+import type { CriClient } from '../../cri/client.ts';
+import type { PodSandboxConfig, UserNamespace } from '../../cri/types.ts';
+import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
+import { atMost } from '../at-most.ts';
+import type { PodCgroups } from '../cgroups/pod-cgroups.ts';
+import type { CsiVolumes } from '../volumes/csi/csi-volumes.ts';
+import { containerConfigOf } from '../containers/container-config.ts';
+import { startContainer } from '../containers/container-starter.ts';
+import { ContainerStopper } from '../containers/container-stopper.ts';
+import { dnsConfigOf, hostResolver } from '../containers/dns-config.ts';
+import type { ClusterDns } from '../containers/dns-config.ts';
+import type { EventSink, StarterOptions } from '../containers/container-starter.ts';
+import { earlierContainers } from '../containers/earlier-containers.ts';
+import type { EarlierContainer } from '../containers/earlier-containers.ts';
+import { StartError } from '../images/image-puller.ts';
+import { runHook } from '../containers/lifecycle-hooks.ts';
+import type { LocalVolumes } from '../volumes/local-volumes.ts';
+import { containersOf, mountedVolumes } from '../plan/mounted-volumes.ts';
+import { newestOf } from '../plan/observed-pod.ts';
+import type { ObservedPod } from '../plan/observed-pod.ts';
+import type { Action, StopAction } from '../plan/plan.ts';
+import { podIpsOf, reportedIps } from '../status/pod-ips.ts';
+import type { PodRecord } from '../plan/pod-record.ts';
+import { allocatedPod, noteResources } from '../plan/resize.ts';
+import { nextBackoff } from '../plan/restart-backoff.ts';
+import { handlerFeatures } from '../runtime/runtime-features.ts';
+import type { RuntimeConnection } from '../runtime/runtime-connection.ts';
+import { sandboxConfigOf } from '../containers/sandbox-config.ts';
+import { resourcesOf } from '../containers/security-context.ts';
+import { startFailed } from '../containers/start-failure.ts';
+import type { UserNamespaces } from '../containers/user-namespaces.ts';
+import { mountVolumes, refreshVolumes } from '../volumes/volumes.ts';
+
+export interface PodActionsOptions extends StarterOptions {
+  readonly cri: CriClient;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly recorder: EventRecorder;
+  readonly dns: ClusterDns;
+  readonly userNamespaces: UserNamespaces;
+  /** undefined if the runtime creates them by itself */
+  readonly cgroups: PodCgroups | undefined;
+  /** undefined if this node has no CSI drivers */
+  readonly csi: CsiVolumes | undefined;
+  readonly localVolumes: LocalVolumes;
+  readonly hostIps: readonly string[];
+  /** the longest delay between restarts of a crashing container */
+  readonly restartDelayMsMax: number;
+  /** Returns true if a new pod will be simulated. */
+  readonly simulates: (pod: Pod) => boolean;
+  readonly resume: RuntimeConnection['resume'];
+  /** called when background work has changed the pod */
+  readonly changed: (uid: string) => void;
+}
+
+type Resize = Extract<Action, { type: 'resize-container' }>;
+type Start = Extract<Action, { type: 'start-container' }>;
+
+const mountRetryMsFirst = 500;
+const mountRetryMsMax = 10_000;
+/** A restarted container gets the current ConfigMaps and Secrets if they can be read in this time. */
+const refreshMsMax = 3000;
+/** The delay before the next try after background work has failed. */
+const failurePauseMs = 2000;
+
+function targetIdOf(
+  { targetContainerName }: EphemeralContainer,
+  observed: ObservedPod,
+  sandboxId: string,
+): string | undefined {
+  if (!targetContainerName) return undefined;
+  const target = newestOf(observed, targetContainerName, sandboxId);
+  if (target) return target.id;
+  throw new StartError('CreateContainerConfigError', `unable to find target container "${targetContainerName}"`);
+}
+
+/** Performs the steps of a plan through the runtime. */
+export class PodActions {
+  readonly #options: PodActionsOptions;
+  readonly #background = new Set<Promise<void>>();
+  readonly #stopper: ContainerStopper;
+  readonly #closing = new AbortController();
+
+  constructor(options: PodActionsOptions) {
+    this.#options = options;
+    this.#stopper = new ContainerStopper(options, this.#closing.signal);
+  }
+
+  /** Stops the work without waiting. Stopping containers still get their grace period. */
+  close(): void {
+    this.#closing.abort(new Error('the kubelet was stopped'));
+  }
+
+  async perform(record: PodRecord, observed: ObservedPod, action: Exclude<Action, StopAction>): Promise<void> {
+    const { cri } = this.#options;
+    if (action.type === 'mount-volumes') await this.#mountVolumes(record);
+    else if (action.type === 'start-anew') await this.#startAnew(record, observed);
+    else if (action.type === 'create-sandbox') await this.#createSandbox(record, observed, action.attempt);
+    else if (action.type === 'start-container') await this.#start(record, observed, action);
+    else if (action.type === 'resize-container') await this.#resize(record, action);
+    else if (action.type === 'remove-container') await cri.call('RemoveContainer', { containerId: action.id });
+    else if (action.type === 'stop-sandbox') {
+      await cri.call('StopPodSandbox', { podSandboxId: action.id });
+      record.stoppedSandboxes.add(action.id);
+    } else await cri.call('RemovePodSandbox', { podSandboxId: action.id });
+  }
+
+  /**
+   * Continues a simulated pod whose status shows containers that the runtime does not know: the pod comes from a snapshot. Returns these
+   * containers.
+   */
+  async resume(record: PodRecord, pod: Pod): Promise<EarlierContainer[]> {
+    const { resume, simulates, features, machineMemory } = this.#options;
+    const earlier = resume && simulates(pod) ? earlierContainers(pod) : [];
+    if (resume === undefined || earlier.length === 0) return [];
+    const handler = handlerFeatures(features(), pod.spec?.runtimeClassName);
+    const common = { pod, environment: new Map(), hostPaths: [], extraMounts: [], machineMemory, round: 0, handler };
+    const containers = earlier.map(({ container, attempt, id, startedAtMs, end }) => {
+      record.resources.set(id, container.resources ?? {});
+      const config = containerConfigOf({ ...common, container, attempt, imageRef: container.image ?? '' });
+      return { id, config, startedAtMs, end };
+    });
+    resume({
+      config: await this.#sandboxConfig(pod, 0, undefined),
+      runtimeHandler: pod.spec?.runtimeClassName ?? '',
+      ips: pod.spec?.hostNetwork ? [] : reportedIps(pod),
+      containers,
+    });
+    return earlier;
+  }
+
+  /** Refreshes volumes. One that cannot be read now keeps its files until the next try. */
+  async refreshVolumes(pod: Pod): Promise<void> {
+    const { files, sources, node, log, csi } = this.#options;
+    const podDir = files.podDir(pod.metadata?.uid ?? '');
+    const warn = (error: string): void => {
+      log.debug({ pod: keyOf(pod), error }, 'could not update a volume');
+    };
+    await refreshVolumes({
+      pod,
+      podDir,
+      standIns: files.standIns,
+      sources,
+      node: node(),
+      podIps: reportedIps(pod),
+      csi,
+      warn,
+    });
+    await this.#options.userNamespaces.giveFiles(pod);
+  }
+
+  refreshInBackground(record: PodRecord, pod: Pod): void {
+    record.isEdited = false;
+    this.#run(() => this.refreshVolumes(pod), record.uid);
+  }
+
+  /** Unmounts the volumes of a pod that has ended. Rejects if a driver cannot do that yet. */
+  async releaseVolumes(uid: string): Promise<void> {
+    await this.#options.csi?.unpublishAll(this.#options.files.podDir(uid));
+  }
+
+  /** Removes the cgroup of an ended pod. */
+  async removeCgroup(uid: string): Promise<void> {
+    await this.#options.cgroups?.remove(uid);
+  }
+
+  #eventsOf(pod: Pod): EventSink {
+    return (type, reason, message) => this.#options.recorder.event(pods, pod, type, reason, message);
+  }
+
+  async #sandboxConfig(
+    pod: Pod,
+    attempt: number,
+    simulatedBecause: string | undefined,
+    event: EventSink = () => {},
+  ): Promise<PodSandboxConfig> {
+    const { files, dns, cgroups, simulates } = this.#options;
+    const isSimulated = simulatedBecause !== undefined || simulates(pod);
+    const { config, cut } = dnsConfigOf(pod, dns, await hostResolver());
+    for (const message of cut) event('Warning', 'DNSConfigForming', message);
+    return sandboxConfigOf({
+      pod,
+      attempt,
+      logDirectory: files.logDir(pod),
+      dnsConfig: config,
+      clusterDomain: dns.domain,
+      userNamespace: isSimulated ? undefined : await this.#userNamespaceOf(pod),
+      simulatedBecause,
+      cgroupParent: isSimulated ? '' : await cgroups?.prepare(pod),
+    });
+  }
+
+  /** Returns the pod's own users. Throws if it asks for them and cannot get any. */
+  async #userNamespaceOf({ metadata, spec }: Pod): Promise<UserNamespace | undefined> {
+    if (spec?.hostUsers !== false) return undefined;
+    const { features, userNamespaces } = this.#options;
+    if (handlerFeatures(features(), spec.runtimeClassName).userNamespaces)
+      return userNamespaces.of(metadata?.uid ?? '');
+    const who = spec.runtimeClassName ? `RuntimeClass handler "${spec.runtimeClassName}"` : 'runtime';
+    const missing = await userNamespaces.missing();
+    const advice = missing === '' ? '' : `. This user has too few subordinate ids: ${missing}`;
+    throw new Error(`can't set \`spec.hostUsers: false\`, ${who} does not support user namespaces${advice}`);
+  }
+
+  async #mountVolumes(record: PodRecord): Promise<void> {
+    const { files, sources, node, simulates, clock, csi, localVolumes } = this.#options;
+    const { pod } = record;
+    if (pod === undefined) return;
+    const event = this.#eventsOf(pod);
+    const warn = (message: string, reason = 'FailedMount'): void => event('Warning', reason, message);
+    const podDir = files.podDir(record.uid);
+    const isSimulated = simulates(pod);
+    const context = { pod, podDir, sources, node: node(), podIps: [], isSimulated, csi, localVolumes, warn };
+    record.volumes = await mountVolumes({ ...context, standIns: files.standIns, groups: record.volumeGroups });
+    if (mountedVolumes(pod).every(({ name }) => record.volumes.has(name))) record.mountFailure = undefined;
+    else {
+      const delayMs = Math.min(mountRetryMsMax, (record.mountFailure?.delayMs ?? mountRetryMsFirst / 2) * 2);
+      record.mountFailure = { retryAtMs: clock.nowMs() + delayMs, delayMs };
+    }
+  }
+
+  /** Restarts a pod for real that was simulated until its images arrived. */
+  async #startAnew(record: PodRecord, observed: ObservedPod): Promise<void> {
+    const { cri, files } = this.#options;
+    const { pod, waiting, restarts, pulls, stopping } = record;
+    for (const { id } of observed.sandboxes) await cri.call('RemovePodSandbox', { podSandboxId: id });
+    for (const known of [waiting, restarts, pulls, stopping]) known.clear();
+    record.startsAnew = false;
+    if (pod === undefined) return;
+    await files.removeLogs(pod);
+    this.#eventsOf(pod)('Normal', 'SimulationEnded', 'The pod was simulated, and starts again with real containers');
+  }
+
+  /** Returns why a pod is simulated although it could run. */
+  async #simulatedBecause(pod: Pod, event: EventSink): Promise<string | undefined> {
+    const { missingImages, simulates } = this.#options;
+    const reason = simulates(pod) ? undefined : await missingImages?.reasonFor(pod);
+    if (reason !== undefined) {
+      const end = 'It becomes real once its images can be pulled or are loaded with `kuorum image load`';
+      event('Warning', 'Simulated', `The pod is simulated: ${reason}. ${end}`);
+    }
+    return reason;
+  }
+
+  async #createSandbox(record: PodRecord, observed: ObservedPod, attempt: number): Promise<void> {
+    const { cri, clock } = this.#options;
+    const { pod } = record;
+    if (pod === undefined) return;
+    const event = this.#eventsOf(pod);
+    if (observed.sandboxes.length > 0) {
+      event('Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
+    }
+    try {
+      await cri.call('RunPodSandbox', {
+        config: await this.#sandboxConfig(pod, attempt, await this.#simulatedBecause(pod, event), event),
+        runtimeHandler: pod.spec?.runtimeClassName ?? '',
+      });
+      record.sandboxFailedMs = undefined;
+    } catch (error) {
+      record.sandboxFailedMs = clock.nowMs();
+      const message = `Failed to create pod sandbox: rpc error: ${messageOf(error)}`;
+      event('Warning', 'FailedCreatePodSandBox', message);
+    }
+  }
+
+  async #start(record: PodRecord, observed: ObservedPod, action: Start): Promise<void> {
+    const { clock, hostIps, restartDelayMsMax } = this.#options;
+    const pod = record.pod && allocatedPod(record.pod, record.resizePending);
+    const { signal } = record.deletion;
+    if (pod === undefined || signal.aborted) return;
+    const { attempt, sandboxId, round, backsOff } = action;
+    const container = containersOf(pod).find(({ name }) => name === action.container.name) ?? action.container;
+    const sandbox = observed.sandboxes.find(({ id }) => id === sandboxId);
+    const podIps = podIpsOf(pod, sandbox, hostIps);
+    const event = this.#eventsOf(pod);
+    const countRestart = (): void => {
+      const before = record.restarts.get(container.name);
+      if (backsOff) record.restarts.set(container.name, nextBackoff(before, clock.nowMs(), restartDelayMsMax));
+    };
+    try {
+      if (attempt > 0) await atMost(refreshMsMax, this.refreshVolumes(pod), clock);
+      const because = sandbox?.annotations[simulatedBecauseAnnotation];
+      const sandboxConfig = await this.#sandboxConfig(pod, sandbox?.metadata.attempt ?? 0, because);
+      const targetId = targetIdOf(container, observed, sandboxId);
+      const { volumes, volumeGroups } = record;
+      const at = { attempt, sandboxId, sandboxConfig, podIps, volumes, volumeGroups, round };
+      const input = { pod, container, ...at, targetId, event, signal };
+      const id = await startContainer(this.#options, input);
+      if (id === undefined) return;
+      noteResources(record, id, pod, container);
+      record.waiting.delete(container.name);
+      record.pulls.delete(container.name);
+      countRestart();
+      this.#postStart(record, pod, container, id, podIps[0] ?? '');
+    } catch (error) {
+      if (!(error instanceof StartError)) throw error;
+      if (error.reason === 'RunContainerError') countRestart();
+      startFailed(record, container, error, event, clock.nowMs());
+    }
+  }
+
+  async #resize(record: PodRecord, { id, container }: Resize): Promise<void> {
+    const { cri, machineMemory, cgroups } = this.#options;
+    const { pod } = record;
+    if (pod === undefined) return;
+    await cgroups?.prepare(pod); // raise the pod's limits before its container's; they are lowered after it
+    const linux = resourcesOf(pod, container, machineMemory);
+    // runtimes ignore 0
+    const limits = { cpuQuota: linux.cpuQuota || -1, memoryLimitInBytes: linux.memoryLimitInBytes || -1 };
+    await cri.call('UpdateContainerResources', { containerId: id, linux: { ...linux, ...limits } });
+    await cgroups?.prepare(pod);
+    noteResources(record, id, pod, container);
+  }
+
+  #postStart(record: PodRecord, pod: Pod, container: Container, containerId: string, podIp: string): void {
+    const hook = container.lifecycle?.postStart;
+    if (!hook) return;
+    const { uid, startHooks, hookFailures, deletion } = record;
+    const signal = AbortSignal.any([deletion.signal, this.#closing.signal]);
+    startHooks.add(containerId);
+    this.#run(async () => {
+      const failure = await runHook(hook, { pod, container, containerId, podIp }, this.#options, signal);
+      startHooks.delete(containerId);
+      if (failure === undefined || this.#closing.signal.aborted) return;
+      this.#options.log.debug({ pod: keyOf(pod), container: container.name, failure }, 'a postStart hook failed');
+      // The output may be secret, and more people can read events than logs.
+      this.#eventsOf(pod)('Warning', 'FailedPostStartHook', 'PostStartHook failed');
+      hookFailures.set(containerId, failure);
+    }, uid);
+  }
+
+  /** Stops each container once, and again only with a shorter grace period. */
+  stopInBackground(record: PodRecord, action: StopAction): void {
+    const { clock } = this.#options;
+    const { id, graceMs, why, replaced } = action;
+    const untilMs = clock.nowMs() + graceMs;
+    const known = record.stopping.get(id);
+    if (known !== undefined && untilMs >= known) return;
+    record.stopping.set(id, untilMs);
+    if (replaced) record.replaced.add(id);
+    const { pod } = record;
+    const event: EventSink = pod ? this.#eventsOf(pod) : () => {};
+    if (known === undefined) event('Normal', 'Killing', why);
+    const isCurrent = (): boolean => record.stopping.get(id) === untilMs;
+    this.#run(async () => {
+      try {
+        await this.#stopper.stop({ pod, action, untilMs, isCurrent, event });
+        if (isCurrent()) record.stopping.delete(id);
+      } catch (error) {
+        await this.#pauseAfter(record.uid, error);
+        if (isCurrent()) record.stopping.set(id, Infinity);
+      }
+    }, record.uid);
+  }
+
+  /** Waits after a failure, because an immediate retry would mostly fail again. */
+  async #pauseAfter(uid: string, error: unknown): Promise<void> {
+    if (this.#closing.signal.aborted) return;
+    this.#options.log.warn({ uid, error: messageOf(error) }, 'a background action for a pod failed');
+    await sleep(failurePauseMs, this.#options.clock);
+  }
+
+  #run(action: () => Promise<void>, uid: string): void {
+    const { changed } = this.#options;
+    const work = action()
+      .catch((error: unknown) => this.#pauseAfter(uid, error))
+      .finally(() => {
+        this.#background.delete(work);
+        if (!this.#closing.signal.aborted) changed(uid);
+      });
+    this.#background.add(work);
+  }
+}

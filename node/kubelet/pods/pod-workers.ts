@@ -1,0 +1,387 @@
+import { parseTime } from '../../../api/meta/time.ts';
+import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
+import { rfc3339 } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import type { EventRecorder } from '../../../client/events.ts';
+import { pods } from '../../../client/resources.ts';
+import { keyOf } from '../../../client/types.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { WorkQueue } from '../../../client/work-queue.ts';
+import type { CriClient } from '../../cri/client.ts';
+import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
+import { lookForImages } from '../images/arrived-images.ts';
+import { isExited, isRunning, observePod, readySandbox } from '../plan/observed-pod.ts';
+import type { ObservedPod } from '../plan/observed-pod.ts';
+import type { Action, Plan } from '../plan/plan.ts';
+import { graceMsOf, plan } from '../plan/plan.ts';
+import { planEnd } from '../plan/plan-end.ts';
+import type { KubeletActivity } from '../metrics/activity.ts';
+import type { PodActions } from './pod-actions.ts';
+import type { PodFiles } from '../pod-files.ts';
+import { podIpsOf } from '../status/pod-ips.ts';
+import { newRecord, noteEdits } from '../plan/pod-record.ts';
+import type { Failure, PodRecord } from '../plan/pod-record.ts';
+import { podStatus } from '../status/pod-status.ts';
+import type { StatusInput } from '../status/pod-status.ts';
+import { allocatedPod, asksForResize, memoryInUse } from '../plan/resize.ts';
+import type { ResizePending } from '../plan/resize.ts';
+import type { ProbeManager } from '../probes/probe-manager.ts';
+import { statusPatch } from '../status/status-patch.ts';
+
+export interface PodWorkersOptions {
+  readonly client: KubeClient;
+  readonly cri: CriClient;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly recorder: EventRecorder;
+  readonly probes: ProbeManager;
+  readonly actions: PodActions;
+  readonly files: PodFiles;
+  readonly activity?: KubeletActivity;
+  readonly hostIps: readonly string[];
+  /** returns the runtime's name for the ids of this sandbox or container */
+  readonly runtimeNameFor: (id: string) => string;
+  /** reads the node again if the pod does not fit it, because the node may have new labels */
+  readonly lookAtNode: (pod: Pod) => Promise<void>;
+  /** returns why a pod cannot run here with the others, or undefined */
+  readonly admit: (pod: Pod, others: readonly Pod[]) => Failure | undefined;
+  /** returns why a pod cannot get its requested resources now, or undefined */
+  readonly resizePending: (pod: Pod, others: readonly Pod[]) => ResizePending | undefined;
+}
+
+/** The number of simultaneous workers. Each pod has at most one. */
+const workers = 64;
+const orphanGraceMs = 2000;
+/** How often to repeat a resize, because other pods may have ended. */
+const resizeRetryMs = 10_000;
+
+const isFinal = (status: PodStatus | undefined): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+
+/**
+ * Brings each pod to its desired state step by step: it observes the runtime, reports the status, plans, and acts. Long steps, such as a
+ * container's grace period, continue in the background and wake the pod when they end.
+ */
+export class PodWorkers {
+  readonly #options: PodWorkersOptions;
+  readonly #records = new Map<string, PodRecord>();
+  readonly #queue: WorkQueue;
+
+  constructor(options: PodWorkersOptions) {
+    this.#options = options;
+    const { clock, log, activity } = options;
+    const metrics = { finished: (_: string, tookMs: number) => activity?.podSteps.observe(tookMs) };
+    this.#queue = new WorkQueue({ name: 'pods', workers, baseDelayMs: 100, maxDelayMs: 10_000, clock, log, metrics });
+  }
+
+  start(): void {
+    this.#queue.start((uid) => this.#sync(uid));
+  }
+
+  async stop(): Promise<void> {
+    await this.#queue.stop();
+  }
+
+  has(uid: string): boolean {
+    return this.#records.has(uid);
+  }
+
+  /** Returns true if no process of the pod is left. */
+  hasEnded(uid: string): boolean {
+    return this.#records.get(uid)?.finished ?? true;
+  }
+
+  /** Returns the paths on the host of a pod's volumes, by name. */
+  volumesOf(uid: string): ReadonlyMap<string, string> {
+    return this.#records.get(uid)?.volumes ?? new Map();
+  }
+
+  /** Sets the current version of a pod, from the API server or a file. */
+  set(pod: Pod, reportedAs = pod.metadata?.uid ?? ''): void {
+    const record = this.#record(pod.metadata?.uid ?? '');
+    if (record.deleted) {
+      record.returned = pod;
+      return;
+    }
+    noteEdits(record, pod);
+    // without a mirror, only this kubelet knows the status
+    record.pod = reportedAs === '' ? { ...pod, status: record.pod?.status ?? pod.status } : pod;
+    record.reportedAs = reportedAs;
+    if (pod.metadata?.deletionTimestamp !== undefined) record.deletion.abort();
+    this.#queue.add(record.uid);
+  }
+
+  /** Handles a pod that the API server no longer has. */
+  gone(uid: string): void {
+    const record = this.#record(uid);
+    record.deleted = true;
+    record.returned = undefined;
+    record.deletion.abort();
+    this.#queue.add(uid);
+  }
+
+  /** Ends a pod permanently because of the node. Returns false if it has ended or is ending. */
+  disrupt(uid: string, failure: Required<Failure>): boolean {
+    const record = this.#records.get(uid);
+    if (record === undefined || record.failure || record.finished || isFinal(record.pod?.status)) return false;
+    record.failure = failure;
+    this.#queue.add(uid);
+    return true;
+  }
+
+  wake(uid: string): void {
+    if (this.#records.has(uid)) this.#queue.add(uid);
+  }
+
+  /** Returns the pods that are simulated because of missing images. */
+  simulated(): Pod[] {
+    return [...this.#records.values()]
+      .filter(({ simulatedBecause, finished, deleted }) => simulatedBecause !== undefined && !finished && !deleted)
+      .flatMap(({ pod }) => (pod && !isFinal(pod.status) ? [pod] : []));
+  }
+
+  /** Restarts a simulated pod for real. */
+  startAnew(uid: string): void {
+    const record = this.#records.get(uid);
+    if (record?.simulatedBecause === undefined) return;
+    record.startsAnew = true;
+    this.#queue.add(uid);
+  }
+
+  wakeAfter(uid: string, delayMs: number): void {
+    this.#queue.addAfter(uid, delayMs);
+  }
+
+  #record(uid: string): PodRecord {
+    const known = this.#records.get(uid);
+    if (known) return known;
+    const record = newRecord(uid);
+    this.#records.set(uid, record);
+    return record;
+  }
+
+  async #sync(uid: string): Promise<{ requeueAfterMs: number } | void> {
+    const record = this.#records.get(uid);
+    if (record === undefined) return;
+    const { cri, clock } = this.#options;
+    const observed = await this.#observe(record);
+    record.simulatedBecause = observed.sandboxes[0]?.annotations[simulatedBecauseAnnotation];
+    this.#watchProbes(record, observed);
+    const { pod } = record;
+    if (pod === undefined || record.deleted) {
+      await this.#end(record, observed, orphanGraceMs);
+      return;
+    }
+    if (!record.admitted) {
+      await this.#options.lookAtNode(pod);
+      this.#admit(record, pod, observed);
+    }
+    this.#enforceDeadline(record, pod);
+    const grows = !isFinal(pod.status) && asksForResize({ pod, record }, observed);
+    record.resizePending = grows
+      ? (this.#options.resizePending(pod, this.#others(record)) ?? (await memoryInUse({ pod, record }, observed, cri)))
+      : undefined;
+    const isEnding =
+      pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isFinal(pod.status);
+    const status = podStatus(await this.#statusInput(record, pod, observed, isEnding));
+    // Containers are maintained even without an API server. If the report fails, the whole step is repeated.
+    const unreported = await this.#report(record, pod, status).then(
+      () => undefined,
+      (error: unknown) => error,
+    );
+    if (isEnding || isFinal(status)) {
+      const graceMs = Math.min(graceMsOf(pod), record.failure?.disruption?.graceMs ?? Infinity);
+      await this.#end(record, observed, graceMs, unreported);
+      if (unreported !== undefined) throw unreported;
+      return;
+    }
+    if (record.isEdited) this.#options.actions.refreshInBackground(record, pod);
+    const imagesAtMs = await lookForImages(record, cri, clock);
+    const next = plan({
+      pod,
+      observed,
+      record,
+      probes: (id) => this.#options.probes.results(id),
+      nowMs: clock.nowMs(),
+    });
+    if (next.isOver) await this.#end(record, observed, graceMsOf(pod), unreported);
+    else await this.#act(record, observed, next);
+    if (unreported !== undefined) throw unreported;
+    const resizeAtMs = record.resizePending ? clock.nowMs() + resizeRetryMs : Infinity;
+    const wakeAtMs = Math.min(next.wakeAtMs, deadlineMsOf(pod) ?? Infinity, resizeAtMs, imagesAtMs);
+    if (wakeAtMs !== Infinity) return { requeueAfterMs: Math.max(1, wakeAtMs - clock.nowMs()) };
+  }
+
+  /** Reads the pod from the runtime. A simulated one from a snapshot continues first. */
+  async #observe(record: PodRecord): Promise<ObservedPod> {
+    const { cri, actions } = this.#options;
+    const observed = await observePod(cri, record.uid);
+    const { pod, admitted, deleted } = record;
+    const isNew = pod !== undefined && !admitted && !deleted && observed.sandboxes.length === 0;
+    if (!isNew || pod.metadata?.deletionTimestamp !== undefined) return observed;
+    const earlier = await actions.resume(record, pod);
+    if (earlier.length === 0) return observed;
+    return observePod(cri, record.uid);
+  }
+
+  /** Returns the pods that use resources of the node. */
+  #others(record: PodRecord): Pod[] {
+    return [...this.#records.values()]
+      .filter((other) => other.admitted && other !== record && !other.finished && !other.failure && !other.deleted)
+      .flatMap((other) =>
+        other.pod && !isFinal(other.pod.status) ? [allocatedPod(other.pod, other.resizePending)] : [],
+      );
+  }
+
+  /** Checks the admission of a new pod. Pods that ran before the kubelet's start are not checked again. */
+  #admit(record: PodRecord, pod: Pod, observed: ObservedPod): void {
+    const ranBefore = observed.sandboxes.length > 0 || isFinal(pod.status) || pod.metadata?.deletionTimestamp;
+    record.startTime = pod.status?.startTime ?? rfc3339(this.#options.clock.nowMs());
+    if (!ranBefore) record.failure = this.#options.admit(pod, this.#others(record));
+    record.admitted = true;
+    if (record.failure)
+      this.#options.recorder.event(pods, pod, 'Warning', record.failure.reason, record.failure.message);
+  }
+
+  #enforceDeadline(record: PodRecord, pod: Pod): void {
+    const deadlineMs = deadlineMsOf(pod);
+    if (record.failure || deadlineMs === undefined || this.#options.clock.nowMs() < deadlineMs) return;
+    const message = 'Pod was active on the node longer than the specified deadline';
+    record.failure = { reason: 'DeadlineExceeded', message };
+    this.#options.recorder.event(pods, pod, 'Normal', 'DeadlineExceeded', message);
+  }
+
+  #watchProbes(record: PodRecord, observed: ObservedPod): void {
+    const { probes } = this.#options;
+    const { pod } = record;
+    const containers = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])];
+    for (const found of observed.containers) {
+      const container = containers.find(({ name }) => name === found.metadata.name);
+      if (!pod || !container || !isRunning(found)) {
+        probes.forget(found.id);
+        continue;
+      }
+      if (record.startHooks.has(found.id)) continue; // probes begin only after the hook
+      const [podIp = ''] = podIpsOf(pod, readySandbox(observed), this.#options.hostIps);
+      probes.watch({ pod, container, containerId: found.id, podIp }, found.startedAt / 1e6);
+    }
+  }
+
+  async #statusInput(record: PodRecord, pod: Pod, observed: ObservedPod, ending: boolean): Promise<StatusInput> {
+    const { probes, files, hostIps, runtimeNameFor, clock } = this.#options;
+    const messages = await files.terminationMessages(pod, observed.containers.filter(isExited));
+    return {
+      pod,
+      observed,
+      record,
+      probes: (id) => probes.results(id),
+      terminationMessage: (id) => messages.get(id) ?? '',
+      runtimeName: runtimeNameFor(observed.sandboxes[0]?.id ?? ''),
+      hostIps,
+      nowMs: clock.nowMs(),
+      ending,
+    };
+  }
+
+  /** Writes the pod's status if it differs from the API server's. */
+  async #report(record: PodRecord, pod: Pod, status: PodStatus): Promise<void> {
+    const patch = statusPatch(pod.status, status);
+    // a deleted pod may have come back with its uid, and this is not its status
+    if (patch === undefined || record.deleted) return;
+    this.#tellOfBackoff(pod, status);
+    if (status.phase === 'Running' && pod.status?.phase === 'Pending') {
+      const { clock, activity } = this.#options;
+      activity?.podStarts.observe(Math.max(0, clock.nowMs() - Date.parse(record.startTime ?? '')) || 0);
+    }
+    const { name = '', namespace = '' } = pod.metadata ?? {};
+    const uid = record.reportedAs;
+    if (uid === '') {
+      record.pod = { ...pod, status };
+      return;
+    }
+    try {
+      const body = { metadata: { uid }, status: patch };
+      const written = await this.#options.client.resource(pods).patch(name, 'strategic', body, namespace, 'status');
+      if (written.metadata?.uid !== uid || record.pod !== pod) return;
+      record.pod = uid === record.uid ? written : { ...pod, status: written.status };
+    } catch (error) {
+      if (!isNotFound(error) && !isConflict(error)) throw error;
+      // the pod is gone or replaced, and the watch will report it
+    }
+  }
+
+  #tellOfBackoff(pod: Pod, status: PodStatus): void {
+    const before = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
+    for (const { name, state } of [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])]) {
+      if (state?.waiting?.reason !== 'CrashLoopBackOff') continue;
+      if (before.find((known) => known.name === name)?.state?.waiting?.reason === 'CrashLoopBackOff') continue;
+      const what = `${name} in pod ${pod.metadata?.name}_${pod.metadata?.namespace}(${pod.metadata?.uid})`;
+      this.#options.recorder.event(pods, pod, 'Warning', 'BackOff', `Back-off restarting failed container ${what}`);
+    }
+  }
+
+  async #act(record: PodRecord, observed: ObservedPod, next: Plan): Promise<void> {
+    const { actions } = this.#options;
+    for (const action of next.actions) {
+      if (action.type === 'stop-container') actions.stopInBackground(record, action);
+      else await actions.perform(record, observed, action);
+    }
+    if (next.actions.some((action: Action) => action.type !== 'stop-container')) this.#queue.add(record.uid);
+  }
+
+  /** Ends the pod. When nothing remains, removes it from the API server and from memory. */
+  async #end(record: PodRecord, observed: ObservedPod, graceMs: number, unreported?: unknown): Promise<void> {
+    const { pod, deleted } = record;
+    const isDeleting = deleted || pod?.metadata?.deletionTimestamp !== undefined;
+    // All containers share one grace period, which can only become shorter.
+    const nowMs = this.#options.clock.nowMs();
+    record.endsAtMs = Math.min(record.endsAtMs ?? Infinity, nowMs + graceMs);
+    const next = planEnd({ pod, observed, record }, Math.max(0, record.endsAtMs - nowMs), false);
+    if (!next.finished) {
+      await this.#act(record, observed, next);
+      return;
+    }
+    // the runtime may still be removing the containers' cgroups, so the pod's may have to wait
+    if (!record.finished) {
+      await this.#options.actions.removeCgroup(record.uid).catch(() => {});
+      await this.#options.files.removeEmptyDirs(record.uid, pod).catch(() => {}); // the deletion of the pod's folder tries again
+    }
+    record.finished = true;
+    await this.#options.actions.releaseVolumes(record.uid);
+    if (!isDeleting || unreported !== undefined) return;
+    if (!deleted && pod) {
+      const { name = '', namespace, uid } = pod.metadata ?? {};
+      try {
+        const options = { gracePeriodSeconds: 0, preconditions: { uid } };
+        await this.#options.client.resource(pods).delete(name, namespace, options);
+      } catch (error) {
+        if (!isNotFound(error) && !isConflict(error)) throw error;
+      }
+    }
+    await this.#forget(record, observed);
+  }
+
+  async #forget(record: PodRecord, observed: ObservedPod): Promise<void> {
+    const { actions, files, probes, log } = this.#options;
+    try {
+      for (const action of planEnd({ pod: record.pod, observed, record }, 0, true).actions) {
+        if (action.type !== 'stop-container') await actions.perform(record, observed, action);
+      }
+      await actions.removeCgroup(record.uid);
+      await files.remove(record.uid, record.pod);
+    } catch (error) {
+      log.warn({ uid: record.uid, error: messageOf(error) }, 'could not clean up after a pod; trying again');
+      throw error;
+    }
+    for (const { id } of observed.containers) probes.forget(id);
+    this.#records.delete(record.uid);
+    if (record.returned) this.set(record.returned);
+    log.debug({ pod: record.pod && keyOf(record.pod), uid: record.uid }, 'cleaned up after the pod');
+  }
+}
+
+function deadlineMsOf({ spec, status }: Pod): number | undefined {
+  if (spec?.activeDeadlineSeconds === undefined || !status?.startTime) return undefined;
+  return parseTime(status.startTime).seconds * 1000 + spec.activeDeadlineSeconds * 1000;
+}

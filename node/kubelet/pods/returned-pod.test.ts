@@ -1,0 +1,36 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import t from 'tap';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { pods } from '../../../client/resources.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
+import { startNode } from '../testing/node.ts';
+
+void t.test('a simulated pod that comes back from a snapshot continues with its old containers', async (t) => {
+  const { server, create, get, condition, reasons, dataDir } = await startNode(t);
+  const readinessProbe = { httpGet: { port: 80 }, periodSeconds: 1 };
+  create('a', { containers: [{ name: 'c', image: 'app', readinessProbe }] });
+  await eventually('the pod is ready', () => condition('a', 'Ready') === 'True');
+  const before = get('a') as Pod;
+  const log = join(dataDir, 'logs', 'pods', `default_a_${before.metadata?.uid}`, 'c', '0.log');
+  const logFile = (): Promise<number | undefined> =>
+    stat(log).then(
+      ({ birthtimeMs }) => birthtimeMs,
+      () => undefined,
+    );
+  await eventually('it has a log', async () => (await logFile()) !== undefined);
+  const firstLog = await logFile();
+  const told = reasons().length;
+  // the kubelet sees both events before it has ended the containers
+  server.store.delete(pods, 'default', 'a', { gracePeriodSeconds: 0 });
+  server.store.create(pods, 'default', before);
+  await eventually('it has a new log', async () => ![undefined, firstLog].includes(await logFile()));
+  create('b');
+  await eventually('another pod runs', () => get('b')?.status?.phase === 'Running');
+  t.strictSame(get('a')?.status, before.status, 'with its address, start and readiness');
+  t.not(get('b')?.status?.podIP, before.status?.podIP);
+  const created = reasons()
+    .slice(told)
+    .filter((reason) => reason === 'Created');
+  t.equal(created.length, 1, 'only the other pod has a new container');
+});

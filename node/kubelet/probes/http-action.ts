@@ -1,0 +1,106 @@
+import { get as httpGet } from 'node:http';
+import type { OutgoingHttpHeaders, RequestOptions } from 'node:http';
+import { get as httpsGet } from 'node:https';
+import { isIP } from 'node:net';
+import type { Container, HTTPGetAction } from '../../../api/types/core-v1.ts';
+import { addToGroup } from '../../../base/grouped.ts';
+import { hostPort } from '../../../base/host-port.ts';
+import { messageOf } from '../../../base/message-of.ts';
+
+export class UnknownPortError extends Error {}
+
+/** Returns a port by its number or its name in the container. */
+export function portOf(port: number | string | undefined, container: Container): number {
+  if (typeof port === 'number') return port;
+  const named = container.ports?.find(({ name }) => name === port)?.containerPort;
+  if (named !== undefined) return named;
+  if (port !== undefined && /^\d+$/.test(port)) return Number(port);
+  throw new UnknownPortError(`strconv.Atoi: parsing "${port ?? ''}": invalid syntax`);
+}
+
+export interface HttpActionOptions {
+  /** `probe` or `lifecycle`, which the server's log shows */
+  readonly purpose: string;
+  readonly signal?: AbortSignal;
+}
+
+const redirectsMax = 10;
+const redirects = new Set([301, 302, 303, 307, 308]);
+
+/** Go reads this much of an answer's head, and the kubelet this much of its body. */
+const headerBytesMax = 10 * 1024 * 1024;
+const bodyBytesMax = 10 * 1024;
+
+/** Drops a fragment and escapes characters like Go, because Node.js refuses them. */
+const escaped = (path: string): string =>
+  `/${path}`
+    .replace(/^\/\/|#.*/gs, (found) => (found === '//' ? '/' : ''))
+    .replace(/[^\x21-\x7e]+/g, (text) => encodeURIComponent(text));
+
+/** Equal names add up. An empty `Accept` or `User-Agent` removes the default. */
+function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: string): OutgoingHttpHeaders {
+  const defaults = { 'User-Agent': `kube-${purpose}/1.37`, Accept: '*/*' };
+  const own = new Map<string, string[]>();
+  for (const { name, value } of httpHeaders) {
+    addToGroup(
+      own,
+      name.toLowerCase().replace(/(?<=^|-)[a-z]/g, (letter) => letter.toUpperCase()),
+      value,
+    );
+  }
+  const headers: OutgoingHttpHeaders = { ...defaults, ...Object.fromEntries(own) };
+  for (const name of [...Object.keys(defaults), 'Host']) if (own.get(name)?.[0] === '') delete headers[name];
+  if ('Host' in headers) headers['Host'] = own.get('Host')?.[0];
+  return headers;
+}
+
+interface Answer {
+  readonly status: number;
+  readonly location: string | undefined;
+}
+
+/** Reads the body, because servers complain of clients that leave early. Only the status counts, even if the body breaks off. */
+function getOnce(isSecure: boolean, options: RequestOptions): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const request = (isSecure ? httpsGet : httpGet)(options, (response) => {
+      const answered = (): void => resolve({ status: response.statusCode ?? 0, location: response.headers.location });
+      let bytes = 0;
+      response.on('data', (chunk: Buffer) => (bytes += chunk.length) > bodyBytesMax && response.destroy());
+      response.once('close', answered);
+      request.prependListener('error', answered);
+    });
+    request.on('error', reject);
+  });
+}
+
+/** Calls a container's server, and follows redirects within the host. Resolves with the status code. Rejects without an answer. */
+export async function getHttp(
+  action: HTTPGetAction,
+  target: { readonly container: Container; readonly podIp: string },
+  { purpose, signal }: HttpActionOptions,
+): Promise<number> {
+  const port = portOf(action.port, target.container);
+  const host = action.host || target.podIp;
+  // As in Kubernetes, the certificate is not checked, and lines may end without a carriage return.
+  const lenient = {
+    rejectUnauthorized: false,
+    servername: isIP(host) ? '' : host,
+    insecureHTTPParser: true,
+    maxHeaderSize: headerBytesMax,
+  };
+  const always = { ...lenient, headers: headersOf(action, purpose), signal, agent: false as const };
+  let [isSecure, path, at] = [action.scheme === 'HTTPS', escaped(action.path ?? ''), port];
+  const urlOf = (): string => `${isSecure ? 'https' : 'http'}://${hostPort(host, at)}${path}`;
+  for (let i = 0; ; i++) {
+    const url = urlOf();
+    const { status, location } = await getOnce(isSecure, { ...always, host, port: at, path }).catch((error: Error) => {
+      throw new Error(`Get "${url}": ${signal?.aborted ? messageOf(signal.reason) : error.message}`, { cause: error });
+    });
+    const next = redirects.has(status) && location !== undefined ? new URL(location, url) : undefined;
+    if (next === undefined || next.hostname !== new URL(url).hostname) return status;
+    if (i === redirectsMax) throw new Error(`Get "${url}": stopped after ${redirectsMax} redirects`);
+    isSecure = next.protocol === 'https:';
+    at = Number(next.port) || (isSecure ? 443 : 80);
+    path = next.pathname + next.search;
+  }
+}

@@ -1,0 +1,151 @@
+import type { Container, Probe } from '../../../api/types/core-v1.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import type { ProbeResults } from '../plan/pod-record.ts';
+import type { ProbeOutcome, ProbeRunner, ProbeTarget } from './probe-runner.ts';
+import { afterProbe, initialProbeState, probeKinds, startupFailed } from './probe-state.ts';
+import type { ProbeKind, ProbeState } from './probe-state.ts';
+
+export interface ProbeManagerOptions {
+  readonly clock: Clock;
+  readonly run: ProbeRunner;
+  /** called when a container's results have changed */
+  readonly changed: (podUid: string) => void;
+  readonly failed: (target: ProbeTarget, kind: ProbeKind, outcome: ProbeOutcome) => void;
+}
+
+interface Worker {
+  readonly kind: ProbeKind;
+  readonly probe: Probe;
+  state: ProbeState;
+  cancel: () => void;
+}
+interface Watched {
+  target: ProbeTarget;
+  readonly startedMs: number;
+  readonly workers: Partial<Record<ProbeKind, Worker>>;
+}
+
+const probeOf: Record<ProbeKind, (container: Container) => Probe | undefined> = {
+  startup: (container) => container.startupProbe,
+  liveness: (container) => container.livenessProbe,
+  readiness: (container) => container.readinessProbe,
+};
+
+/** Kubernetes first probes a container about a second after its start. An earlier probe may succeed, but its failure is repeated quietly. */
+const earlyMs = 1000;
+/** Timers may fire this much too early. */
+const slackMs = 50;
+
+const periodMsOf = ({ periodSeconds = 10 }: Probe): number => periodSeconds * 1000;
+
+/** Kubernetes' probes tick from the pod's start, so a container has about a period before a failure counts. */
+const countsFromMs = (probe: Probe, startedMs: number): number =>
+  startedMs + ((probe.initialDelaySeconds ?? 0) * 1000 || periodMsOf(probe));
+
+const firstMsOf = ({ kind, probe }: Worker, startedMs: number): number =>
+  kind === 'liveness' ? countsFromMs(probe, startedMs) : startedMs + (probe.initialDelaySeconds ?? 0) * 1000;
+
+/** Runs the probes of running containers, each with its own period. */
+export class ProbeManager {
+  readonly #options: ProbeManagerOptions;
+  readonly #watched = new Map<string, Watched>();
+
+  constructor(options: ProbeManagerOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the results. A missing probe counts as successful. */
+  results(containerId: string): ProbeResults {
+    const workers = this.#watched.get(containerId)?.workers;
+    if (workers === undefined) return { started: false, ready: false, live: true };
+    const { startup, liveness, readiness } = workers;
+    const started = startup?.state.ok ?? true;
+    const startable = !startup || !startupFailed(startup.state, startup.probe);
+    return {
+      started,
+      ready: started && (readiness?.state.ok ?? true),
+      live: startable && (liveness?.state.ok ?? true),
+    };
+  }
+
+  /** Starts the probes of a running container, unless they run already. One that an earlier kubelet reported as ready stays ready. */
+  watch(target: ProbeTarget, startedMs: number): void {
+    const known = this.#watched.get(target.containerId);
+    if (known) {
+      known.target = target;
+      return;
+    }
+    const watched: Watched = { target, startedMs, workers: {} };
+    this.#watched.set(target.containerId, watched);
+    const { containerStatuses = [], initContainerStatuses = [] } = target.pod.status ?? {};
+    const earlier = [...containerStatuses, ...initContainerStatuses].find(({ containerID }) =>
+      containerID?.endsWith(`//${target.containerId}`),
+    );
+    const wasOk = { startup: earlier?.started === true, readiness: earlier?.ready === true, liveness: true };
+    for (const kind of probeKinds) {
+      const probe = probeOf[kind](target.container);
+      if (probe === undefined) continue;
+      const worker: Worker = { kind, probe, state: initialProbeState(kind), cancel: () => {} };
+      if (wasOk[kind]) worker.state = { ...worker.state, ok: true };
+      watched.workers[kind] = worker;
+      this.#schedule(watched, worker, firstMsOf(worker, startedMs));
+    }
+  }
+
+  forget(containerId: string): void {
+    const watched = this.#watched.get(containerId);
+    this.#watched.delete(containerId);
+    for (const worker of Object.values(watched?.workers ?? {})) worker.cancel();
+  }
+
+  stop(): void {
+    for (const id of this.#watched.keys()) this.forget(id);
+  }
+
+  #schedule(watched: Watched, worker: Worker, atMs: number): void {
+    const { clock } = this.#options;
+    worker.cancel();
+    worker.cancel = clock.after(Math.max(0, atMs - clock.nowMs()), () => void this.#tick(watched, worker));
+  }
+
+  async #tick(watched: Watched, worker: Worker): Promise<void> {
+    const { clock } = this.#options;
+    const { target, workers, startedMs } = watched;
+    const { kind, probe } = worker;
+    // only readiness matters to a pod that ends
+    if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
+    // The startup probe runs first, and starts the others after its success.
+    if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
+    const beganMs = clock.nowMs();
+    await this.#probe(watched, worker, beganMs);
+    if (this.#watched.get(target.containerId) !== watched) return;
+    if (kind === 'startup' && worker.state.ok) {
+      for (const other of [workers.liveness, workers.readiness]) {
+        if (other) this.#schedule(watched, other, firstMsOf(other, startedMs));
+      }
+      return;
+    }
+    const isTooEarly = !worker.state.ok && beganMs < startedMs + earlyMs - slackMs;
+    this.#schedule(watched, worker, beganMs + (isTooEarly ? earlyMs : periodMsOf(probe)));
+  }
+
+  async #probe(watched: Watched, worker: Worker, beganMs: number): Promise<void> {
+    const { run, changed, failed } = this.#options;
+    const { target, startedMs } = watched;
+    const before = this.results(target.containerId);
+    const outcome = await run(worker.probe, target, worker.kind).catch((error: unknown): ProbeOutcome => ({
+      success: false,
+      output: messageOf(error),
+      isError: true,
+    }));
+    if (this.#watched.get(target.containerId) !== watched) return;
+    const counts = outcome.success || (!outcome.isError && beganMs >= countsFromMs(worker.probe, startedMs) - slackMs);
+    if (counts) worker.state = afterProbe(worker.state, worker.probe, outcome.success);
+    if (!outcome.success && (outcome.isError || beganMs >= startedMs + earlyMs - slackMs))
+      failed(target, worker.kind, outcome);
+    const after = this.results(target.containerId);
+    const isChanged = (['started', 'ready', 'live'] as const).some((key) => before[key] !== after[key]);
+    if (isChanged) changed(target.pod.metadata?.uid ?? '');
+  }
+}

@@ -1,0 +1,149 @@
+import { createServer } from 'node:http';
+import { createServer as createTcpServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import t from 'tap';
+import type { Probe } from '../../../api/types/core-v1.ts';
+import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { GrpcCode } from '../../../wire/grpc/server.ts';
+import type { CriClient } from '../../cri/client.ts';
+import { runHook } from '../containers/lifecycle-hooks.ts';
+import { ProbeManager } from './probe-manager.ts';
+import { realProbeRunner } from './probe-runner.ts';
+import type { ProbeOutcome } from './probe-runner.ts';
+
+const cri = {} as CriClient;
+const target = { pod: {}, container: { name: 'c' }, containerId: 'id', podIp: '127.0.0.1' };
+const brokenHeader = { port: 1, httpHeaders: [{ name: 'X', value: 'a\nb' }] };
+
+void t.test('realProbeRunner reports an impossible probe as a failure', async (t) => {
+  const noPort = 'strconv.Atoi: parsing "http": invalid syntax';
+  const cases: [name: string, probe: Probe, wanted: object][] = [
+    ['a name that no port has, TCP', { tcpSocket: { port: 'http' } }, { output: noPort, isError: true }],
+    ['a name that no port has, HTTP', { httpGet: { port: 'http' } }, { output: noPort, isError: true }],
+    ['a header of two lines', { httpGet: brokenHeader }, { output: /header/, isError: false }],
+  ];
+  for (const [name, probe, wanted] of cases) {
+    t.match(await realProbeRunner(cri)(probe, target, 'liveness'), { success: false, ...wanted }, name);
+  }
+});
+
+void t.test('an HTTP probe escapes its path', async (t) => {
+  const paths: (string | undefined)[] = [];
+  const server = createServer(({ url }, response) => {
+    paths.push(url);
+    response.end();
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const wanted = { '/shut down/é?a=%20': '/shut%20down/%C3%A9?a=%20', healthz: '/healthz', '': '/', '/a#b': '/a' };
+  for (const path of Object.keys(wanted)) {
+    t.match(await realProbeRunner(cri)({ httpGet: { port, path } }, target, 'liveness'), { success: true });
+  }
+  t.same(paths, Object.values(wanted));
+});
+
+void t.test('probes reach pods by IPv6', { skip: !hasIpv6Loopback && 'this machine has no ::1' }, async (t) => {
+  const server = createServer((_request, response) => void response.end());
+  await new Promise<void>((resolve) => server.listen(0, '::1', resolve));
+  t.teardown(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const pod = { ...target, podIp: '::1' };
+  for (const probe of [{ httpGet: { port } }, { tcpSocket: { port } }]) {
+    t.match(await realProbeRunner(cri)(probe, pod, 'readiness'), { success: true });
+  }
+  server.close();
+  const failed = await realProbeRunner(cri)({ tcpSocket: { port } }, pod, 'readiness');
+  t.match(failed.output, `dial tcp [::1]:${port}: `);
+});
+
+void t.test('an unreachable runtime is no failed probe, but a command that takes too long is', async (t) => {
+  const away = (code: GrpcCode): CriClient =>
+    ({ call: () => Promise.reject(new GrpcError(code, 'no')) }) as unknown as CriClient;
+  const probe = { exec: { command: ['true'] } };
+  t.match(await realProbeRunner(away(grpcCode.unavailable))(probe, target, 'liveness'), { isError: true });
+  t.match(await realProbeRunner(away(grpcCode.deadlineExceeded))(probe, target, 'liveness'), { isError: false });
+});
+
+void t.test('ProbeManager continues after an error of the runner', async (t) => {
+  const outcomes: ProbeOutcome[] = [];
+  const probes = new ProbeManager({
+    clock: { ...systemClock, after: (_delayMs, action) => systemClock.after(1, action) },
+    run: () => Promise.reject(new Error('no')),
+    changed: () => t.fail('nothing changed'),
+    failed: (_target, _kind, outcome) => outcomes.push(outcome),
+  });
+  t.teardown(() => probes.stop());
+  const livenessProbe = { exec: {}, failureThreshold: 1 };
+  probes.watch({ ...target, container: { name: 'c', livenessProbe } }, 0);
+  await eventually('it was probed again', () => outcomes.length > 1);
+  t.match(outcomes[0], { output: 'no', isError: true });
+  t.ok(probes.results('id').live);
+});
+
+void t.test('runHook reports why a hook is impossible, and never calls simulated containers', async (t) => {
+  const hook = { httpGet: brokenHeader };
+  t.match(await runHook(hook, target, { cri, clock: systemClock, isSimulated: () => false }), /header/);
+  t.equal(await runHook(hook, target, { cri, clock: systemClock, isSimulated: () => true }), undefined);
+});
+
+void t.test('an HTTP probe accepts what Go accepts', async (t) => {
+  let [answer, asked] = ['', ''];
+  const server = createTcpServer((socket) => {
+    socket.on('error', () => {});
+    socket.once('data', (request) => {
+      asked = request.toString();
+      socket.end(answer);
+    });
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const httpHeaders = [
+    ['x-a', '1'],
+    ['X-A', '2'],
+    ['accept', ''],
+    ['host', 'example.test'],
+  ].map(([name = '', value = '']) => ({ name, value }));
+  const answers = {
+    'plain newlines': 'HTTP/1.1 200 OK\nContent-Length: 2\n\nok',
+    'long headers': `HTTP/1.1 200 OK\r\nX: ${'0'.repeat(20_000)}\r\n\r\n`,
+    'no reason, no length': 'HTTP/1.0 200\n\nok',
+    'more body than announced': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok\n',
+    'a length and chunks': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+    'a long body': `HTTP/1.1 200 OK\r\n\r\n${'0'.repeat(200_000)}`,
+  };
+  for (const [name, text] of Object.entries(answers)) {
+    answer = text;
+    const outcome = await realProbeRunner(cri)(
+      { httpGet: { port, httpHeaders }, timeoutSeconds: 30 },
+      target,
+      'liveness',
+    );
+    t.strictSame(outcome, { success: true, output: '' }, name);
+  }
+  const headers = ['Connection: close', 'Host: example.test', 'User-Agent: kube-probe/1.37', 'X-A: 1', 'X-A: 2'];
+  t.strictSame(asked.trim().split('\r\n').slice(1).sort(), headers);
+});
+
+void t.test('an exec probe gets the literal values of variables', async (t) => {
+  const call = (_: string, { cmd }: { cmd: string[] }) =>
+    Promise.resolve({ exitCode: 1, stdout: Buffer.from(cmd.join('|')), stderr: Buffer.alloc(0) });
+  const container = {
+    name: 'c',
+    env: [
+      { name: 'A', value: 'a' },
+      { name: 'B', valueFrom: {} },
+    ],
+  };
+  const probe = { exec: { command: ['$(A)', '$(B)', '$(date)', '$$(A)'] } };
+  const { output } = await realProbeRunner({ call } as unknown as CriClient)(
+    probe,
+    { ...target, container },
+    'liveness',
+  );
+  t.equal(output, 'a||$(date)|$(A)');
+});

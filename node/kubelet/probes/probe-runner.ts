@@ -1,0 +1,102 @@
+import { connect } from 'node:net';
+import type { Container, HTTPGetAction, Pod, Probe } from '../../../api/types/core-v1.ts';
+import { hostPort } from '../../../base/host-port.ts';
+import { limitTime, startTimeout } from '../../../base/timeout.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import type { CriClient } from '../../cri/client.ts';
+import { expand } from '../sources/environment.ts';
+import { probeGrpc } from './grpc-probe.ts';
+import { UnknownPortError, getHttp, portOf } from './http-action.ts';
+import type { ProbeKind } from './probe-state.ts';
+import type { RuntimeConnection } from '../runtime/runtime-connection.ts';
+
+export interface ProbeTarget {
+  readonly pod: Pod;
+  readonly container: Container;
+  readonly containerId: string;
+  readonly podIp: string;
+}
+export interface ProbeOutcome {
+  readonly success: boolean;
+  /** the reason of a failure, for users */
+  readonly output: string;
+  /** true if the probe could not run, so that it shows nothing about the container */
+  readonly isError?: boolean;
+}
+export type ProbeRunner = (probe: Probe, target: ProbeTarget, kind: ProbeKind) => Promise<ProbeOutcome>;
+
+const outputMax = 1024;
+const ok: ProbeOutcome = { success: true, output: '' };
+const failure = (output: string): ProbeOutcome => ({ success: false, output: output.slice(0, outputMax) });
+
+async function probeHttp(action: HTTPGetAction, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
+  const late = new AbortController();
+  const cancel = startTimeout(timeoutMs, () => late.abort(new Error('context deadline exceeded')));
+  const code = await getHttp(action, target, { purpose: 'probe', signal: late.signal }).finally(cancel);
+  return code >= 200 && code < 400 ? ok : failure(`HTTP probe failed with statuscode: ${code}`);
+}
+
+function probeTcp(host: string, port: number, timeoutMs: number): Promise<ProbeOutcome> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port });
+    limitTime(socket, timeoutMs, 'i/o timeout');
+    const end = (outcome: ProbeOutcome): void => {
+      socket.destroy();
+      resolve(outcome);
+    };
+    socket.on('connect', () => end(ok));
+    socket.on('error', (error) => end(failure(`dial tcp ${hostPort(host, port)}: ${error.message}`)));
+  });
+}
+
+/** True if the runtime does not answer, which shows nothing about the container. A command that takes too long is a failed probe. */
+const isRuntimeAway = (error: unknown): boolean =>
+  error instanceof GrpcError && error.code !== grpcCode.deadlineExceeded;
+
+/** Returns a runner for real containers, which probes over the network or inside the container. It never rejects. */
+export function realProbeRunner(cri: CriClient): ProbeRunner {
+  return async (probe, target) => {
+    const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000;
+    try {
+      if (probe.httpGet) return await probeHttp(probe.httpGet, target, timeoutMs);
+      if (probe.tcpSocket) {
+        const { host, port } = probe.tcpSocket;
+        return await probeTcp(host || target.podIp, portOf(port, target.container), timeoutMs);
+      }
+      if (probe.grpc) {
+        const { port, service = '' } = probe.grpc;
+        return await probeGrpc(hostPort(target.podIp, port), service, timeoutMs);
+      }
+      if (!probe.exec) return ok;
+      // only literal values count, as in Kubernetes
+      const variables = new Map(target.container.env?.map(({ name, value = '' }) => [name, value]));
+      const cmd = (probe.exec.command ?? []).map((word) => expand(word, variables));
+      const request = { containerId: target.containerId, cmd, timeout: timeoutMs / 1000 };
+      const { exitCode, stdout, stderr } = await cri.call('ExecSync', request, { timeoutMs: timeoutMs + 5000 });
+      return exitCode === 0 ? ok : failure(Buffer.concat([stdout, stderr]).toString());
+    } catch (error) {
+      return { ...failure(messageOf(error)), isError: error instanceof UnknownPortError || isRuntimeAway(error) };
+    }
+  };
+}
+
+/** Returns a runner for nodes with real and simulated containers. */
+export const probeRunnerFor = ({ cri, isSimulated }: Pick<RuntimeConnection, 'cri' | 'isSimulated'>): ProbeRunner => {
+  const runReal = realProbeRunner(cri);
+  return (probe, target, kind) =>
+    (isSimulated(target.containerId) ? simulatedProbeRunner : runReal)(probe, target, kind);
+};
+
+const scriptedAs: Record<ProbeKind, string> = { startup: 'started', liveness: 'live', readiness: 'ready' };
+
+/**
+ * The runner for simulated containers. Probes succeed, unless the annotation
+ * `kuorum.dev/simulate` says `ready=false`, `live=false` or `started=false`.
+ */
+const simulatedProbeRunner: ProbeRunner = (_probe, { pod, container }, kind) => {
+  const annotations = pod.metadata?.annotations ?? {};
+  const script = annotations[`kuorum.dev/simulate.${container.name}`] ?? annotations['kuorum.dev/simulate'] ?? '';
+  const fails = script.split(/[\s,]+/).includes(`${scriptedAs[kind]}=false`);
+  return Promise.resolve(fails ? failure(`simulated: ${scriptedAs[kind]}=false`) : ok);
+};

@@ -1,0 +1,106 @@
+import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
+import { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
+import type { CriClient } from '../../cri/client.ts';
+import type { ContainerEvent, CriMethodName, CriMethods, StringMap } from '../../cri/types.ts';
+import { asksForSimulation } from '../../simulator/simulated-process.ts';
+
+/** The simulator beside a runtime of real containers. */
+export interface SimulatorPart {
+  readonly cri: CriClient;
+  /** returns true if it has a sandbox or container with this id */
+  has(id: string): boolean;
+}
+
+type ConfigUpdate = CriMethods['UpdateRuntimeConfig'][0];
+
+/** The fields of a request that identify its runtime. */
+interface Target {
+  readonly podSandboxId?: string;
+  readonly containerId?: string;
+  readonly config?: { readonly annotations?: StringMap };
+  readonly sandboxConfig?: { readonly annotations?: StringMap };
+  readonly image?: { readonly annotations?: StringMap };
+}
+
+/** The methods whose lists contain the pods or containers of both runtimes. */
+const listFields: Partial<Record<CriMethodName, string>> = {
+  ListPodSandbox: 'items',
+  ListContainers: 'containers',
+  ListContainerStats: 'stats',
+  ListPodSandboxStats: 'stats',
+};
+
+const unlessUnimplemented = (error: unknown): undefined => {
+  if (error instanceof GrpcError && error.code === grpcCode.unimplemented) return undefined;
+  throw error;
+};
+
+function isForSimulator(request: Target, simulator: SimulatorPart): boolean {
+  const id = request.podSandboxId ?? request.containerId;
+  if (id !== undefined) return simulator.has(id);
+  const { config, sandboxConfig, image } = request;
+  return asksForSimulation((sandboxConfig ?? config ?? image)?.annotations);
+}
+
+/** Joins both event streams. It ends when one of them ends, so that the caller connects again to a restarted runtime. */
+async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): AsyncGenerator<ContainerEvent> {
+  const queue = new MessageQueue<ContainerEvent>();
+  const ending = new AbortController();
+  const either = AbortSignal.any([signal, ending.signal]);
+  const readings = parts.map(async (cri) => {
+    for await (const event of cri.events(either)) queue.push(event, 0);
+  });
+  const first = Promise.race(readings).finally(() => queue.end());
+  first.catch(() => {}); // the code below handles it
+  try {
+    yield* queue;
+    await first;
+  } finally {
+    ending.abort();
+    await Promise.allSettled(readings);
+  }
+}
+
+const updateFor = (podCidr: string): ConfigUpdate => ({ runtimeConfig: { networkConfig: { podCidr } } });
+
+/**
+ * Joins a runtime of real containers with the simulator. The simulator runs the pods whose sandbox has an annotation for it. The real
+ * runtime answers all questions about the node. `rangesOf` divides the node's pod addresses between the two.
+ */
+export function joinRuntimes(
+  real: CriClient,
+  simulator: SimulatorPart,
+  rangesOf: (podCidr: string) => readonly [real: string, simulated: string],
+): CriClient {
+  async function call<M extends CriMethodName>(
+    method: M,
+    request: CriMethods[M][0],
+    options?: { timeoutMs?: number },
+  ): Promise<CriMethods[M][1]> {
+    const field = listFields[method];
+    if (field !== undefined) {
+      const [mine, others] = await Promise.all([
+        real.call(method, request, options),
+        simulator.cri.call(method, request, options).catch(unlessUnimplemented),
+      ]);
+      const listOf = (answer: object | undefined): unknown[] =>
+        (answer as Record<string, unknown[]> | undefined)?.[field] ?? [];
+      return { ...mine, [field]: [...listOf(mine), ...listOf(others)] };
+    }
+    if (method === 'UpdateRuntimeConfig') {
+      const [own, simulated] = rangesOf((request as ConfigUpdate).runtimeConfig?.networkConfig?.podCidr ?? '');
+      await simulator.cri.call('UpdateRuntimeConfig', updateFor(simulated), options);
+      return real.call('UpdateRuntimeConfig', updateFor(own), options);
+    }
+    return (isForSimulator(request as Target, simulator) ? simulator.cri : real).call(method, request, options);
+  }
+  return {
+    endpoint: real.endpoint,
+    call,
+    events: (signal) => eventsOfBoth([real, simulator.cri], signal),
+    close() {
+      real.close();
+      simulator.cri.close();
+    },
+  };
+}

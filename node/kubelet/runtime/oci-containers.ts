@@ -1,0 +1,36 @@
+import { join } from 'node:path';
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { socketPathFor } from '../../../base/socket-path.ts';
+import { ImageStore } from '../../images/image-store.ts';
+import type { ImageStoreOptions } from '../../images/image-store.ts';
+import { imagesFolder } from '../../images/images-folder.ts';
+import { findOciRuntime } from '../../runtime/oci/find-oci-runtime.ts';
+import { makePassable } from '../../runtime/passable-folder.ts';
+import { startOciRuntime } from '../../runtime/server.ts';
+
+interface OciContainersOptions {
+  readonly folder: string;
+  readonly images: ImageStoreOptions;
+  readonly podNetwork: 'own' | 'current' | undefined;
+  readonly podCidr: string | undefined;
+  /** how long containers may take to end at `close`; undefined if they continue */
+  readonly endsWithinMs: number | undefined;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Serves CRI in this process for containers that this machine's runc or crun runs. */
+export async function serveOciContainers(options: OciContainersOptions) {
+  const { folder, podNetwork = 'own', podCidr, endsWithinMs, clock, log } = options;
+  const oci = await findOciRuntime();
+  await makePassable(folder);
+  const images = await ImageStore.open(imagesFolder(), options.images);
+  const endpoint = `unix://${socketPathFor(join(folder, 'cri.sock'))}` as const;
+  const server = await startOciRuntime(endpoint, { folder, images, oci, network: podNetwork, podCidr, clock, log });
+  const close = async (): Promise<void> => {
+    if (endsWithinMs !== undefined) await server.runtime.stopContainers(endsWithinMs);
+    await server.close();
+  };
+  return { endpoint, limitations: () => [...server.runtime.shortcomings.all.values()], close };
+}

@@ -1,0 +1,149 @@
+import { join, resolve } from 'node:path';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { simulatedRuntimeName } from '../../../base/simulated-runtime.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import { createCriClient } from '../../cri/client.ts';
+import type { CriClient } from '../../cri/client.ts';
+import type { ImageStoreOptions } from '../../images/image-store.ts';
+import { halvesOf } from '../../cri/pod-addresses.ts';
+import { joinRuntimes } from './joined-runtimes.ts';
+import { asksForSimulation } from '../../simulator/simulated-process.ts';
+import type { EarlierPod } from '../../simulator/earlier-pod.ts';
+import { startEmbeddedRuntime } from '../../simulator/server.ts';
+
+/** `embedded` simulates containers, and `oci` runs real ones with this machine's runc or crun, both in this process. Otherwise it is another runtime's socket. */
+export type RuntimeEndpoint = 'embedded' | 'oci' | `unix://${string}`;
+
+/**
+ * How often to ask a runtime for its pods and its health, as in Kubernetes' kubelet. One in this process cannot fail alone, and its events
+ * tell every change.
+ */
+export const periodsFor = (endpoint: RuntimeEndpoint): { readonly relistMs: number; readonly healthMs: number } =>
+  endpoint === 'embedded' || endpoint === 'oci'
+    ? { relistMs: 10_000, healthMs: 10_000 }
+    : { relistMs: 1000, healthMs: 5000 };
+
+export interface RuntimeConnection {
+  /** the client, which chooses between real and simulated containers itself */
+  readonly cri: CriClient;
+  /** Returns true if a new pod will be simulated. */
+  readonly simulates: (pod: Pod) => boolean;
+  /** Returns true if this sandbox or container is simulated. */
+  readonly isSimulated: (id: string) => boolean;
+  /** continues a simulated pod that the runtime has lost; absent if another program simulates */
+  readonly resume?: (pod: EarlierPod) => void;
+  /** returns the name of this sandbox's or container's runtime for the pod's status, such as `containerd` */
+  readonly nameFor: (id: string) => string;
+  /** the runtime's name and version, such as `containerd://1.6.20` */
+  readonly version: string;
+  /** Returns the features that containers have lacked on this machine so far, one sentence for each. */
+  readonly limitations: () => readonly string[];
+  close(): Promise<void>;
+}
+
+export interface RuntimeConnectionOptions {
+  readonly runtimeEndpoint: RuntimeEndpoint;
+  /** the network of real containers in this process: `own` (default) has only pods, and `current` is this process' network */
+  readonly podNetwork?: 'own' | 'current';
+  /** how long real containers in this process may take to end when it stops. If absent, they continue */
+  readonly podsEndWithinMs?: number;
+  readonly dataDir: string;
+  readonly nodeName?: string;
+  readonly images?: ImageStoreOptions;
+  readonly podCidr?: string;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+interface ServedRuntime {
+  readonly endpoint: string;
+  readonly resume?: (pod: EarlierPod) => void;
+  readonly limitations?: () => readonly string[];
+  close(): Promise<void>;
+}
+
+const versionTimeoutMs = 5000;
+
+/** Starts the runtime if it belongs to this process. */
+async function serveRuntime(options: RuntimeConnectionOptions): Promise<ServedRuntime> {
+  const { runtimeEndpoint, nodeName, podNetwork, podsEndWithinMs: endsWithinMs, podCidr, clock, log } = options;
+  const dataDir = resolve(options.dataDir);
+  if (runtimeEndpoint === 'embedded') {
+    return startEmbeddedRuntime({ dataDir: join(dataDir, 'runtime'), podCidr, clock, log });
+  }
+  if (runtimeEndpoint !== 'oci') return { endpoint: runtimeEndpoint, close: () => Promise.resolve() };
+  // nodes with simulated containers do not load this module, which saves memory
+  const { serveOciContainers } = await import('./oci-containers.ts');
+  const realRange = podCidr === undefined ? undefined : halvesOf(podCidr)[0];
+  const folder = join(dataDir, 'oci');
+  return serveOciContainers({
+    folder,
+    images: { nodeName, ...options.images },
+    podNetwork,
+    podCidr: realRange,
+    endsWithinMs,
+    clock,
+    log,
+  });
+}
+
+async function connect(served: ServedRuntime): Promise<{ cri: CriClient; name: string; version: string }> {
+  const cri = createCriClient(served.endpoint);
+  try {
+    const { runtimeName, runtimeVersion } = await cri.call('Version', {}, { timeoutMs: versionTimeoutMs });
+    return { cri, name: runtimeName, version: `${runtimeName}://${runtimeVersion.replace(/^v/, '')}` };
+  } catch (error) {
+    cri.close();
+    await served.close();
+    throw new Error(`cannot reach a CRI v1 runtime at ${served.endpoint}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** Removes pods from the time when this node simulated all of them, so that they restart with real containers. */
+async function removeFormerPods(cri: CriClient): Promise<void> {
+  const { items } = await cri.call('ListPodSandbox', {});
+  const former = items.filter(({ annotations }) => !asksForSimulation(annotations));
+  await Promise.all(former.map(({ id }) => cri.call('RemovePodSandbox', { podSandboxId: id })));
+}
+
+/**
+ * Connects to the runtime, and starts it if it belongs to this process. A runtime for real containers is joined with the simulator for
+ * pods that request it.
+ */
+export async function connectRuntime(options: RuntimeConnectionOptions): Promise<RuntimeConnection> {
+  const { runtimeEndpoint, podCidr, clock, log } = options;
+  const served = await serveRuntime(options);
+  const { cri, name, version } = await connect(served);
+  if (name === simulatedRuntimeName) {
+    const close = async (): Promise<void> => {
+      cri.close();
+      await served.close();
+    };
+    const ofAll = { simulates: () => true, isSimulated: () => true, nameFor: () => name, limitations: () => [] };
+    return { cri, version, ...ofAll, resume: served.resume, close };
+  }
+  const rangesOf = (cidr: string) =>
+    runtimeEndpoint === 'oci' ? halvesOf(cidr) : ([cidr, halvesOf(cidr)[1]] as const);
+  const dataDir = join(resolve(options.dataDir), 'runtime');
+  const simulatedRange = podCidr === undefined ? undefined : rangesOf(podCidr)[1];
+  const simulator = await startEmbeddedRuntime({ dataDir, podCidr: simulatedRange, clock, log });
+  const part = { cri: createCriClient(simulator.endpoint), has: (id: string) => simulator.has(id) };
+  const joined = joinRuntimes(cri, part, rangesOf);
+  await removeFormerPods(part.cri);
+  return {
+    cri: joined,
+    version,
+    simulates: ({ metadata }) => asksForSimulation(metadata?.annotations),
+    isSimulated: part.has,
+    resume: simulator.resume,
+    nameFor: (id) => (part.has(id) ? simulatedRuntimeName : name),
+    limitations: served.limitations ?? (() => []),
+    async close() {
+      joined.close();
+      await simulator.close();
+      await served.close();
+    },
+  };
+}

@@ -1,0 +1,32 @@
+import t from 'tap';
+import type { CriClient } from '../../cri/client.ts';
+import type { RuntimeCondition } from '../../cri/types.ts';
+import { runtimeHealth } from './runtime-health.ts';
+
+const condition = (type: string, status = true): RuntimeCondition => ({ type, status, reason: 'R', message: 'M' });
+const ready = [condition('RuntimeReady'), condition('NetworkReady')];
+const cases: [name: string, conditions: RuntimeCondition[], notReady: string | undefined][] = [
+  ['both are well', ready, undefined],
+  ['a warning', [...ready, condition('ContainerdHasNoDeprecationWarnings', false)], undefined],
+  [
+    'no network',
+    [condition('RuntimeReady'), condition('NetworkReady', false)],
+    'container runtime network not ready: NetworkReady=false reason:R message:M',
+  ],
+  [
+    'nothing said of the network',
+    ready.slice(0, 1),
+    'container runtime network not ready: the runtime does not report NetworkReady',
+  ],
+  [
+    'nothing said of the runtime',
+    ready.slice(1),
+    'container runtime not ready: the runtime does not report RuntimeReady',
+  ],
+];
+for (const [name, conditions, notReady] of cases) {
+  void t.test(`runtimeHealth: ${name}`, async (t) => {
+    const call = (method: string) => Promise.resolve(method === 'Status' ? { status: { conditions } } : { images: [] });
+    t.equal((await runtimeHealth({ call } as unknown as CriClient)).notReady, notReady);
+  });
+}

@@ -1,0 +1,65 @@
+import { createPrivateKey, createPublicKey } from 'node:crypto';
+import 'reflect-metadata';
+import { Pkcs10CertificateRequest } from '@peculiar/x509';
+import t from 'tap';
+import type { PodCertificateRequest } from '../../../api/types/certificates-v1.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { rfc3339, systemClock } from '../../../base/clock.ts';
+import type { KubeClient, ResourceRef } from '../../../client/types.ts';
+import { PodCertificates } from './pod-certificates.ts';
+
+const pod: Pod = { metadata: { name: 'p', namespace: 'ns', uid: 'u' }, spec: { nodeName: 'n1', containers: [] } };
+const startMs = Date.UTC(2026, 0, 1);
+const hourMs = 3_600_000;
+
+/** An API server whose signer answers each request with this. */
+function startSigner(answer: (request: PodCertificateRequest) => PodCertificateRequest['status']) {
+  const made: PodCertificateRequest[] = [];
+  const resource = ({ kind }: ResourceRef) => ({
+    get: (name: string) => Promise.resolve({ metadata: { name, uid: `${kind}-uid` } }),
+    list: () => Promise.resolve({ items: made.slice(-1), metadata: {} }),
+    create(request: PodCertificateRequest) {
+      const stored = { ...request, metadata: { name: `req-${made.length}` }, status: answer(request) };
+      made.push(stored);
+      return Promise.resolve(stored);
+    },
+  });
+  let nowMs = startMs;
+  const clock = { ...systemClock, machineMs: () => nowMs };
+  const certificates = new PodCertificates({ resource } as unknown as KubeClient, clock);
+  return { made, certificates, pass: (ms: number) => (nowMs += ms) };
+}
+const issued = (): PodCertificateRequest['status'] => ({
+  conditions: [{ type: 'Issued', status: 'True', reason: 'r', message: '', lastTransitionTime: '' }],
+  certificateChain: 'text\n-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n',
+  beginRefreshAt: rfc3339(startMs + hourMs),
+});
+
+void t.test('a certificate is requested for each kind of key, and renewed when its signer says so', async (t) => {
+  for (const keyType of ['ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519', 'RSA3072']) {
+    const { made, certificates, pass } = startSigner(issued);
+    const source = { signerName: 'example.com/s', keyType };
+    const first = await certificates.get(pod, 'v/0', source);
+    t.equal(first.chain, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n', 'without other text');
+    const stub = new Pkcs10CertificateRequest(Buffer.from(made[0]?.spec.stubPKCS10Request ?? '', 'base64'));
+    t.ok(await stub.verify(), keyType);
+    const ownKey = createPublicKey(createPrivateKey(first.key)).export({ type: 'spki', format: 'der' });
+    t.same(ownKey, Buffer.from(stub.publicKey.rawData), 'the pod has the key of the request');
+    pass(hourMs - 1);
+    t.equal((await certificates.get(pod, 'v/0', source)).key, first.key);
+    pass(1);
+    t.not((await certificates.get(pod, 'v/0', source)).key, first.key);
+    t.equal(made.length, 2);
+  }
+  const { made, certificates } = startSigner(issued);
+  await certificates.get(pod, 'v/0', { signerName: 'example.com/s', keyType: 'ECDSAP256' });
+  t.match(made[0]?.spec, { podUID: 'u', nodeUID: 'Node-uid', serviceAccountUID: 'ServiceAccount-uid', nodeName: 'n1' });
+});
+
+void t.test('a refusal names its reason', async (t) => {
+  const { certificates } = startSigner(() => ({
+    conditions: [{ type: 'Denied', status: 'True', reason: 'NotYou', message: 'no', lastTransitionTime: '' }],
+  }));
+  const source = { signerName: 'example.com/s', keyType: 'ECDSAP256' };
+  await t.rejects(certificates.get(pod, 'v/0', source), /permanently denied: reason="NotYou" message="no"/);
+});

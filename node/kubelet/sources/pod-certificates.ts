@@ -1,0 +1,167 @@
+import { webcrypto } from 'node:crypto';
+import { loadX509 } from '../../../api/kinds/certificates/x509.ts';
+import { base64In, pemBlocks, pemText } from '../../../api/meta/pem.ts';
+import { parseTime } from '../../../api/meta/time.ts';
+import type { PodCertificateRequest } from '../../../api/types/certificates-v1.ts';
+import type { Pod, PodCertificateProjection } from '../../../api/types/core-v1.ts';
+import { machineTimeMs, sleep, type Clock } from '../../../base/clock.ts';
+import { nodes, podCertificateRequests, serviceAccounts } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { MissingSourceError } from './missing-source.ts';
+import type { PodCredentials } from './pod-sources.ts';
+
+/** More than the pods of a node mount. */
+const certificatesMax = 1_024;
+/** how long a mount waits for the signer, and how often it looks */
+const patienceMs = 8_000;
+const pauseMs = 250;
+/** A request that is still missing then has been deleted. */
+const abandonedMs = 10 * 60_000;
+
+const algorithms: Readonly<Record<string, { readonly name: string; readonly hash?: string }>> = {
+  RSA3072: { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' },
+  RSA4096: { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' },
+  ECDSAP256: { name: 'ECDSA', hash: 'SHA-256' },
+  ECDSAP384: { name: 'ECDSA', hash: 'SHA-384' },
+  ECDSAP521: { name: 'ECDSA', hash: 'SHA-512' },
+  ED25519: { name: 'Ed25519' },
+};
+
+interface NewKey {
+  /** PKCS#8 in PEM */
+  readonly key: string;
+  /** a request that the key has signed and that says nothing else, in base64 */
+  readonly stub: string;
+}
+
+async function newKey(keyType: string): Promise<NewKey> {
+  const algorithm = algorithms[keyType];
+  if (algorithm === undefined) throw new MissingSourceError(`unknown key type "${keyType}"`);
+  const { Pkcs10CertificateRequestGenerator } = await loadX509();
+  const size = Number(/\d+$/.exec(keyType)?.[0]);
+  const parameters = {
+    ...algorithm,
+    ...(algorithm.name === 'ECDSA' && { namedCurve: `P-${size}` }),
+    ...(algorithm.name.startsWith('RSA') && { modulusLength: size, publicExponent: new Uint8Array([1, 0, 1]) }),
+  };
+  const keys = (await webcrypto.subtle.generateKey(parameters, true, ['sign', 'verify'])) as webcrypto.CryptoKeyPair;
+  const request = await Pkcs10CertificateRequestGenerator.create({ keys, signingAlgorithm: algorithm }, webcrypto);
+  const pkcs8 = await webcrypto.subtle.exportKey('pkcs8', keys.privateKey);
+  return {
+    key: pemText('PRIVATE KEY', Buffer.from(pkcs8).toString('base64')),
+    stub: Buffer.from(request.rawData).toString('base64'),
+  };
+}
+
+interface Asked {
+  readonly name: string;
+  readonly key: string;
+  readonly askedMs: number;
+}
+interface Kept {
+  /** what the pod has now; undefined until the first certificate */
+  readonly current?: PodCredentials & { readonly refreshAtMs: number };
+  /** the open request */
+  readonly asked?: Asked;
+}
+
+/** The blocks alone: signers may write other text between them. */
+const cleanChain = (chain: string): string =>
+  [...pemBlocks(chain)].map((block) => pemText(block.type, base64In(block))).join('');
+
+/** Requests certificates for pods, and new ones before they end. A restarted kubelet requests them again. */
+export class PodCertificates {
+  readonly #client: KubeClient;
+  readonly #clock: Clock;
+  readonly #kept = new Map<string, Kept>();
+
+  constructor(client: KubeClient, clock: Clock) {
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  /** `place` names the volume's source within the pod. Throws MissingSourceError while there is no certificate. */
+  async get(pod: Pod, place: string, source: PodCertificateProjection): Promise<PodCredentials> {
+    const id = `${pod.metadata?.uid}/${place}`;
+    const { current, asked }: Kept = this.#kept.get(id) ?? {};
+    const now = machineTimeMs(this.#clock);
+    if (current !== undefined && now < current.refreshAtMs) return current;
+    const open = asked ?? (await this.#ask(pod, source));
+    this.#keep(id, { current, asked: open });
+    // the pod has a certificate that still holds, so it need not wait for the next one
+    const request = await this.#answer(pod, open, current === undefined ? patienceMs : 0);
+    const outcome = request?.status?.conditions?.find(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type));
+    if (outcome?.type === 'Issued') return this.#accept(id, open, request?.status ?? {});
+    if (outcome !== undefined) {
+      const what = outcome.type === 'Denied' ? 'denied' : 'failed';
+      const { reason, message } = outcome;
+      throw new MissingSourceError(
+        `PodCertificateRequest was permanently ${what}: reason="${reason}" message="${message}"`,
+      );
+    }
+    if (request === undefined && now - open.askedMs > abandonedMs) this.#keep(id, { current });
+    if (current !== undefined) return current;
+    throw new MissingSourceError('credential bundle is not issued yet');
+  }
+
+  #accept(id: string, { key }: Asked, status: NonNullable<PodCertificateRequest['status']>): PodCredentials {
+    const refreshAtMs = parseTime(status.beginRefreshAt ?? '').seconds * 1000;
+    const current = { key, chain: cleanChain(status.certificateChain ?? ''), refreshAtMs };
+    this.#keep(id, { current });
+    return current;
+  }
+
+  #keep(id: string, kept: Kept): void {
+    this.#kept.delete(id);
+    const [oldest] = this.#kept.keys();
+    if (this.#kept.size >= certificatesMax && oldest !== undefined) this.#kept.delete(oldest);
+    this.#kept.set(id, kept);
+  }
+
+  async #ask(pod: Pod, source: PodCertificateProjection): Promise<Asked> {
+    const { name: podName = '', namespace = '', uid: podUID = '' } = pod.metadata ?? {};
+    const { nodeName = '', serviceAccountName = 'default' } = pod.spec ?? {};
+    const [account, node, { key, stub }] = await Promise.all([
+      this.#client.resource(serviceAccounts).get(serviceAccountName, namespace),
+      this.#client.resource(nodes).get(nodeName),
+      newKey(source.keyType ?? ''),
+    ]);
+    const made = await this.#client.resource<PodCertificateRequest>(podCertificateRequests).create(
+      {
+        metadata: {
+          generateName: 'req-',
+          ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: podName, uid: podUID }],
+        },
+        spec: {
+          signerName: source.signerName ?? '',
+          podName,
+          podUID,
+          serviceAccountName,
+          serviceAccountUID: account.metadata?.uid ?? '',
+          nodeName,
+          nodeUID: node.metadata?.uid ?? '',
+          ...(source.maxExpirationSeconds !== undefined && { maxExpirationSeconds: source.maxExpirationSeconds }),
+          ...(source.userAnnotations && { unverifiedUserAnnotations: source.userAnnotations }),
+          stubPKCS10Request: stub,
+        },
+      },
+      namespace,
+    );
+    return { name: made.metadata?.name ?? '', key, askedMs: machineTimeMs(this.#clock) };
+  }
+
+  /** The request once it has an outcome, or as it is after this time; undefined if it is gone. */
+  async #answer(pod: Pod, { name }: Asked, waitMs: number): Promise<PodCertificateRequest | undefined> {
+    const endMs = this.#clock.monotonicMs() + waitMs;
+    for (;;) {
+      // kubelets may only list the requests of their own node
+      const { items } = await this.#client.resource<PodCertificateRequest>(podCertificateRequests).list({
+        namespace: pod.metadata?.namespace,
+        fieldSelector: `spec.nodeName=${pod.spec?.nodeName},metadata.name=${name}`,
+      });
+      const [request] = items;
+      if (request?.status?.conditions?.length || this.#clock.monotonicMs() >= endMs) return request;
+      await sleep(pauseMs, this.#clock);
+    }
+  }
+}

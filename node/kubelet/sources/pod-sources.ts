@@ -1,0 +1,118 @@
+import { parseTime } from '../../../api/meta/time.ts';
+import type { ClusterTrustBundle } from '../../../api/types/certificates-v1.ts';
+import type {
+  ConfigMap,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  PodCertificateProjection,
+  Secret,
+  Service,
+} from '../../../api/types/core-v1.ts';
+import { machineTimeMs } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { ifFound } from '../../../client/api-errors.ts';
+import {
+  clusterTrustBundles,
+  configMaps,
+  persistentVolumeClaims,
+  persistentVolumes,
+  secrets,
+} from '../../../client/resources.ts';
+import { atMost } from '../at-most.ts';
+import { PodCertificates } from './pod-certificates.ts';
+import { TokenCache } from './token-cache.ts';
+import type { IssuedToken } from './token-cache.ts';
+import type { Informer, KubeClient } from '../../../client/types.ts';
+
+/** Reads the objects to which pods refer. */
+export interface PodSources {
+  configMap(namespace: string, name: string): Promise<ConfigMap | undefined>;
+  secret(namespace: string, name: string): Promise<Secret | undefined>;
+  claim(namespace: string, name: string): Promise<PersistentVolumeClaim | undefined>;
+  volume(name: string): Promise<PersistentVolume | undefined>;
+  services(namespace: string): Service[];
+  /** resolves when the Services have been read, or after a while */
+  servicesKnown?(): Promise<void>;
+  /** returns a service account's token that is bound to a pod. Undefined if the API server issues none */
+  token(namespace: string, account: string, request: TokenOptions): Promise<string | undefined>;
+  trustBundles(query: { readonly name?: string; readonly signerName?: string }): Promise<ClusterTrustBundle[]>;
+  /** returns the certificate for a source of a projected volume; throws MissingSourceError until a signer has issued it */
+  certificate(pod: Pod, place: string, source: PodCertificateProjection): Promise<PodCredentials>;
+}
+
+/** A pod's private key and the certificates for it, in PEM. */
+export interface PodCredentials {
+  readonly key: string;
+  readonly chain: string;
+}
+export interface TokenOptions {
+  readonly audience?: string;
+  readonly expirationSeconds?: number;
+  readonly pod: { readonly name: string; readonly uid: string };
+}
+
+const firstListMsMax = 10_000;
+
+/** The clock tells the age of tokens and certificates. */
+export function apiPodSources(client: KubeClient, services: Informer<Service>, clock: Clock): PodSources {
+  const nowMs = (): number => machineTimeMs(clock);
+  const certificates = new PodCertificates(client, clock);
+  const tokens = new TokenCache(
+    (namespace, account, options) => requestToken(client, namespace, account, options, nowMs),
+    nowMs,
+  );
+  return {
+    configMap: (namespace, name) => ifFound(client.resource(configMaps).get(name, namespace)),
+    secret: (namespace, name) => ifFound(client.resource(secrets).get(name, namespace)),
+    claim: (namespace, name) => ifFound(client.resource(persistentVolumeClaims).get(name, namespace)),
+    volume: (name) => ifFound(client.resource(persistentVolumes).get(name)),
+    services: (namespace) => services.lister.list(namespace),
+    servicesKnown: () => atMost(firstListMsMax, services.synced(), clock),
+    token: tokens.get,
+    async trustBundles({ name, signerName }) {
+      const fieldSelector = name === undefined ? `spec.signerName=${signerName}` : `metadata.name=${name}`;
+      return (await client.resource<ClusterTrustBundle>(clusterTrustBundles).list({ fieldSelector })).items;
+    },
+    certificate: (pod, place, source) => certificates.get(pod, place, source),
+  };
+}
+
+interface TokenAnswer {
+  readonly spec?: { readonly expirationSeconds?: number };
+  readonly status?: { readonly token?: string; readonly expirationTimestamp?: string };
+}
+
+/** Reads the token's real lifetime, because servers may change the requested one. */
+export function tokenLifeMs({ spec, status }: TokenAnswer, askedSeconds: number, nowMs: number): number {
+  if (!status?.expirationTimestamp) return (spec?.expirationSeconds ?? askedSeconds) * 1000;
+  return Math.max(0, parseTime(status.expirationTimestamp).seconds * 1000 - nowMs);
+}
+
+async function requestToken(
+  client: KubeClient,
+  namespace: string,
+  account: string,
+  { audience, expirationSeconds = 3600, pod }: TokenOptions,
+  nowMs: () => number,
+): Promise<IssuedToken | undefined> {
+  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/serviceaccounts/${encodeURIComponent(account)}/token`;
+  const spec = {
+    audiences: audience ? [audience] : [],
+    expirationSeconds,
+    boundObjectRef: { kind: 'Pod', apiVersion: 'v1', ...pod },
+  };
+  const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec };
+  const answer = await ifFound(client.request<TokenAnswer>('POST', path, body));
+  const token = answer?.status?.token;
+  return token === undefined ? undefined : { token, lifeMs: tokenLifeMs(answer ?? {}, expirationSeconds, nowMs()) };
+}
+
+/** Returns the keys and bytes of a ConfigMap. */
+export function configMapData(map: ConfigMap): Map<string, Buffer> {
+  const out = new Map(Object.entries(map.data ?? {}).map(([key, text]) => [key, Buffer.from(text)]));
+  for (const [key, base64] of Object.entries(map.binaryData ?? {})) out.set(key, Buffer.from(base64, 'base64'));
+  return out;
+}
+export const secretData = (secret: Secret): Map<string, Buffer> =>
+  new Map(Object.entries(secret.data ?? {}).map(([key, base64]) => [key, Buffer.from(base64, 'base64')]));

@@ -1,0 +1,64 @@
+import { systemClock } from '../../../base/clock.ts';
+import t from 'tap';
+import { rfc3339 } from '../../../base/clock.ts';
+import type { KubeClient, Informer } from '../../../client/types.ts';
+import type { Service } from '../../../api/types/core-v1.ts';
+import { apiPodSources } from './pod-sources.ts';
+import { TokenCache } from './token-cache.ts';
+
+const hourMs = 3_600_000;
+
+void t.test('TokenCache renews a token after four fifths of its life', async (t) => {
+  let nowMs = 0;
+  let asked = 0;
+  let isDown = false;
+  const cache = new TokenCache(
+    (_namespace, _account, { expirationSeconds = 0 }) =>
+      isDown
+        ? Promise.reject(new Error('down'))
+        : Promise.resolve({ token: `token ${++asked}`, lifeMs: expirationSeconds * 1000 }),
+    () => nowMs,
+  );
+  const get = (uid = 'u', expirationSeconds = 3600): Promise<string | undefined> =>
+    cache.get('default', 'a', { expirationSeconds, pod: { name: 'p', uid } });
+  t.equal(await get(), 'token 1');
+  nowMs = 0.7 * hourMs;
+  t.equal(await get(), 'token 1');
+  t.equal(await get('other'), 'token 2', 'every pod has its own');
+  isDown = true;
+  nowMs = 0.9 * hourMs;
+  t.equal(await get(), 'token 1', 'an old one is better than none');
+  nowMs = 1.1 * hourMs;
+  await t.rejects(get(), { message: 'down' }, 'one that has ended is not');
+  isDown = false;
+  t.equal(await get(), 'token 3');
+  t.equal(await get('u', 1_000_000), 'token 4');
+  nowMs += 25 * hourMs;
+  t.equal(await get('u', 1_000_000), 'token 5', 'after a day in any case');
+});
+
+void t.test('a token is renewed according to the server’s lifetime, not the requested one', async (t) => {
+  const cases: [name: string, answer: (nowMs: number) => object, lifeHours: number][] = [
+    ['shorter', (nowMs) => ({ status: { expirationTimestamp: rfc3339(nowMs + hourMs / 2) } }), 0.5],
+    ['longer', (nowMs) => ({ status: { expirationTimestamp: rfc3339(nowMs + 4 * hourMs) } }), 4],
+    ['without a time of its end', () => ({ spec: { expirationSeconds: 7200 } }), 2],
+    ['without a word', () => ({}), 1],
+  ];
+  for (const [name, answerAt, lifeHours] of cases) {
+    const beginsMs = Date.UTC(2026, 0, 1);
+    let nowMs = beginsMs;
+    let asked = 0;
+    const request = (): Promise<object> => {
+      const answer = answerAt(nowMs) as { status?: object };
+      return Promise.resolve({ ...answer, status: { ...answer.status, token: `token ${++asked}` } });
+    };
+    const client = { request } as unknown as KubeClient;
+    const sources = apiPodSources(client, {} as Informer<Service>, { ...systemClock, machineMs: () => nowMs });
+    const get = () => sources.token('ns', 'a', { expirationSeconds: 3600, pod: { name: 'p', uid: 'u' } });
+    await get();
+    nowMs = beginsMs + 0.79 * lifeHours * hourMs;
+    t.equal(await get(), 'token 1', name);
+    nowMs = beginsMs + 0.81 * lifeHours * hourMs;
+    t.equal(await get(), 'token 2', name);
+  }
+});

@@ -1,0 +1,227 @@
+import { isSidecar } from '../../../api/pods/restart-policy.ts';
+import type {
+  Container,
+  ContainerState,
+  ContainerStateTerminated,
+  ContainerStatus,
+  ContainerUser,
+  LinuxContainerUser,
+  Pod,
+  VolumeMount,
+  VolumeMountStatus,
+} from '../../../api/types/core-v1.ts';
+import { rfc3339 } from '../../../base/clock.ts';
+import { containerState } from '../../cri/types.ts';
+import { isExited, isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
+import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
+import { finishedMsOf, restartsAfter } from '../plan/plan.ts';
+import type { PodRecord, ProbeResults } from '../plan/pod-record.ts';
+import { resourcesNow } from '../plan/resize.ts';
+import { backoffLeftMs, durationText } from '../plan/restart-backoff.ts';
+import { currentRound, newestOfRound, roundOf } from '../plan/restart-round.ts';
+
+export interface StatusInput {
+  readonly pod: Pod;
+  readonly observed: ObservedPod;
+  readonly record: Pick<
+    PodRecord,
+    | 'waiting'
+    | 'restarts'
+    | 'failure'
+    | 'startTime'
+    | 'startHooks'
+    | 'replaced'
+    | 'resources'
+    | 'podResources'
+    | 'resizePending'
+    | 'simulatedBecause'
+  >;
+  readonly probes: (containerId: string) => ProbeResults;
+  /** returns the text in a container's termination message file */
+  readonly terminationMessage?: (containerId: string) => string;
+  /** the prefix of container ids */
+  readonly runtimeName: string;
+  readonly hostIps: readonly string[];
+  readonly nowMs: number;
+  /** true if the pod must end, so that nothing restarts */
+  readonly ending: boolean;
+}
+
+const restartingAll = 'RestartingAllContainers';
+const restartingAllMessage = 'The container is removed because RestartAllContainers in place';
+
+const timeOf = (nanoseconds: number): string => rfc3339(nanoseconds / 1e6);
+
+function terminated(container: ObservedContainer, input: StatusInput): ContainerStateTerminated {
+  const message = input.terminationMessage?.(container.id) || container.message;
+  return {
+    exitCode: container.exitCode,
+    reason: container.reason || (container.exitCode === 0 ? 'Completed' : 'Error'),
+    ...(message ? { message } : {}),
+    startedAt: timeOf(container.startedAt || container.createdAt),
+    finishedAt: timeOf(container.finishedAt || container.createdAt),
+    containerID: `${input.runtimeName}://${container.id}`,
+  };
+}
+
+function waitingState(input: StatusInput, container: Container): ContainerState {
+  const failed = input.record.waiting.get(container.name);
+  if (failed) return { waiting: { reason: failed.reason, ...(failed.message ? { message: failed.message } : {}) } };
+  const hasInit = (input.pod.spec?.initContainers?.length ?? 0) > 0;
+  return { waiting: { reason: hasInit ? 'PodInitializing' : 'ContainerCreating' } };
+}
+
+/** Returns the state of a container that waits for its next try after a crash. */
+function crashLoop(input: StatusInput, container: Container, found: ObservedContainer): ContainerState | undefined {
+  const { pod, record, nowMs, ending } = input;
+  if (ending || !restartsAfter(input, container, found)) return undefined;
+  const entry = record.restarts.get(container.name);
+  if (!entry || backoffLeftMs(entry, finishedMsOf(found), nowMs) === 0) return undefined;
+  const { name, namespace, uid } = pod.metadata ?? {};
+  const what = `container=${container.name} pod=${name}_${namespace}(${uid})`;
+  return {
+    waiting: {
+      reason: 'CrashLoopBackOff',
+      message: `back-off ${durationText(entry.delayMs)} restarting failed ${what}`,
+    },
+  };
+}
+
+function stateOf(
+  input: StatusInput,
+  container: Container,
+  found: ObservedContainer | undefined,
+): { state: ContainerState; lastState: ContainerState } {
+  const { observed, record, ending } = input;
+  const isNew = found === undefined || found.state === containerState.created;
+  const before = observed.containers.find(
+    (c) => c.metadata.name === container.name && (isNew || c.id !== found.id) && isExited(c),
+  );
+  const failed = ending ? undefined : record.waiting.get(container.name);
+  const latest = isNew ? before : found;
+  // report a replaced container as running until the new one runs; otherwise, a pod that never restarts would count as ended
+  if (
+    latest &&
+    record.replaced.has(latest.id) &&
+    !ending &&
+    !(isExited(latest) && crashLoop(input, container, latest))
+  ) {
+    const state = failed ? waitingState(input, container) : { running: { startedAt: timeOf(latest.startedAt) } };
+    return { state, lastState: {} };
+  }
+  const lastState: ContainerState = before ? { terminated: terminated(before, input) } : {};
+  if (isNew) {
+    if (ending && before) return { state: lastState, lastState: {} };
+    return { state: waitingState(input, container), lastState };
+  }
+  // It counts as running when its postStart hook has ended.
+  if (isRunning(found) && record.startHooks.has(found.id) && !ending)
+    return { state: waitingState(input, container), lastState };
+  if (!isExited(found)) return { state: { running: { startedAt: timeOf(found.startedAt) } }, lastState };
+  const ended: ContainerState = { terminated: terminated(found, input) };
+  if (!ending && roundOf(found) < currentRound(input.pod, observed)) {
+    return { state: { waiting: { reason: restartingAll, message: restartingAllMessage } }, lastState: ended };
+  }
+  // a container that could not start has ended like any other
+  const hasCrashed = failed === undefined || failed.reason === 'RunContainerError';
+  const why =
+    failed && restartsAfter(input, container, found) ? { reason: failed.reason, message: failed.message } : undefined;
+  const waiting = (hasCrashed ? crashLoop(input, container, found) : undefined) ?? (why && { waiting: why });
+  return waiting ? { state: waiting, lastState: ended } : { state: ended, lastState };
+}
+
+function mountStatusOf(mount: VolumeMount, found: ObservedContainer | undefined): VolumeMountStatus {
+  const { name, mountPath, readOnly, recursiveReadOnly } = mount;
+  if (!readOnly) return { name, mountPath };
+  const isRecursive =
+    recursiveReadOnly === 'Enabled' ||
+    found?.mounts?.some((each) => each.containerPath === mountPath && each.recursiveReadOnly) === true;
+  return { name, mountPath, readOnly, recursiveReadOnly: isRecursive ? 'Enabled' : 'Disabled' };
+}
+
+const userOf = ({ uid, gid, supplementalGroups }: LinuxContainerUser): ContainerUser => ({
+  linux: { uid, gid, ...(supplementalGroups?.length && { supplementalGroups }) },
+});
+
+function statusOf(input: StatusInput, container: Container): ContainerStatus {
+  const found = newestOf(input.observed, container.name);
+  const { state, lastState } = stateOf(input, container, found);
+  const isInit = input.pod.spec?.initContainers?.includes(container) ?? false;
+  const probes = found ? input.probes(found.id) : undefined;
+  const running = state.running !== undefined && found !== undefined && isRunning(found);
+  const done = isInit && !isSidecar(container);
+  const resources = found && resourcesNow(input, container, found);
+  return {
+    name: container.name,
+    state,
+    lastState,
+    ready: done ? state.terminated?.exitCode === 0 : running && probes?.ready === true && probes.started,
+    restartCount: found?.metadata.attempt ?? 0,
+    image: found?.image.image || (container.image ?? ''),
+    imageID: found?.imageRef ?? '',
+    ...(found ? { containerID: `${input.runtimeName}://${found.id}` } : {}),
+    started: running && probes?.started === true,
+    ...(container.volumeMounts?.length && {
+      volumeMounts: container.volumeMounts.map((mount) => mountStatusOf(mount, found)),
+    }),
+    ...(found?.user?.linux && { user: userOf(found.user.linux) }),
+    ...(resources && { resources: { ...resources } }),
+    ...(resources?.requests && { allocatedResources: resources.requests }),
+  };
+}
+
+/** An ephemeral container never restarts, has no probes, and does not affect the pod's readiness. */
+function ephemeralStatusOf(input: StatusInput, container: Container): ContainerStatus {
+  const { started: _, ...status } = statusOf(input, container);
+  const found = newestOf(input.observed, container.name);
+  const ended = found && isExited(found) ? { state: { terminated: terminated(found, input) }, lastState: {} } : {};
+  return { ...status, ...ended, ready: false };
+}
+
+/** True if the init containers are done, which is certain when a container exists in the current sandbox. */
+export function isInitialized(input: StatusInput): boolean {
+  const { pod, observed } = input;
+  const sandbox = observed.sandboxes[0];
+  const round = currentRound(pod, observed);
+  if (pod.spec?.containers.some(({ name }) => newestOfRound(observed, round, name, sandbox?.id))) return true;
+  return (pod.spec?.initContainers ?? []).every((container) => {
+    const found = newestOfRound(observed, round, container.name, sandbox?.id);
+    if (found === undefined) return false;
+    return isSidecar(container)
+      ? found.state === containerState.running && input.probes(found.id).started
+      : isExited(found) && found.exitCode === 0;
+  });
+}
+
+/** Returns the last reported status of a container that was removed after its pod had ended. */
+function toldOf({ pod, observed, ending }: StatusInput, { name }: Container): ContainerStatus | undefined {
+  if (!ending || newestOf(observed, name) !== undefined) return undefined;
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+  return [...containerStatuses, ...initContainerStatuses].find(
+    (status) => status.name === name && status.state?.terminated !== undefined,
+  );
+}
+
+export interface ContainerStatuses {
+  readonly initialized: boolean;
+  readonly init: ContainerStatus[];
+  readonly containers: ContainerStatus[];
+  readonly ephemeral: ContainerStatus[];
+}
+
+export function containerStatuses(input: StatusInput): ContainerStatuses {
+  const initialized = readySandbox(input.observed) || input.ending ? isInitialized(input) : wasInitialized(input);
+  const all = (containers: readonly Container[] | undefined): ContainerStatus[] =>
+    (containers ?? []).map((container) => toldOf(input, container) ?? statusOf(input, container));
+  return {
+    initialized,
+    init: all(input.pod.spec?.initContainers),
+    // Kubernetes sorts them by name, and scripts that take the first one rely on that
+    containers: all(input.pod.spec?.containers).sort((a, b) => (a.name < b.name ? -1 : 1)),
+    ephemeral: (input.pod.spec?.ephemeralContainers ?? []).map((container) => ephemeralStatusOf(input, container)),
+  };
+}
+
+/** A pod without init containers needs no sandbox to count as initialized. */
+const wasInitialized = (input: StatusInput): boolean =>
+  (input.pod.spec?.initContainers?.length ?? 0) === 0 || isInitialized(input);

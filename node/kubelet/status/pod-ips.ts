@@ -1,0 +1,24 @@
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { PodSandboxStatus } from '../../cri/types.ts';
+
+const isLoopback = (ip: string): boolean => ip.startsWith('127.') || ip === '::1';
+
+/**
+ * Returns a pod's addresses, one for each family. A pod on the host's network has those of its node. If they are loopback addresses, which no Service may have as
+ * endpoints, it has those that a simulated runtime reports.
+ */
+export function podIpsOf(
+  { spec }: Pod,
+  sandbox: Pick<PodSandboxStatus, 'network'> | undefined,
+  hostIps: readonly string[],
+): readonly string[] {
+  const { ip = '', additionalIps = [] } = sandbox?.network ?? {};
+  const own = ip === '' ? [] : [ip, ...additionalIps.map((each) => each.ip)];
+  if (spec?.hostNetwork !== true) return own;
+  if (sandbox === undefined) return [];
+  return own.length > 0 && hostIps.every(isLoopback) ? own : hostIps;
+}
+
+/** Returns the addresses in the pod's status. */
+export const reportedIps = ({ status }: Pod): string[] =>
+  (status?.podIPs ?? (status?.podIP ? [{ ip: status.podIP }] : [])).map(({ ip }) => ip);

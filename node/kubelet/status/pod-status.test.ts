@@ -1,0 +1,132 @@
+import t from 'tap';
+import type { PodSpec } from '../../../api/types/core-v1.ts';
+import { containerState } from '../../cri/types.ts';
+import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
+import { podStatus } from './pod-status.ts';
+import { allWell, container, found, nowMs, observed, pod, record } from '../testing/pods.ts';
+
+const { created, running, exited } = containerState;
+const inits = { initContainers: [container('i1'), container('i2')] };
+const debugged = { ephemeralContainers: [container('debug')] };
+const phases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, ending: boolean, phase: string][] = [
+  ['nothing yet', {}, observed([], []), false, 'Pending'],
+  ['init containers run', inits, observed([found('i1', running)]), false, 'Pending'],
+  [
+    'one of two waits',
+    { containers: [container('c'), container('d')] },
+    observed([found('c', running)]),
+    false,
+    'Pending',
+  ],
+  ['all run', {}, observed([found('c', running)]), false, 'Running'],
+  ['ended, to be restarted', {}, observed([found('c', exited)]), false, 'Running'],
+  ['all succeeded', { restartPolicy: 'Never' }, observed([found('c', exited)]), false, 'Succeeded'],
+  ['one failed', { restartPolicy: 'Never' }, observed([found('c', exited, { exitCode: 1 })]), false, 'Failed'],
+  [
+    'failed, to be tried again',
+    { restartPolicy: 'OnFailure' },
+    observed([found('c', exited, { exitCode: 1 })]),
+    false,
+    'Running',
+  ],
+  [
+    'an init container failed for good',
+    { ...inits, restartPolicy: 'Never' },
+    observed([found('i1', exited, { exitCode: 1 })]),
+    false,
+    'Failed',
+  ],
+  ['ending, still running', {}, observed([found('c', running)]), true, 'Running'],
+  ['ended well', {}, observed([found('c', exited)]), true, 'Succeeded'],
+  ['ended badly', {}, observed([found('c', exited, { exitCode: 143 })]), true, 'Failed'],
+  ['ended before it began', {}, observed([], []), true, 'Failed'],
+];
+for (const [name, spec, state, ending, phase] of phases) {
+  void t.test(`phase: ${name}`, (t) => {
+    const status = podStatus({
+      pod: pod(spec),
+      observed: state,
+      record: record(),
+      probes: () => allWell,
+      runtimeName: 'test',
+      hostIps: ['127.0.0.1'],
+      nowMs,
+      ending,
+    });
+    t.equal(status.phase, phase);
+    t.end();
+  });
+}
+
+void t.test('a pod with restartPolicy Never continues while its container is replaced', (t) => {
+  const phase = (containers: ObservedContainer[], replaced: string[]) =>
+    podStatus({
+      pod: pod({ restartPolicy: 'Never' }),
+      observed: observed(containers),
+      record: record({ replaced: new Set(replaced) }),
+      probes: () => allWell,
+      runtimeName: 'test',
+      hostIps: ['127.0.0.1'],
+      nowMs,
+      ending: false,
+    }).phase;
+  const second = found('c', created, { metadata: { name: 'c', attempt: 1 } });
+  t.equal(phase([found('c', exited)], ['c-0']), 'Running', 'the old one has ended');
+  t.equal(phase([second, found('c', exited)], ['c-0']), 'Running', 'the new one is made');
+  t.equal(phase([{ ...second, state: running }, found('c', exited)], ['c-0']), 'Running');
+  t.equal(phase([found('c', exited, { exitCode: 1 })], []), 'Failed');
+  t.end();
+});
+
+void t.test('an ephemeral container has a status, but does not affect the pod’s', (t) => {
+  const containers = [found('c', running), found('debug', exited, { exitCode: 2 })];
+  const status = podStatus({
+    pod: pod(debugged),
+    observed: observed(containers),
+    // what a failed start leaves behind: there is no other try that it would announce
+    record: record({ waiting: new Map([['debug', { reason: 'RunContainerError', message: '', retryAtMs: 0 }]]) }),
+    probes: () => allWell,
+    runtimeName: 'test',
+    hostIps: ['127.0.0.1'],
+    nowMs,
+    ending: false,
+  });
+  t.match(status.ephemeralContainerStatuses, [
+    { name: 'debug', ready: false, restartCount: 0, state: { terminated: { exitCode: 2, reason: 'Error' } } },
+  ]);
+  t.equal(status.phase, 'Running');
+  t.equal(status.conditions?.find(({ type }) => type === 'Ready')?.status, 'True');
+  t.end();
+});
+
+void t.test('unchanged conditions keep their time, and foreign ones stay', (t) => {
+  const before = pod({ readinessGates: [{ conditionType: 'example.com/ok' }] });
+  const old = '2025-12-31T00:00:00Z';
+  before.status = {
+    conditions: [
+      { type: 'ContainersReady', status: 'True', lastTransitionTime: old },
+      { type: 'Ready', status: 'True', lastTransitionTime: old },
+      { type: 'example.com/ok', status: 'False', lastTransitionTime: old },
+    ],
+  };
+  const { conditions } = podStatus({
+    pod: before,
+    observed: observed([found('c', running)]),
+    record: record(),
+    probes: () => allWell,
+    runtimeName: 'test',
+    hostIps: ['127.0.0.1'],
+    nowMs,
+    ending: false,
+  });
+  const of = (type: string) => conditions?.find((condition) => condition.type === type);
+  t.match(of('ContainersReady'), { status: 'True', lastTransitionTime: old });
+  t.match(of('Ready'), {
+    status: 'False',
+    reason: 'ReadinessGatesNotReady',
+    message: 'the status of pod readiness gate "example.com/ok" is not "True", but False',
+    lastTransitionTime: '2026-01-02T00:00:00Z',
+  });
+  t.match(of('example.com/ok'), { status: 'False', lastTransitionTime: old });
+  t.end();
+});

@@ -1,0 +1,181 @@
+import { qosClassOf } from '../../../api/pods/qos-class.ts';
+import { isSidecar, mayRestartAllContainers, restartsOnExit } from '../../../api/pods/restart-policy.ts';
+import type {
+  ContainerStateTerminated,
+  ContainerStatus,
+  Pod,
+  PodCondition,
+  PodStatus,
+} from '../../../api/types/core-v1.ts';
+import { rfc3339 } from '../../../base/clock.ts';
+import { containerStatuses } from './container-statuses.ts';
+import type { ContainerStatuses, StatusInput } from './container-statuses.ts';
+import { isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
+import { podIpsOf, reportedIps } from './pod-ips.ts';
+import { currentRound, newestOfRound } from '../plan/restart-round.ts';
+import { podResourcesNow, resizeCondition, resizeConditions, resizeOf } from '../plan/resize.ts';
+
+export type { StatusInput } from './container-statuses.ts';
+
+/** Returns the end of a container's last run. Undefined if it runs or has never run. */
+const endOf = ({ state, lastState }: ContainerStatus): ContainerStateTerminated | undefined =>
+  state?.terminated ?? (state?.running ? undefined : lastState?.terminated);
+
+/** Derives a pod's phase from its containers like Kubernetes' kubelet. */
+export function phaseOf(pod: Pod, statuses: ContainerStatuses, ending: boolean): string {
+  const { spec } = pod;
+  const sidecars = new Set(spec?.initContainers?.filter(isSidecar).map(({ name }) => name));
+  const isRunning = [...statuses.containers, ...statuses.init].some(({ state }) => state?.running);
+  const hasEnded = ending && !isRunning;
+  const restarts = ({ name, state }: ContainerStatus, { exitCode }: ContainerStateTerminated): boolean => {
+    if (hasEnded || state?.waiting) return !hasEnded;
+    const container = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].find((each) => each.name === name);
+    return restartsOnExit(container ?? { name }, spec, exitCode);
+  };
+  const failedInit = statuses.init.some((status) => {
+    const end = sidecars.has(status.name) ? undefined : endOf(status);
+    return end !== undefined && end.exitCode !== 0 && !restarts(status, end);
+  });
+  if (failedInit) return 'Failed';
+  const ends = statuses.containers.map((status) => ({ status, end: endOf(status) }));
+  const waiting = ends.filter(({ status, end }) => end === undefined && !status.state?.running);
+  const succeeded = ends.every(({ end }) => end?.exitCode === 0);
+  if (hasEnded) {
+    // every pod that ends must end in a final phase
+    const all = [...statuses.containers, ...statuses.init];
+    return succeeded && all.some(({ state }) => state?.terminated) ? 'Succeeded' : 'Failed';
+  }
+  if (!statuses.initialized || waiting.length > 0) return 'Pending';
+  if (isRunning || ends.some(({ status, end }) => end && restarts(status, end))) return 'Running';
+  return succeeded ? 'Succeeded' : 'Failed';
+}
+
+type Verdict = Pick<PodCondition, 'status' | 'reason' | 'message'>;
+const yes: Verdict = { status: 'True' };
+const no = (reason: string, message: string): Verdict => ({ status: 'False', reason, message });
+const names = (statuses: readonly ContainerStatus[]): string => `[${statuses.map(({ name }) => name).join(' ')}]`;
+
+function containersReady(pod: Pod, { containers, init }: ContainerStatuses, phase: string): Verdict {
+  if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
+  if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
+  const sidecars = init.filter(({ name }) => pod.spec?.initContainers?.some((c) => c.name === name && isSidecar(c)));
+  const unready = [...containers, ...sidecars].filter(({ ready }) => !ready);
+  return unready.length === 0 ? yes : no('ContainersNotReady', `containers with unready status: ${names(unready)}`);
+}
+
+function initialized(statuses: ContainerStatuses, phase: string): Verdict {
+  if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' };
+  if (statuses.initialized) return yes;
+  const incomplete = statuses.init.filter(({ ready, started }) => !ready && !started);
+  return no('ContainersNotInitialized', `containers with incomplete status: ${names(incomplete)}`);
+}
+
+function podReady(pod: Pod, containers: Verdict): Verdict {
+  if (containers.status !== 'True') return containers;
+  const missing: string[] = [];
+  for (const { conditionType } of pod.spec?.readinessGates ?? []) {
+    const condition = pod.status?.conditions?.find(({ type }) => type === conditionType);
+    if (condition === undefined)
+      missing.push(`corresponding condition of pod readiness gate "${conditionType}" does not exist.`);
+    else if (condition.status !== 'True') {
+      missing.push(`the status of pod readiness gate "${conditionType}" is not "True", but ${condition.status}`);
+    }
+  }
+  return missing.length === 0 ? yes : no('ReadinessGatesNotReady', missing.join(', '));
+}
+
+/** Returns true if a running container does not have the resources that the pod asks for now. */
+const isResizing = (input: Pick<StatusInput, 'pod' | 'observed' | 'record'>): boolean =>
+  [...(input.pod.spec?.containers ?? []), ...(input.pod.spec?.initContainers ?? [])].some((container) => {
+    const found = newestOf(input.observed, container.name);
+    return found !== undefined && isRunning(found) && resizeOf(input, container, found) !== undefined;
+  });
+
+/** Returns the condition that tells whether an exit code is restarting all containers. */
+function allContainersRestarting({ pod, observed }: StatusInput, phase: string): Verdict {
+  if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
+  if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
+  const round = currentRound(pod, observed);
+  const own = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
+  if (round === 0 || own.some(({ name }) => newestOfRound(observed, round, name))) return { status: 'False' };
+  const message = 'container exited with restart policy rule';
+  return { status: 'True', reason: 'RestartAllContainersStarted', message };
+}
+
+/** The condition of a pod that is simulated because its images are missing. */
+const simulatedCondition = 'kuorum.dev/Simulated';
+/** The kubelet's temporary conditions. */
+const passing = new Set([...resizeConditions, simulatedCondition]);
+
+/** Returns the conditions. Foreign ones stay. The kubelet's own keep their transition time while their status is the same. */
+function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: string): PodCondition[] {
+  const before = input.pod.status?.conditions ?? [];
+  const observedGeneration = input.pod.metadata?.generation;
+  const ready = containersReady(input.pod, statuses, phase);
+  const hasSandbox = readySandbox(input.observed) !== undefined;
+  const verdicts: Record<string, Verdict> = {
+    PodReadyToStartContainers: { status: hasSandbox ? 'True' : 'False' },
+    Initialized: initialized(statuses, phase),
+    Ready: podReady(input.pod, ready),
+    ContainersReady: ready,
+    PodScheduled: yes,
+    ...(mayRestartAllContainers(input.pod.spec) && {
+      AllContainersRestarting: allContainersRestarting(input, phase),
+    }),
+  };
+  const { simulatedBecause } = input.record;
+  if (simulatedBecause !== undefined) {
+    verdicts[simulatedCondition] = { status: 'True', reason: 'ImagesMissing', message: simulatedBecause };
+  }
+  const ours = Object.entries(verdicts).map(([type, verdict]): PodCondition => {
+    const old = before.find((condition) => condition.type === type);
+    const since = old?.status === verdict.status ? old.lastTransitionTime : undefined;
+    return { type, ...verdict, lastTransitionTime: since ?? rfc3339(input.nowMs), observedGeneration };
+  });
+  const resize = resizeCondition(input.record.resizePending, isResizing(input));
+  if (resize !== undefined) {
+    const old = before.find(({ type }) => type === resize.type);
+    const lastTransitionTime = old?.lastTransitionTime ?? rfc3339(input.nowMs);
+    ours.push({ ...resize, lastTransitionTime, observedGeneration });
+  }
+  const { failure } = input.record;
+  if (failure?.disruption) {
+    const since = before.find(({ type }) => type === 'DisruptionTarget')?.lastTransitionTime ?? rfc3339(input.nowMs);
+    const why = { reason: 'TerminationByKubelet', message: failure.message };
+    ours.push({ type: 'DisruptionTarget', status: 'True', ...why, lastTransitionTime: since, observedGeneration });
+  }
+  const types = new Set(ours.map(({ type }) => type));
+  return [...ours, ...before.filter(({ type }) => !types.has(type) && !passing.has(type))];
+}
+
+/** Derives the pod's status from its state in the runtime. */
+export function podStatus(input: StatusInput): PodStatus {
+  const { pod, observed, record, hostIps, nowMs, ending } = input;
+  const statuses = containerStatuses(input);
+  const before = pod.status?.phase;
+  const isFinal = before === 'Succeeded' || before === 'Failed';
+  // a pod that the node ends fails only after its containers, because controllers replace it then
+  const failure = observed.containers.some(isRunning) ? undefined : record.failure;
+  const phase = failure ? 'Failed' : isFinal ? before : phaseOf(pod, statuses, ending);
+  const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);
+  const podIps = ips.length > 0 ? ips : reportedIps(pod);
+  const resources = podResourcesNow(input, observed.containers.find(isRunning) ?? observed.containers[0]);
+  const reason = failure?.reason ?? pod.status?.reason;
+  const message = failure?.message ?? pod.status?.message;
+  return {
+    phase,
+    conditions: conditionsOf(input, statuses, record.failure ? 'Failed' : phase),
+    ...(reason ? { reason } : {}),
+    ...(message ? { message } : {}),
+    hostIP: hostIps[0],
+    hostIPs: hostIps.map((ip) => ({ ip })),
+    ...(podIps.length > 0 && { podIP: podIps[0], podIPs: podIps.map((ip) => ({ ip })) }),
+    startTime: pod.status?.startTime ?? record.startTime ?? rfc3339(nowMs),
+    ...(statuses.init.length > 0 ? { initContainerStatuses: statuses.init } : {}),
+    containerStatuses: statuses.containers,
+    ...(statuses.ephemeral.length > 0 ? { ephemeralContainerStatuses: statuses.ephemeral } : {}),
+    ...(resources && { resources, allocatedResources: resources.requests }),
+    qosClass: qosClassOf(pod),
+    observedGeneration: pod.metadata?.generation,
+  };
+}

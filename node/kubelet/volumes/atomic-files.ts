@@ -1,0 +1,99 @@
+import { createHash } from 'node:crypto';
+import { chmod, lstat, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join, normalize } from 'node:path';
+import { MissingSourceError } from '../sources/missing-source.ts';
+import { giveTo, giveToGroup, mayRead } from './volume-ownership.ts';
+
+export interface VolumeFile {
+  readonly data: Buffer;
+  readonly mode: number | undefined;
+  /** the owner; default: the kubelet's user */
+  readonly user?: number;
+}
+export type VolumeFiles = ReadonlyMap<string, VolumeFile>;
+
+export interface Access {
+  /** for files without their own mode */
+  readonly mode: number;
+  /** a pod's fsGroup, which can read the files regardless of their modes */
+  readonly group?: number;
+}
+
+/** Returns the path inside the volume. Throws if it leads outside. */
+function inside(path: string): string {
+  const clean = normalize(path);
+  if (clean.startsWith('/') || clean.split('/').includes('..')) {
+    throw new MissingSourceError(`invalid path: must not be absolute or contain '..': ${path}`);
+  }
+  return clean;
+}
+
+const topOf = (path: string): string => inside(path).split('/')[0] ?? '';
+
+/** The same files always have the same name. */
+function versionOf(files: VolumeFiles, { mode, group }: Access): string {
+  const hash = createHash('sha256').update(`${mode} ${group}`);
+  for (const [path, file] of [...files].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    hash.update(JSON.stringify([path, file.mode ?? mode, file.user, file.data.length])).update(file.data);
+  }
+  return `..${hash.digest('hex').slice(0, 16)}`;
+}
+
+/** by folder, so that a starting container and a refresh do not write the same volume at once */
+const lines = new Map<string, Promise<void>>();
+
+/**
+ * Replaces all files of a volume at once, so that readers never see half of an update:
+ *
+ *     volume/key          → ..data/key
+ *     volume/..data       → ..4f2a
+ *     volume/..4f2a/key
+ */
+export async function writeAtomically(folder: string, files: VolumeFiles, access: Access): Promise<void> {
+  const turn = (lines.get(folder) ?? Promise.resolve()).then(() => write(folder, files, access));
+  const settled = turn.catch(() => {});
+  lines.set(folder, settled);
+  try {
+    await turn;
+  } finally {
+    if (lines.get(folder) === settled) lines.delete(folder);
+  }
+}
+
+/** Returns true if the folder has files from an earlier write. */
+export const hasFiles = async (folder: string): Promise<boolean> =>
+  (await readlink(join(folder, '..data')).catch(() => undefined)) !== undefined;
+
+async function write(folder: string, files: VolumeFiles, access: Access): Promise<void> {
+  const version = versionOf(files, access);
+  const link = join(folder, '..data');
+  if ((await readlink(link).catch(() => '')) === version) return;
+  const data = join(folder, version);
+  await rm(data, { recursive: true, force: true });
+  await mkdir(data, { recursive: true, mode: 0o755 });
+  for (const [path, file] of files) {
+    const target = join(data, inside(path));
+    await mkdir(dirname(target), { recursive: true });
+    await writeFile(target, file.data);
+    await chmod(target, file.mode ?? access.mode);
+    if (file.user !== undefined) await giveTo(target, file.user, -1);
+  }
+  if (access.group !== undefined) await giveToGroup(data, access.group, mayRead);
+  await rm(`${link}_tmp`, { force: true });
+  await symlink(version, `${link}_tmp`);
+  await rename(`${link}_tmp`, link);
+  const tops = new Set([...files.keys()].map(topOf));
+  for (const top of tops) {
+    const name = join(folder, top);
+    if ((await lstat(name).catch(() => undefined)) === undefined) await symlink(`..data/${top}`, name);
+  }
+  await removeOthers(folder, new Set([...tops, '..data', version]));
+}
+
+/** Removes earlier versions and links of files that no longer exist. Other entries are the places of mounts, which would go with them. */
+async function removeOthers(folder: string, kept: ReadonlySet<string>): Promise<void> {
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    const isOurs = entry.isSymbolicLink() || entry.name.startsWith('..');
+    if (isOurs && !kept.has(entry.name)) await rm(join(folder, entry.name), { recursive: true, force: true });
+  }
+}

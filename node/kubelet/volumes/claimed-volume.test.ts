@@ -1,0 +1,114 @@
+import { cp, mkdir, mkdtemp, rm, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
+import { bindCompleted, provisionedBy } from '../../../api/volumes/binding.ts';
+import {
+  localProvisioner,
+  removalAnnotation,
+  volumeNameOf,
+  volumesIdAnnotation,
+} from '../../../api/volumes/local-volumes.ts';
+import { nodes } from '../../../client/resources.ts';
+import { createKubeClient } from '../../../client/kube-client.ts';
+import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
+import { claimedPath } from './claimed-volume.ts';
+import { LocalVolumes } from './local-volumes.ts';
+import type { PodSources } from '../sources/pod-sources.ts';
+
+const pod: Pod = { metadata: { name: 'p', namespace: 'ns' } };
+const claim = (name: string, annotations = { [bindCompleted]: 'yes' }): PersistentVolumeClaim => ({
+  metadata: { name, namespace: 'ns', uid: name, annotations },
+  spec: { volumeName: `of-${name}` },
+});
+const volume = (of: string, source: object, annotations = {}): PersistentVolume => ({
+  metadata: { name: `of-${of}`, annotations },
+  spec: { claimRef: { namespace: 'ns', name: of, uid: of }, ...source },
+});
+
+void t.test('a claim is mounted from its volume’s place', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
+  t.teardown(() => rm(folder, { recursive: true }));
+  const localVolumes = await LocalVolumes.open(folder);
+  const made = join(folder, 'volumes', 'of-new');
+  const ours = { [provisionedBy]: localProvisioner, [volumesIdAnnotation]: localVolumes.id };
+  const volumes = [
+    volume('new', { hostPath: { path: made, type: 'DirectoryOrCreate' } }, ours),
+    volume('local', { local: { path: folder } }, { 'pv.beta.kubernetes.io/gid': '1234' }),
+    volume('gone', { local: { path: join(folder, 'none') } }),
+    volume('csi', { csi: { driver: 'x', volumeHandle: 'y' } }),
+    { ...volume('stolen', {}), spec: { claimRef: { namespace: 'ns', name: 'other', uid: 'other' } } },
+  ];
+  const claims = [...['new', 'local', 'gone', 'csi', 'stolen'].map((name) => claim(name)), claim('waits', {} as never)];
+  const sources = {
+    claim: (_, name) => Promise.resolve(claims.find(({ metadata }) => metadata?.name === name)),
+    volume: (name) => Promise.resolve(volumes.find(({ metadata }) => metadata?.name === name)),
+  } as Partial<PodSources> as PodSources;
+  const place = {
+    folder: join(folder, 'mounted'),
+    localVolumes,
+    standIns: join(folder, 'own'),
+    isReadOnly: false,
+    note: () => {},
+    groups: new Set<number>(),
+  };
+  t.equal(await claimedPath(sources, pod, 'v', 'new', place), made);
+  t.equal((await stat(made)).mode & 0o777, 0o777, 'whoever the container runs as may write');
+  t.equal(await claimedPath(sources, pod, 'v', 'local', place), folder);
+  t.strictSame([...place.groups], [1234], 'the containers get the group of the annotation');
+  if (process.getuid?.() === 0) {
+    const grouped = { ...pod, spec: { containers: [], securityContext: { fsGroup: 2000 } } };
+    await claimedPath(sources, grouped, 'v', 'new', place);
+    t.equal((await stat(made)).gid, 2000, "it belongs to the pod's group");
+  }
+  const refused: [string, RegExp][] = [
+    ['none', /"none" not found/],
+    ['waits', /"waits" is not bound/],
+    ['gone', /is not a directory/],
+    ['csi', /only hostPath, local and CSI volumes/],
+    ['stolen', /another's/],
+  ];
+  for (const [name, message] of refused) await t.rejects(claimedPath(sources, pod, 'v', name, place), { message });
+});
+
+void t.test('a volume is found by its name, and made only once', async (t) => {
+  const top = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
+  t.teardown(() => rm(top, { recursive: true }));
+  const open = (cluster: string) => LocalVolumes.open(join(top, cluster, 'node'), join(top, cluster, 'shared'));
+  const [first, second] = await Promise.all([open('first'), open('first')]);
+  t.equal(first.id, second.id, 'nodes that share the folder agree');
+  const path = join(first.folder, 'of-db');
+  const db = volume('db', { hostPath: { path } }, { [volumesIdAnnotation]: first.id });
+  t.equal(await first.folderOf(db), path);
+  await cp(join(top, 'first'), join(top, 'copy'), { recursive: true, verbatimSymlinks: true });
+  t.equal(await (await open('copy')).folderOf(db), join(top, 'copy/shared/of-db'), 'a copy uses its own folder');
+  const restored = await open('restored');
+  await t.rejects(restored.folderOf(db), { message: /"of-db" is missing. It was made at .*first.shared.of-db/ });
+  t.equal(await restored.folderOf(db, true), join(restored.folder, 'of-db'), 'a simulated pod needs no data');
+  await t.rejects(restored.folderOf(db), { message: /is missing/ }, 'and leaves no empty folder');
+  await mkdir(join(top, 'restored/node/volumes/of-db'), { recursive: true });
+  t.equal(await restored.folderOf(db), join(top, 'restored/node/volumes/of-db'), 'older versions kept it in the node');
+  await rm(path, { recursive: true });
+  await t.rejects(second.folderOf(db), { message: /is missing. Copy it to/ });
+});
+
+void t.test('the node removes requested folders, and reports it', async (t) => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
+  const server = new FakeApiServer([nodes]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  t.teardown(async () => {
+    await client.close();
+    await server.close();
+    await rm(dataDir, { recursive: true });
+  });
+  const volumes = await LocalVolumes.open(dataDir);
+  const [gone, stays] = ['1', '2'].map((digit) => volumeNameOf(`0000000${digit}-1111-4222-8333-444444444444`));
+  for (const name of [gone, stays]) await mkdir(join(volumes.folder, name ?? '', 'deep'), { recursive: true });
+  const key = removalAnnotation(gone ?? '');
+  const node = server.store.create(nodes, '', { metadata: { name: 'n1', annotations: { [key]: 'remove' } } });
+  await volumes.removeRequested(client, node);
+  t.equal(server.store.get(nodes, '', 'n1').metadata?.annotations?.[key], 'removed');
+  await t.rejects(stat(join(volumes.folder, gone ?? '')));
+  t.ok(await stat(join(volumes.folder, stays ?? '')));
+});

@@ -1,0 +1,101 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { amountOf } from '../../../api/pods/pod-resources.ts';
+import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec, Pod } from '../../../api/types/core-v1.ts';
+import { isClaimBound, isVolumeFor, provisionedBy } from '../../../api/volumes/binding.ts';
+import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
+import { hostPathOf } from './host-path.ts';
+import type { HostPathPlace } from './host-path.ts';
+import { mountDevice } from './local-device.ts';
+import type { LocalVolumes } from './local-volumes.ts';
+import { fileAsDevice } from './loop-device.ts';
+import { MissingSourceError } from '../sources/missing-source.ts';
+import type { PodSources } from '../sources/pod-sources.ts';
+import { giveToPod } from './volume-ownership.ts';
+
+/** The file with a block volume's content. */
+const blockFile = 'device';
+/** The group that may use a volume's files. */
+const groupAnnotation = 'pv.beta.kubernetes.io/gid';
+
+/** Mounts a volume of a CSI driver, and resolves with its path. */
+export type MountCsi = (volume: PersistentVolume, claim: PersistentVolumeClaim) => Promise<string>;
+
+export interface MountPlace extends HostPathPlace {
+  /** a folder of the pod in which to mount a device's file system */
+  readonly folder: string;
+  readonly mountCsi?: MountCsi;
+  readonly localVolumes?: LocalVolumes;
+  /** gets the group that the volume names, for the pod's containers */
+  readonly groups?: Set<number>;
+}
+
+/** Throws if a container mounts a block volume, or uses a file system as a device. */
+function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: PersistentVolumeSpec): void {
+  const containers = [pod.spec?.initContainers, pod.spec?.containers, pod.spec?.ephemeralContainers];
+  for (const { volumeMounts = [], volumeDevices = [] } of containers.flatMap((list) => list ?? [])) {
+    const [wrong, place] = volumeMode === 'Block' ? [volumeMounts, 'volumeMounts'] : [volumeDevices, 'volumeDevices'];
+    if (!wrong.some(({ name }) => name === volumeName)) continue;
+    throw new MissingSourceError(`volume ${volumeName} has volumeMode ${volumeMode}, but is specified in ${place}`);
+  }
+}
+
+/** Returns the path of a folder or device of the node. Its files get the pod's group, unless the root folder already has it. */
+async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace): Promise<string> {
+  const { path, fsType } = spec?.local ?? { path: '' };
+  if (spec?.volumeMode === 'Block') return hostPathOf({ path, type: 'BlockDevice' }, place);
+  const isDevice = (await stat(path).catch(() => undefined))?.isBlockDevice() === true;
+  const found = isDevice
+    ? await mountDevice(path, place.folder, fsType, spec?.mountOptions)
+    : await hostPathOf({ path, type: 'Directory' }, place);
+  if (!place.isReadOnly) await giveToPod(found, pod, 'OnRootMismatch');
+  return found;
+}
+
+async function pathOf(
+  pod: Pod,
+  volume: PersistentVolume,
+  claim: PersistentVolumeClaim,
+  place: MountPlace,
+): Promise<string> {
+  const { folder, mountCsi, localVolumes, isSimulated, isReadOnly } = place;
+  const { metadata, spec } = volume;
+  if (spec?.csi && mountCsi) return mountCsi(volume, claim);
+  if (localVolumes && metadata?.annotations?.[provisionedBy] === localProvisioner) {
+    const path = await localVolumes.folderOf(volume, isSimulated);
+    if (isSimulated === true) return path;
+    if (spec?.volumeMode === 'Block') {
+      return fileAsDevice(join(path, blockFile), amountOf('storage', spec.capacity?.['storage'] ?? '0'), folder);
+    }
+    if (!isReadOnly) await giveToPod(path, pod, 'OnRootMismatch');
+    return path;
+  }
+  if (spec?.hostPath) return hostPathOf(spec.hostPath, place);
+  if (spec?.local) return localPath(pod, volume, place);
+  throw new MissingSourceError(
+    `persistent volume "${metadata?.name}": only hostPath, local and CSI volumes are supported by this kubelet`,
+  );
+}
+
+/** Prepares the volume of a pod's claim, and resolves with its path on the host. */
+export async function claimedPath(
+  sources: PodSources,
+  pod: Pod,
+  volumeName: string,
+  claimName: string,
+  place: MountPlace,
+): Promise<string> {
+  const claim = await sources.claim(pod.metadata?.namespace ?? '', claimName);
+  if (claim === undefined) throw new MissingSourceError(`volume: persistentvolumeclaim "${claimName}" not found`);
+  if (!isClaimBound(claim)) throw new MissingSourceError(`volume: persistentvolumeclaim "${claimName}" is not bound`);
+  const volume = await sources.volume(claim.spec?.volumeName ?? '');
+  if (volume?.spec?.claimRef === undefined || !isVolumeFor(volume, claim)) {
+    throw new MissingSourceError(
+      `volume "${claim.spec?.volumeName}" of claim "${claimName}" is not there, or another's`,
+    );
+  }
+  checkMode(pod, volumeName, volume.spec);
+  const group = volume.metadata?.annotations?.[groupAnnotation] ?? '';
+  if (/^\+?\d+$/.test(group)) place.groups?.add(Number(group));
+  return pathOf(pod, volume, claim, place);
+}

@@ -1,0 +1,24 @@
+import { GrpcClient } from '../../../../wire/grpc/frames/grpc-client.ts';
+import { csiMethod } from './csi-proto.ts';
+import type { CsiCalls } from './csi-proto.ts';
+
+/** Long enough for drivers to format and mount a disk. */
+const timeoutMs = 120_000;
+
+/** Calls a driver at a unix socket once. Rejects with a GrpcError. */
+export async function csiCall<M extends keyof CsiCalls>(
+  socket: string,
+  path: M,
+  request: CsiCalls[M][0],
+): Promise<CsiCalls[M][1]> {
+  const method = csiMethod(path);
+  if (method === undefined) throw new Error(`${path} is not defined`);
+  const client = new GrpcClient(`unix://${socket}`);
+  try {
+    return method.response.decode(
+      await client.unary(path, method.request.encode(request), timeoutMs),
+    ) as CsiCalls[M][1];
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,47 @@
+import t from 'tap';
+import type { Pod } from '../../../../api/types/core-v1.ts';
+import type { CSIDriverSpec } from '../../../../api/types/storage-v1.ts';
+import type { PodSources } from '../../sources/pod-sources.ts';
+import { accessMode, nodeCapability } from './csi-proto.ts';
+import { capabilityOf, podContext } from './csi-request.ts';
+
+const pod: Pod = { metadata: { name: 'p', namespace: 'ns', uid: 'u' }, spec: { containers: [] } };
+const payload = Buffer.from(JSON.stringify({ exp: 1_800_000_000 })).toString('base64url');
+const sources = {
+  token: (_namespace, account, { audience }) => Promise.resolve(`${account}-${audience}.${payload}.x`),
+} as Partial<PodSources> as PodSources;
+
+void t.test('a driver gets tokens for its audiences, in the requested field', async (t) => {
+  const contextFor = (spec: CSIDriverSpec) => podContext(pod, { spec }, sources, true);
+  const tokenRequests = [{ audience: 'vault' }];
+  const token = { vault: { token: `default-vault.${payload}.x`, expirationTimestamp: '2027-01-15T08:00:00Z' } };
+  const expected = { 'csi.storage.k8s.io/serviceAccount.tokens': JSON.stringify(token) };
+  t.same(await contextFor({ tokenRequests }), { volumeContext: expected, secrets: {} });
+  const secretly = await contextFor({ tokenRequests, serviceAccountTokenInSecrets: true, podInfoOnMount: true });
+  t.same(secretly.secrets, expected);
+  t.match(secretly.volumeContext, { 'csi.storage.k8s.io/pod.name': 'p', 'csi.storage.k8s.io/ephemeral': 'true' });
+});
+
+void t.test('a driver gets only calls that it supports', (t) => {
+  const wanted = {
+    name: 'v',
+    source: { driver: 'd', volumeHandle: 'h' },
+    isBlock: false,
+    readonly: false,
+    mountFlags: [],
+  };
+  const all = new Set<number>([nodeCapability.singleNodeMultiWriter, nodeCapability.volumeMountGroup]);
+  const cases: [string, ReadonlySet<number>, number, string][] = [
+    ['ReadWriteOnce', new Set(), accessMode.singleNodeWriter, ''],
+    ['ReadWriteOncePod', new Set(), accessMode.singleNodeWriter, ''],
+    ['ReadWriteOnce', all, accessMode.singleNodeMultiWriter, '7'],
+    ['ReadWriteOncePod', all, accessMode.singleNodeSingleWriter, '7'],
+    ['ReadWriteMany', all, accessMode.multiNodeMultiWriter, '7'],
+  ];
+  for (const [mode, capabilities, expected, volumeMountGroup] of cases) {
+    const asked = capabilityOf({ ...wanted, mode }, capabilities, 7);
+    t.match(asked, { accessMode: { mode: expected }, mount: { volumeMountGroup } }, `${mode}, ${capabilities.size}`);
+  }
+  t.same(capabilityOf({ ...wanted, mode: 'ReadWriteOnce', isBlock: true }, all, 7).block, {});
+  t.end();
+});

@@ -1,0 +1,100 @@
+import type { CSIPersistentVolumeSource, PersistentVolumeClaim, Pod } from '../../../../api/types/core-v1.ts';
+import type { CSIDriver } from '../../../../api/types/storage-v1.ts';
+import { MissingSourceError } from '../../sources/missing-source.ts';
+import { secretData } from '../../sources/pod-sources.ts';
+import type { PodSources } from '../../sources/pod-sources.ts';
+import { accessMode, nodeCapability } from './csi-proto.ts';
+import type { VolumeCapability } from './csi-proto.ts';
+
+/** A volume that a pod needs from a driver: a persistent one, or one in the pod's spec. */
+export interface WantedVolume {
+  /** the name of the folder below the pod's */
+  readonly name: string;
+  readonly source: CSIPersistentVolumeSource;
+  /** undefined if the volume is in the pod's spec */
+  readonly claim?: PersistentVolumeClaim;
+  readonly isBlock: boolean;
+  readonly readonly: boolean;
+  readonly mode: string;
+  readonly mountFlags: readonly string[];
+}
+
+function accessModeOf(mode: string, capabilities: ReadonlySet<number>): number {
+  if (mode === 'ReadOnlyMany') return accessMode.multiNodeReaderOnly;
+  if (mode === 'ReadWriteMany') return accessMode.multiNodeMultiWriter;
+  // older drivers have only one mode for a single node
+  if (!capabilities.has(nodeCapability.singleNodeMultiWriter)) return accessMode.singleNodeWriter;
+  return mode === 'ReadWriteOncePod' ? accessMode.singleNodeSingleWriter : accessMode.singleNodeMultiWriter;
+}
+
+export function capabilityOf(
+  { source, mode, mountFlags, isBlock }: WantedVolume,
+  capabilities: ReadonlySet<number>,
+  group: number | undefined,
+): VolumeCapability {
+  const access = { accessMode: { mode: accessModeOf(mode, capabilities) } };
+  if (isBlock) return { block: {}, ...access };
+  const volumeMountGroup = group !== undefined && capabilities.has(nodeCapability.volumeMountGroup) ? `${group}` : '';
+  return { mount: { fsType: source.fsType ?? '', mountFlags, volumeMountGroup }, ...access };
+}
+
+/** True if the pod's group becomes the owner. By default, this needs a volume with one writer and a known file system. */
+export function takesGroup(driver: CSIDriver | undefined, { source, mode }: WantedVolume): boolean {
+  const policy = driver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
+  return policy === 'File' || (policy !== 'None' && mode.startsWith('ReadWriteOnce') && Boolean(source.fsType));
+}
+
+const podInfo = ({ metadata, spec }: Pod, isInline: boolean): Record<string, string> => ({
+  'csi.storage.k8s.io/pod.name': metadata?.name ?? '',
+  'csi.storage.k8s.io/pod.namespace': metadata?.namespace ?? '',
+  'csi.storage.k8s.io/pod.uid': metadata?.uid ?? '',
+  'csi.storage.k8s.io/serviceAccount.name': spec?.serviceAccountName ?? 'default',
+  'csi.storage.k8s.io/ephemeral': String(isInline),
+});
+
+const tokensKey = 'csi.storage.k8s.io/serviceAccount.tokens';
+
+/** Returns the end of a token's life, from the token itself. */
+export function tokenEnd(token: string): string {
+  const [, payload = ''] = token.split('.');
+  const { exp = 0 } = JSON.parse(Buffer.from(payload, 'base64url').toString() || '{}') as { exp?: number };
+  return new Date(exp * 1000).toISOString().replace('.000Z', 'Z');
+}
+
+/** Returns the tokens of the pod's service account for the driver's audiences. */
+async function tokensOf(pod: Pod, driver: CSIDriver | undefined, sources: PodSources): Promise<Record<string, string>> {
+  const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
+  const tokens: Record<string, { token: string; expirationTimestamp: string }> = {};
+  for (const { audience, expirationSeconds } of driver?.spec.tokenRequests ?? []) {
+    const account = pod.spec?.serviceAccountName || 'default';
+    const token = await sources.token(namespace, account, { audience, expirationSeconds, pod: { name, uid } });
+    if (token === undefined) throw new MissingSourceError(`service account "${account}" has no token`);
+    tokens[audience] = { token, expirationTimestamp: tokenEnd(token) };
+  }
+  return Object.keys(tokens).length === 0 ? {} : { [tokensKey]: JSON.stringify(tokens) };
+}
+
+/** Returns the data about the pod for the driver, in addition to the volume's attributes and secrets. */
+export async function podContext(
+  pod: Pod,
+  driver: CSIDriver | undefined,
+  sources: PodSources,
+  isInline: boolean,
+): Promise<{ readonly volumeContext: Record<string, string>; readonly secrets: Record<string, string> }> {
+  const info = driver?.spec.podInfoOnMount ? podInfo(pod, isInline) : {};
+  const tokens = await tokensOf(pod, driver, sources);
+  return driver?.spec.serviceAccountTokenInSecrets
+    ? { volumeContext: info, secrets: tokens }
+    : { volumeContext: { ...info, ...tokens }, secrets: {} };
+}
+
+export async function secretsOf(
+  sources: PodSources,
+  reference: { name?: string; namespace?: string } | undefined,
+): Promise<Record<string, string>> {
+  if (!reference?.name) return {};
+  const { name, namespace = '' } = reference;
+  const secret = await sources.secret(namespace, name);
+  if (secret === undefined) throw new MissingSourceError(`secret "${name}" not found`);
+  return Object.fromEntries([...secretData(secret)].map(([key, value]) => [key, value.toString()]));
+}

@@ -1,0 +1,283 @@
+import { createHash } from 'node:crypto';
+import { mkdir, readFile, readdir, rm, rmdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { writeWhole } from '../../../../base/write-whole.ts';
+import { claimNameOf } from '../../../../api/pods/pod-references.ts';
+import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../../../api/types/core-v1.ts';
+import type { CSIDriver, VolumeAttachment } from '../../../../api/types/storage-v1.ts';
+import { ifFound, messageOf } from '../../../../client/api-errors.ts';
+import type { EventRecorder } from '../../../../client/events.ts';
+import { csiDrivers, pods, volumeAttachments } from '../../../../client/resources.ts';
+import type { KubeClient } from '../../../../client/types.ts';
+import { attachmentName } from '../../../../client/volume-attachment.ts';
+import { MissingSourceError } from '../../sources/missing-source.ts';
+import type { PodSources } from '../../sources/pod-sources.ts';
+import { giveToPod } from '../volume-ownership.ts';
+import { csiCall } from './csi-call.ts';
+import { bytesToExpand, finishExpansion } from './csi-expansion.ts';
+import { nodeCapability } from './csi-proto.ts';
+import { capabilityOf, podContext, secretsOf, takesGroup } from './csi-request.ts';
+import type { WantedVolume } from './csi-request.ts';
+
+export interface CsiVolumesOptions {
+  readonly client: KubeClient;
+  readonly recorder: EventRecorder;
+  readonly sources: PodSources;
+  readonly nodeName: string;
+  readonly dataDir: string;
+  readonly socketOf: (driver: string) => string | undefined;
+}
+
+/** A pod's claim with its bound volume. */
+export interface ClaimedVolume {
+  readonly volume: PersistentVolume;
+  readonly claim: PersistentVolumeClaim;
+  /** the pod's own setting */
+  readonly readonly: boolean;
+}
+
+/** The record beside the mount, for a restarted kubelet. The names are those of Kubernetes. */
+interface VolumeData {
+  readonly driverName: string;
+  readonly volumeHandle: string;
+  /** '' if the driver does not stage volumes */
+  readonly stagingPath: string;
+  /** the default is the folder `mount` beside this file */
+  readonly targetPath?: string;
+}
+
+/** The data for a driver's calls about one volume. */
+interface Mounting {
+  readonly wanted: WantedVolume;
+  readonly socket: string;
+  readonly driver: CSIDriver | undefined;
+  readonly capabilities: ReadonlySet<number>;
+  readonly targetPath: string;
+  readonly stagingPath: string;
+}
+
+const dataFile = 'vol_data.json';
+const podVolumes = (podDir: string): string => join(podDir, 'volumes', 'kubernetes.io~csi');
+const hash = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+function wantedOf({ volume: { metadata, spec }, claim, readonly }: ClaimedVolume): WantedVolume {
+  if (!spec?.csi) throw new MissingSourceError(`persistent volume "${metadata?.name}" has no CSI source`);
+  const [mode = 'ReadWriteOnce'] = spec.accessModes ?? [];
+  const isBlock = spec.volumeMode === 'Block';
+  const { mountOptions: mountFlags = [] } = spec;
+  return { name: metadata?.name ?? '', source: spec.csi, claim, isBlock, readonly, mode, mountFlags };
+}
+
+function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
+  if (!csi) throw new MissingSourceError(`volume "${name}" has no CSI source`);
+  const volumeHandle = `csi-${hash(`${pod.metadata?.uid}${name}`)}`;
+  const { namespace } = pod.metadata ?? {};
+  const secret = csi.nodePublishSecretRef && { name: csi.nodePublishSecretRef.name, namespace };
+  const source = { ...csi, volumeHandle, nodePublishSecretRef: secret };
+  const readonly = csi.readOnly === true;
+  return { name, source, isBlock: false, readonly, mode: 'ReadWriteOnce', mountFlags: [] };
+}
+
+/** Stages and publishes volumes of CSI drivers for pods, and unmounts them. */
+export class CsiVolumes {
+  readonly #options: CsiVolumesOptions;
+
+  constructor(options: CsiVolumesOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves with the volume's path on the host. */
+  async publishPersistent(pod: Pod, podDir: string, claimed: ClaimedVolume): Promise<string> {
+    const mounting = await this.#mounting(pod, podDir, wantedOf(claimed));
+    await this.#stage(pod, podDir, mounting);
+    await this.#publish(pod, mounting);
+    await this.#expand(pod, mounting, claimed);
+    return mounting.targetPath;
+  }
+
+  async publishInline(pod: Pod, podDir: string, volume: Volume): Promise<string> {
+    const mounting = await this.#mounting(pod, podDir, inlineOf(pod, volume));
+    await this.#stage(pod, podDir, mounting);
+    await this.#publish(pod, mounting);
+    return mounting.targetPath;
+  }
+
+  /**
+   * Maintains mounted volumes: expands those whose claims have grown, and publishes them again if their drivers require that, for example to
+   * renew a certificate.
+   */
+  async refresh(pod: Pod, podDir: string): Promise<void> {
+    const mounted = new Set(await readdir(podVolumes(podDir)).catch(() => []));
+    if (mounted.size === 0) return;
+    for (const volume of pod.spec?.volumes ?? []) {
+      const claimed = await this.#claimed(pod, volume);
+      const wanted = claimed ? wantedOf(claimed) : volume.csi && inlineOf(pod, volume);
+      if (wanted === undefined || !mounted.has(wanted.name)) continue;
+      const mounting = await this.#mounting(pod, podDir, wanted);
+      if (claimed) await this.#expand(pod, mounting, claimed);
+      if (mounting.driver?.spec.requiresRepublish) await this.#publish(pod, mounting);
+    }
+  }
+
+  /** Returns undefined if the volume belongs to no claim or no driver. */
+  async #claimed(pod: Pod, volume: Volume): Promise<ClaimedVolume | undefined> {
+    const { sources } = this.#options;
+    const name = claimNameOf(pod, volume);
+    const claim = name === undefined ? undefined : await sources.claim(pod.metadata?.namespace ?? '', name);
+    const found = claim?.spec?.volumeName ? await sources.volume(claim.spec.volumeName) : undefined;
+    if (!claim || !found?.spec?.csi) return undefined;
+    return { volume: found, claim, readonly: volume.persistentVolumeClaim?.readOnly === true };
+  }
+
+  #socketOf(driver: string): string {
+    const socket = this.#options.socketOf(driver);
+    if (socket !== undefined) return socket;
+    const failed = 'kubernetes.io/csi: mounter.SetUpAt failed to get CSI client';
+    throw new MissingSourceError(`${failed}: driver name ${driver} not found in the list of registered CSI drivers`);
+  }
+
+  async #mounting(pod: Pod, podDir: string, wanted: WantedVolume): Promise<Mounting> {
+    const { name, source, claim, isBlock } = wanted;
+    const socket = this.#socketOf(source.driver);
+    const driver = await ifFound(this.#options.client.resource<CSIDriver>(csiDrivers).get(source.driver));
+    const answer = await csiCall(socket, '/csi.v1.Node/NodeGetCapabilities', {});
+    const capabilities = new Set(answer.capabilities.map(({ rpc }) => rpc?.type ?? 0));
+    const plugins = join(this.#options.dataDir, 'plugins', 'kubernetes.io', 'csi');
+    const devices = join(plugins, 'volumeDevices');
+    const ownStaging = isBlock
+      ? join(devices, 'staging', name)
+      : join(plugins, source.driver, hash(source.volumeHandle), 'globalmount');
+    return {
+      wanted,
+      socket,
+      driver,
+      capabilities,
+      // drivers in pods see these folders of the kubelet
+      targetPath: isBlock
+        ? join(devices, 'publish', name, pod.metadata?.uid ?? '')
+        : join(podVolumes(podDir), name, 'mount'),
+      stagingPath: claim && capabilities.has(nodeCapability.stageUnstageVolume) ? ownStaging : '',
+    };
+  }
+
+  #request(pod: Pod, { wanted, capabilities, stagingPath }: Mounting) {
+    return {
+      volumeId: wanted.source.volumeHandle,
+      stagingTargetPath: stagingPath,
+      volumeCapability: capabilityOf(wanted, capabilities, pod.spec?.securityContext?.fsGroup),
+    };
+  }
+
+  /** Records the volume before it is mounted, so that every kubelet can unmount it. */
+  async #stage(pod: Pod, podDir: string, mounting: Mounting): Promise<void> {
+    const { wanted, socket, stagingPath, targetPath } = mounting;
+    const { source } = wanted;
+    const publishContext = await this.#publishContext(mounting);
+    const folder = join(podVolumes(podDir), wanted.name);
+    await mkdir(folder, { recursive: true, mode: 0o750 });
+    const { driver: driverName, volumeHandle } = source;
+    const data: VolumeData = { driverName, volumeHandle, stagingPath, targetPath };
+    await writeWhole(join(folder, dataFile), JSON.stringify(data));
+    if (stagingPath === '') return;
+    await mkdir(stagingPath, { recursive: true, mode: 0o750 });
+    const secrets = await secretsOf(this.#options.sources, source.nodeStageSecretRef);
+    const volumeContext = source.volumeAttributes ?? {};
+    const request = { ...this.#request(pod, mounting), publishContext, volumeContext, secrets };
+    await csiCall(socket, '/csi.v1.Node/NodeStageVolume', request);
+  }
+
+  async #publish(pod: Pod, mounting: Mounting): Promise<void> {
+    const { wanted, socket, driver, capabilities, targetPath } = mounting;
+    const { source, claim, readonly, isBlock } = wanted;
+    const { sources } = this.#options;
+    const context = await podContext(pod, driver, sources, claim === undefined);
+    await mkdir(dirname(targetPath), { recursive: true, mode: 0o750 });
+    await csiCall(socket, '/csi.v1.Node/NodePublishVolume', {
+      ...this.#request(pod, mounting),
+      publishContext: await this.#publishContext(mounting),
+      volumeContext: { ...source.volumeAttributes, ...context.volumeContext },
+      secrets: { ...(await secretsOf(sources, source.nodePublishSecretRef)), ...context.secrets },
+      targetPath,
+      readonly,
+    });
+    if (readonly || isBlock || capabilities.has(nodeCapability.volumeMountGroup)) return;
+    if (takesGroup(driver, wanted)) await giveToPod(targetPath, pod);
+  }
+
+  /** Does the node's part of an expansion. After a failure, the pod continues with the old size. */
+  async #expand(pod: Pod, mounting: Mounting, { volume, claim }: ClaimedVolume): Promise<void> {
+    const { socket, capabilities, targetPath, wanted } = mounting;
+    const requiredBytes = bytesToExpand(volume, claim);
+    if (requiredBytes === undefined || !capabilities.has(nodeCapability.expandVolume)) return;
+    const { client, sources, recorder, nodeName } = this.#options;
+    const what = `volume "${volume.metadata?.name}"`;
+    try {
+      const secrets = await secretsOf(sources, wanted.source.nodeExpandSecretRef);
+      const capacityRange = { requiredBytes };
+      const request = { ...this.#request(pod, mounting), volumePath: targetPath, capacityRange, secrets };
+      await csiCall(socket, '/csi.v1.Node/NodeExpandVolume', request);
+      await finishExpansion(client, volume, claim);
+    } catch (error) {
+      const message = `NodeExpandVolume.NodeExpandVolume failed for ${what} : ${messageOf(error)}`;
+      recorder.event(pods, pod, 'Warning', 'VolumeResizeFailed', message);
+      return;
+    }
+    const message = `MountVolume.NodeExpandVolume succeeded for ${what} ${nodeName}`;
+    recorder.event(pods, pod, 'Normal', 'FileSystemResizeSuccessful', message);
+  }
+
+  /** Returns the data from the driver's controller after the attachment. Empty if the volume needs no attachment. */
+  async #publishContext({ wanted: { source, claim }, driver }: Mounting): Promise<Record<string, string>> {
+    if (claim === undefined || driver?.spec.attachRequired === false) return {};
+    const { client, nodeName } = this.#options;
+    const name = attachmentName(source, nodeName);
+    const found = await ifFound(client.resource<VolumeAttachment>(volumeAttachments).get(name));
+    if (found?.status?.attached) return found.status.attachmentMetadata ?? {};
+    const why = found?.status?.attachError?.message;
+    throw new MissingSourceError(
+      `volume ${source.volumeHandle} is not attached to the node yet${why ? `: ${why}` : ''}`,
+    );
+  }
+
+  /** Unmounts all volumes of a pod. Rejects while a driver does not answer, so that no mount is forgotten. */
+  async unpublishAll(podDir: string): Promise<void> {
+    const folder = podVolumes(podDir);
+    for (const name of await readdir(folder).catch(() => [])) {
+      const own = join(folder, name);
+      const data = await readData(own);
+      if (data !== undefined) await this.#unpublish(own, data);
+      await rmdir(join(own, 'mount')).catch(() => {});
+      await rmdir(own).catch(() => {});
+    }
+  }
+
+  async #unpublish(folder: string, data: VolumeData): Promise<void> {
+    const { driverName, volumeHandle: volumeId, stagingPath: stagingTargetPath } = data;
+    const socket = this.#socketOf(driverName);
+    const { targetPath = join(folder, 'mount') } = data;
+    await csiCall(socket, '/csi.v1.Node/NodeUnpublishVolume', { volumeId, targetPath });
+    await rm(join(folder, dataFile));
+    if (dirname(targetPath) !== folder) await rmdir(dirname(targetPath)).catch(() => {}); // other pods may use the device's folder
+    if (stagingTargetPath === '' || (await this.#isUsed(data))) return;
+    await csiCall(socket, '/csi.v1.Node/NodeUnstageVolume', { volumeId, stagingTargetPath });
+    for (const path of [stagingTargetPath, dirname(stagingTargetPath)]) await rmdir(path).catch(() => {}); // drivers may have removed it
+  }
+
+  /** Returns true if another pod of this node uses the volume. */
+  async #isUsed({ driverName, volumeHandle }: VolumeData): Promise<boolean> {
+    const all = join(this.#options.dataDir, 'pods');
+    for (const uid of await readdir(all).catch(() => [])) {
+      const folder = podVolumes(join(all, uid));
+      for (const name of await readdir(folder).catch(() => [])) {
+        const data = await readData(join(folder, name));
+        if (data?.driverName === driverName && data.volumeHandle === volumeHandle) return true;
+      }
+    }
+    return false;
+  }
+}
+
+async function readData(folder: string): Promise<VolumeData | undefined> {
+  const text = await readFile(join(folder, dataFile), 'utf8').catch(() => '');
+  return text === '' ? undefined : (JSON.parse(text) as VolumeData);
+}

@@ -1,0 +1,82 @@
+import { constants } from 'node:fs';
+import type { Stats } from 'node:fs';
+import { access, stat, writeFile } from 'node:fs/promises';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import type { HostPathVolumeSource } from '../../../api/types/core-v1.ts';
+import { makeFolder } from '../../../base/make-folder.ts';
+import { PathRules } from '../../runtime/hiding/path-rules.ts';
+import { MissingSourceError } from '../sources/missing-source.ts';
+
+const directory = ['directory', (found: Stats) => found.isDirectory()] as const;
+const file = ['file', (found: Stats) => found.isFile()] as const;
+const types: Readonly<Record<string, readonly [name: string, matches: (found: Stats) => boolean]>> = {
+  DirectoryOrCreate: directory,
+  Directory: directory,
+  FileOrCreate: file,
+  File: file,
+  BlockDevice: ['block device', (found) => found.isBlockDevice()],
+  CharDevice: ['character device', (found) => found.isCharacterDevice()],
+  Socket: ['socket file', (found) => found.isSocket()],
+};
+
+export interface HostPathPlace {
+  /** the node's folder for paths that it cannot create on the machine */
+  readonly standIns: string;
+  /** true if no container may write to the volume */
+  readonly isReadOnly: boolean;
+  readonly isSimulated?: boolean;
+  readonly note: (message: string) => void;
+}
+
+const statOf = (path: string): Promise<Stats | undefined> => stat(path).catch(() => undefined);
+const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
+
+async function create(path: string, type: string): Promise<void> {
+  if (type !== 'FileOrCreate') return makeFolder(path, 0o755);
+  await makeFolder(dirname(path), 0o755);
+  await writeFile(path, '', { flag: 'a', mode: 0o644 });
+}
+
+/** Returns the path itself if it exists or can be created. Otherwise the node keeps it among its own files, as a node of kind does. */
+async function locate(path: string, type: string, standIn: string): Promise<string> {
+  if (await statOf(path)) return path;
+  if (await statOf(standIn)) return standIn;
+  if (type !== '' && !type.endsWith('OrCreate')) return path;
+  try {
+    await create(path, type);
+    return path;
+  } catch (error) {
+    if (!['EROFS', 'EACCES', 'EPERM'].includes(codeOf(error))) throw error;
+    await create(standIn, type);
+    return standIn;
+  }
+}
+
+/** Returns the place of a path of the machine, after it has checked the type. Creates the path if the type allows that. */
+export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
+  if (type === '' && place.isSimulated) return path;
+  if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; write the whole path, from /`);
+  // the runtime checks it too, but only after this has created the path
+  const rules = await PathRules.ofThisNode();
+  await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
+  const located = await locate(path, type, join(place.standIns, resolve('/', path)));
+  const found = await statOf(located);
+  const [name, matches] = types[type] ?? ['path', () => true];
+  if (!found || !matches(found)) {
+    const isOwn = !found && place.isSimulated !== true && /^\/(tmp|run)\//.test(path);
+    const note = isOwn
+      ? ". A node has its own /tmp and /run; to use the machine's, list the path in nodes.readablePaths"
+      : '';
+    throw new MissingSourceError(`hostPath type check failed: ${path} is not a ${name}${note}`);
+  }
+  if (place.isReadOnly || place.isSimulated) return located;
+  const advice = 'add it to nodes.writablePaths in cluster.yaml';
+  if (located !== path) {
+    place.note(
+      `The node cannot create ${path} on this machine, and keeps it among its own files. To use ${path}, create it and ${advice}`,
+    );
+  } else if ((await access(path, constants.W_OK).then(() => '', codeOf)) === 'EROFS') {
+    place.note(`${path} is read-only for this node. To let pods write there, ${advice}`);
+  }
+  return located;
+}

@@ -1,0 +1,33 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { eventually } from '../../../client/testing/eventually.ts';
+import { deviceFolderOf, fileAsDevice, hasLoopDevices, releaseDevices } from './loop-device.ts';
+
+const skip = !hasLoopDevices() && 'needs root and loop devices';
+const mib = 2 ** 20;
+
+void t.test('pods share a file’s device, which disappears with the last one', { skip }, async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kuorum-loop-'));
+  t.teardown(() => rm(folder, { recursive: true }));
+  const file = join(folder, 'content');
+  const pods = ['a', 'b'].map((name) => join(folder, name));
+  const attach = (pod = '', size = mib): Promise<string> => fileAsDevice(file, size, deviceFolderOf(pod, 'v'));
+  const isAttached = (): boolean => execFileSync('losetup', ['--associated', file], { encoding: 'utf8' }) !== '';
+  const [first, second] = pods;
+
+  const device = await attach(first);
+  t.equal(await attach(first), device, 'a kubelet that starts again finds it');
+  t.equal(await attach(second, 2 * mib), device);
+  t.equal(execFileSync('blockdev', ['--getsize64', device], { encoding: 'utf8' }), `${2 * mib}\n`, 'it has grown');
+  await writeFile(device, 'kept');
+
+  await releaseDevices(first ?? '');
+  t.ok(isAttached(), 'the other pod has it');
+  await releaseDevices(second ?? '');
+  await eventually('it is detached', () => !isAttached());
+  t.match(await readFile(file, 'utf8'), /^kept/);
+  await t.rejects(fileAsDevice(join(folder, 'none', 'file'), mib, folder));
+});

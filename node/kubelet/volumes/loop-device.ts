@@ -1,0 +1,80 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync } from 'node:fs';
+import { open, readFile, readdir, readlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { makeFolder } from '../../../base/make-folder.ts';
+
+/** The folder for volumes in a pod's folder, with the name that Kubernetes' kubelet uses. */
+const volumesFolder = join('volumes', 'kubernetes.io~local-volume');
+/** The file with the number of the process that holds the device, and the device's path. */
+const holderFile = 'holder';
+/** The descriptor with which that process holds the device. */
+const heldAs = 3;
+
+/**
+ * A device that is detached while it is open disappears with its last process. So a process holds it for the pod, and nothing remains on the machine if
+ * the node is killed.
+ */
+const script = `
+device=$(losetup --find --show --nooverlap "$1") || exit
+exec ${heldAs}<>"$device"
+losetup --set-capacity "$device" && losetup --detach "$device" || exit
+if [ $(losetup --noheadings --output BACK-INO "$device") != $(stat -c %i "$1") ]; then
+  echo "$device was detached at the same time" >&2
+  exit 1
+fi
+echo "$device"
+exec sleep infinity >/dev/null 2>&1`;
+
+/** True if this process can create loop devices. */
+export function hasLoopDevices(): boolean {
+  try {
+    closeSync(openSync('/dev/loop-control', 'r+'));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+const isHeld = async (pid: string, device: string): Promise<boolean> =>
+  (await readlink(`/proc/${pid}/fd/${heldAs}`).catch(() => '')) === device;
+
+async function holderIn(folder: string): Promise<{ readonly pid: string; readonly device: string } | undefined> {
+  const [pid = '', device = ''] = (await readFile(join(folder, holderFile), 'utf8').catch(() => '')).split(' ');
+  return pid !== '' && (await isHeld(pid, device)) ? { pid, device } : undefined;
+}
+
+/** Turns a file into a block device of at least this size. `folder` belongs to the pod, with which the device ends. Pods with the same file share a device. */
+export async function fileAsDevice(file: string, bytes: number, folder: string): Promise<string> {
+  const known = await holderIn(folder);
+  if (known !== undefined) return known.device;
+  const handle = await open(file, 'a', 0o600);
+  try {
+    if ((await handle.stat()).size < bytes) await handle.truncate(bytes);
+  } finally {
+    await handle.close();
+  }
+  const holder = spawn('sh', ['-c', script, 'sh', file], { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  let [device, problem] = ['', ''];
+  holder.stdout.on('data', (text: Buffer) => (device += text.toString()));
+  holder.stderr.on('data', (text: Buffer) => (problem += text.toString()));
+  await once(holder.stdout, 'close');
+  if (!device.endsWith('\n')) throw new Error(`cannot make a device of ${file}: ${problem.trim()}`);
+  holder.unref();
+  await makeFolder(folder);
+  await writeFile(join(folder, holderFile), `${holder.pid} ${device.trim()}`);
+  return device.trim();
+}
+
+/** Releases the devices that `fileAsDevice` created for a pod. */
+export async function releaseDevices(podDir: string): Promise<void> {
+  const parent = join(podDir, volumesFolder);
+  for (const name of await readdir(parent).catch(() => [])) {
+    const holder = await holderIn(join(parent, name));
+    if (holder !== undefined) process.kill(Number(holder.pid));
+  }
+}
+
+/** Returns the folder for a device of a pod's volume. It is deleted with the pod, but the device's files are not, so it is not among the pod's own volumes. */
+export const deviceFolderOf = (podDir: string, volume: string): string => join(podDir, volumesFolder, volume);

@@ -1,0 +1,38 @@
+import { execFile } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { amountOf, podLimits } from '../../../api/pods/pod-resources.ts';
+import type { EmptyDirVolumeSource, Pod } from '../../../api/types/core-v1.ts';
+
+const run = promisify(execFile);
+
+/** Returns the mount points at or below the folder, the innermost first. Without /proc there are none. */
+async function mountsBelow(folder: string): Promise<string[]> {
+  const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
+  const paths = mounts
+    .split('\n')
+    .map((line) =>
+      (line.split(' ')[1] ?? '').replace(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(parseInt(code, 8))),
+    );
+  return paths.filter((path) => path === folder || path.startsWith(`${folder}/`)).reverse();
+}
+
+export const isMounted = async (folder: string): Promise<boolean> => (await mountsBelow(folder)).includes(folder);
+
+/** Returns the size of a volume in memory: its own limit, the pod's limit, or the node's memory. */
+export function memoryVolumeBytes(pod: Pod, { sizeLimit }: EmptyDirVolumeSource, nodeMemory: string): number {
+  const all = [amountOf('memory', nodeMemory), podLimits(pod)['memory'] ?? 0, amountOf('memory', sizeLimit ?? '0')];
+  return Math.min(...all.filter((bytes) => bytes > 0));
+}
+
+/** Mounts a file system in memory on the folder, unless it has one. */
+export async function mountMemory(folder: string, bytes: number): Promise<void> {
+  if (await isMounted(folder)) return;
+  const size = Number.isFinite(bytes) ? ['-o', `size=${Math.ceil(bytes)}`] : [];
+  await run('mount', ['-t', 'tmpfs', ...size, 'tmpfs', folder]);
+}
+
+/** Unmounts everything in a pod's folder, so that it can be deleted. */
+export async function unmountBelow(folder: string): Promise<void> {
+  for (const path of await mountsBelow(folder)) await run('umount', [path]);
+}

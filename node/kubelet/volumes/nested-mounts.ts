@@ -1,0 +1,28 @@
+import { lstat, mkdir, stat, writeFile } from 'node:fs/promises';
+import { dirname, join, relative, resolve } from 'node:path';
+import type { Mount } from '../../cri/types.ts';
+
+/** The runtime mounts these into every container. */
+const ofRuntime = ['/etc/hostname', '/etc/resolv.conf'].map((containerPath) => ({
+  containerPath,
+  hostPath: '/dev/null',
+}));
+
+const placeOf = ({ containerPath }: Mount): string => resolve('/', containerPath);
+
+/**
+ * Creates the places for mounts inside volumes of ConfigMaps, Secrets and the like. The runtime cannot create them, because these
+ * volumes are read-only. No container can write to them either, so they contain no links of a stranger.
+ */
+export async function makeMountPoints(mounts: readonly Mount[], isOfObjects: (mount: Mount) => boolean): Promise<void> {
+  const innermostFirst = mounts.toSorted((a, b) => placeOf(b).length - placeOf(a).length);
+  for (const inner of [...mounts, ...ofRuntime]) {
+    const outer = innermostFirst.find((each) => placeOf(inner).startsWith(`${placeOf(each)}/`));
+    if (outer === undefined || !isOfObjects(outer)) continue;
+    const point = join(outer.hostPath, relative(placeOf(outer), placeOf(inner)));
+    if (await lstat(point).catch(() => undefined)) continue;
+    const isFile = (await stat(inner.hostPath).catch(() => undefined))?.isDirectory() === false;
+    await mkdir(isFile ? dirname(point) : point, { recursive: true });
+    if (isFile) await writeFile(point, '');
+  }
+}

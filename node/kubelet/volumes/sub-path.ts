@@ -1,0 +1,53 @@
+import { chmod, lstat, realpath } from 'node:fs/promises';
+import { join, normalize } from 'node:path';
+import type { VolumeMount } from '../../../api/types/core-v1.ts';
+import { makeFolder } from '../../../base/make-folder.ts';
+import { expand } from '../sources/environment.ts';
+import { MissingSourceError } from '../sources/missing-source.ts';
+
+function expandAll(text: string, environment: ReadonlyMap<string, string>): string {
+  for (const [, name] of text.matchAll(/\$\$|\$\(([^)]*)\)/g)) {
+    if (name !== undefined && !environment.get(name)) {
+      throw new MissingSourceError(`volume: subPathExpr ${text}: missing value for ${JSON.stringify(name)}`);
+    }
+  }
+  return expand(text, environment);
+}
+
+/** Returns the mounted part of a volume, or '' for all of it. Throws if the path leads out of the volume. */
+export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, string>): string {
+  const subPath = mount.subPathExpr ? expandAll(mount.subPathExpr, environment) : (mount.subPath ?? '');
+  if (subPath.startsWith('/') || normalize(subPath).split('/').includes('..')) {
+    throw new MissingSourceError(`invalid subPath: must not be absolute or contain '..': ${subPath}`);
+  }
+  return subPath;
+}
+
+/**
+ * Returns the path on the host of a part of a volume. Missing folders get the volume's own mode, so that they have the same
+ * writers. Earlier containers may have created links, but the result never leads out of the volume.
+ */
+export async function placeSubPath(volume: string, subPath: string): Promise<string> {
+  const root = await realpath(volume);
+  const { mode } = await lstat(root);
+  let path = root;
+  for (const name of normalize(subPath).split('/')) {
+    if (name === '' || name === '.') continue;
+    const next = join(path, name);
+    if ((await lstat(next).catch(() => undefined)) === undefined) {
+      await makeFolder(next).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EROFS') throw error;
+        const advice = 'add that to nodes.writablePaths in cluster.yaml';
+        throw new MissingSourceError(
+          `cannot create the subPath ${subPath}, because ${root} is read-only for this node: ${advice}`,
+        );
+      });
+      await chmod(next, mode & 0o7777);
+    }
+    path = await realpath(next);
+    if (path !== root && !path.startsWith(`${root}/`)) {
+      throw new MissingSourceError(`volume: subPath ${subPath} leads out of the volume`);
+    }
+  }
+  return path;
+}

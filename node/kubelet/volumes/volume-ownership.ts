@@ -1,0 +1,66 @@
+import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import { ownIds } from '../../runtime/id-ranges.ts';
+
+const setGroupId = 0o2000;
+const execute = 0o110;
+export const mayRead = 0o440;
+export const mayWrite = 0o660;
+
+/** A kubelet that is not root cannot change owners, and its simulated containers do not need that. Other pods may remove files meanwhile. */
+const asFarAsAllowed = (error: NodeJS.ErrnoException): undefined => {
+  if (error.code !== 'EPERM' && error.code !== 'ENOENT' && error.code !== 'EROFS') throw error;
+};
+
+/** -1 keeps the user or group. If root is the only user, it runs all containers, so it keeps the file. */
+export async function giveTo(path: string, user: number, group: number): Promise<void> {
+  await lchown(path, user, group).catch(async (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EINVAL') return asFarAsAllowed(error);
+    const count = (await ownIds())[user === -1 ? 'gids' : 'uids'].reduce((sum, range) => sum + range.count, 0);
+    if (count === 1) return undefined;
+    const [id, file] = user === -1 ? [`group ${group}`, '/etc/subgid'] : [`user ${user}`, '/etc/subuid'];
+    throw new Error(`this node has too few ids for ${id}: choose a lower one, or give your user more in ${file}`);
+  });
+}
+
+/** Gives a file, or a folder with its content, to a group, with rights to read or write. New files in the folder also belong to the group. */
+export async function giveToGroup(path: string, group: number, rights: number): Promise<void> {
+  const found = await lstat(path).catch(asFarAsAllowed);
+  if (found === undefined) return;
+  if (found.isDirectory()) {
+    for (const name of (await readdir(path).catch(asFarAsAllowed)) ?? [])
+      await giveToGroup(join(path, name), group, rights);
+  }
+  await giveTo(path, -1, group);
+  if (found.isSymbolicLink()) return; // a link has its target's mode
+  const more = found.isDirectory() ? setGroupId | execute : 0;
+  await chmod(path, (found.mode & 0o7777) | rights | more).catch(asFarAsAllowed);
+}
+
+/**
+ * Gives a persistent volume to the pod's group, if it has one. With `fsGroupChangePolicy: OnRootMismatch`, this skips the files of
+ * a volume whose root folder already has the right group.
+ */
+export async function giveToPod(
+  path: string,
+  { spec }: Pod,
+  policy = spec?.securityContext?.fsGroupChangePolicy,
+): Promise<void> {
+  const group = spec?.securityContext?.fsGroup;
+  if (group === undefined) return;
+  const { gid, mode } = await lstat(path);
+  const wanted = mayWrite | setGroupId | execute;
+  if (policy === 'OnRootMismatch' && gid === group && (mode & wanted) === wanted) return;
+  await giveToGroup(path, group, mayWrite);
+}
+
+/** Returns the common user of all containers, who owns the tokens. Undefined if they differ or do not name one. */
+export function onlyUserOf({ spec }: Pod): number | undefined {
+  const containers = [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
+  const users = new Set(
+    containers.map(({ securityContext }) => securityContext?.runAsUser ?? spec?.securityContext?.runAsUser),
+  );
+  const [user] = users;
+  return users.size === 1 ? user : undefined;
+}

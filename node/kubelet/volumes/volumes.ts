@@ -1,0 +1,260 @@
+import { chmod, mkdir, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type {
+  EmptyDirVolumeSource,
+  KeyToPath,
+  Pod,
+  ProjectedVolumeSource,
+  Volume,
+  VolumeProjection,
+} from '../../../api/types/core-v1.ts';
+import { claimNameOf } from '../../../api/pods/pod-references.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import { hasFiles, writeAtomically } from './atomic-files.ts';
+import type { VolumeFile } from './atomic-files.ts';
+import { fieldValue, resourceValue } from '../sources/field-ref.ts';
+import type { NodeFacts } from '../sources/field-ref.ts';
+import type { CsiVolumes } from './csi/csi-volumes.ts';
+import { hostPathOf } from './host-path.ts';
+import { deviceFolderOf } from './loop-device.ts';
+import { claimedPath } from './claimed-volume.ts';
+import type { MountCsi } from './claimed-volume.ts';
+import { memoryVolumeBytes, mountMemory } from './memory-volume.ts';
+import { isMadeOfObjects, isWritten, mountedVolumes } from '../plan/mounted-volumes.ts';
+import { credentialFiles, trustBundleText } from './projected-certificates.ts';
+import type { LocalVolumes } from './local-volumes.ts';
+import { MissingSourceError } from '../sources/missing-source.ts';
+import { configMapData, secretData } from '../sources/pod-sources.ts';
+import type { PodSources } from '../sources/pod-sources.ts';
+import { giveToGroup, mayWrite, onlyUserOf } from './volume-ownership.ts';
+
+export interface VolumeContext {
+  readonly pod: Pod;
+  /** the pod's own folder on this node */
+  readonly podDir: string;
+  /** the node's folder for host paths that it cannot create */
+  readonly standIns: string;
+  readonly sources: PodSources;
+  readonly node: NodeFacts;
+  readonly podIps: readonly string[];
+  /** undefined if this node has no CSI drivers */
+  readonly csi?: CsiVolumes;
+  readonly localVolumes?: LocalVolumes;
+  /** gets the groups that persistent volumes name */
+  readonly groups?: Set<number>;
+  /** true if containers are simulated, so that volumes for processes are not needed */
+  readonly isSimulated?: boolean;
+  /** reports features that a volume lacks */
+  warn(message: string, reason?: string): void;
+}
+
+type Files = Map<string, VolumeFile>;
+const defaultFileMode = 0o644;
+
+/** Selects and renames keys. Without `items`, every key becomes a file. */
+function picked(
+  data: Map<string, Buffer>,
+  items: readonly KeyToPath[] | undefined,
+  missing: string,
+  optional?: boolean,
+): Files {
+  if (!items?.length) return new Map([...data].map(([key, bytes]) => [key, { data: bytes, mode: undefined }]));
+  const files: Files = new Map();
+  for (const { key, path, mode } of items) {
+    const bytes = data.get(key);
+    if (bytes !== undefined) files.set(path, { data: bytes, mode });
+    else if (!optional) throw new MissingSourceError(`${missing}: ${key}`);
+  }
+  return files;
+}
+
+/** `place` names the source within the pod. */
+async function projected(context: VolumeContext, source: VolumeProjection, place = ''): Promise<Files> {
+  const { pod, sources, node, podIps } = context;
+  const namespace = pod.metadata?.namespace ?? '';
+  if (source.configMap) {
+    const { name = '', items, optional } = source.configMap;
+    const map = await sources.configMap(namespace, name);
+    if (!map && !optional) throw new MissingSourceError(`configmap "${name}" not found`);
+    const missing = 'configmap references non-existent config key';
+    return picked(map ? configMapData(map) : new Map(), map ? items : [], missing, optional);
+  }
+  if (source.secret) {
+    const { name = '', items, optional } = source.secret;
+    const secret = await sources.secret(namespace, name);
+    if (!secret && !optional) throw new MissingSourceError(`secret "${name}" not found`);
+    const missing = 'references non-existent secret key';
+    return picked(secret ? secretData(secret) : new Map(), secret ? items : [], missing, optional);
+  }
+  if (source.downwardAPI) {
+    return new Map(
+      (source.downwardAPI.items ?? []).map(({ path, fieldRef, resourceFieldRef, mode }) => {
+        const text = fieldRef
+          ? fieldValue(fieldRef.fieldPath, pod, node, podIps)
+          : resourceFieldRef
+            ? resourceValue(resourceFieldRef, pod, undefined, node)
+            : '';
+        return [path, { data: Buffer.from(text), mode }];
+      }),
+    );
+  }
+  if (source.serviceAccountToken) {
+    const { path, audience, expirationSeconds } = source.serviceAccountToken;
+    const account = pod.spec?.serviceAccountName || 'default';
+    const identity = { name: pod.metadata?.name ?? '', uid: pod.metadata?.uid ?? '' };
+    const token = await sources.token(namespace, account, { audience, expirationSeconds, pod: identity });
+    if (token !== undefined) return new Map([[path, { data: Buffer.from(token), ...secretAccess(pod) }]]);
+    context.warn(`the API server issues no token for service account ${account}; the volume goes without`);
+    return new Map();
+  }
+  if (source.clusterTrustBundle) {
+    const { path } = source.clusterTrustBundle;
+    const text = await trustBundleText(sources, source.clusterTrustBundle);
+    return new Map([[path, { data: Buffer.from(text), ...secretAccess(pod) }]]);
+  }
+  if (source.podCertificate) {
+    const credentials = await sources.certificate(pod, place, source.podCertificate);
+    return credentialFiles(source.podCertificate, credentials, secretAccess(pod));
+  }
+  // the API server drops unknown fields
+  const [kind] = Object.keys(source);
+  if (kind !== undefined) throw new MissingSourceError(`projected volumes have no source ${kind} on this node`);
+  throw new MissingSourceError('a projected source is empty: it needs a newer version of the API server');
+}
+
+/** Only the pod's user or group may read its tokens and keys, if it has one. */
+function secretAccess(pod: Pod): { mode: number | undefined; user: number | undefined } {
+  const user = onlyUserOf(pod);
+  const isPrivate = user !== undefined || pod.spec?.securityContext?.fsGroup !== undefined;
+  return { mode: isPrivate ? 0o600 : undefined, user };
+}
+
+/** Returns the files of a volume with API objects. Undefined for other kinds. */
+async function filesOf(context: VolumeContext, volume: Volume): Promise<{ files: Files; mode: number } | undefined> {
+  const { configMap, secret, downwardAPI, projected: projection } = volume;
+  if (configMap) {
+    return { files: await projected(context, { configMap }), mode: configMap.defaultMode ?? defaultFileMode };
+  }
+  if (secret) {
+    const { secretName, items, optional } = secret;
+    const files = await projected(context, { secret: { name: secretName, items, optional } });
+    return { files, mode: secret.defaultMode ?? defaultFileMode };
+  }
+  if (downwardAPI) {
+    return { files: await projected(context, { downwardAPI }), mode: downwardAPI.defaultMode ?? defaultFileMode };
+  }
+  if (!projection) return undefined;
+  return {
+    files: await allProjected(context, volume.name, projection),
+    mode: projection.defaultMode ?? defaultFileMode,
+  };
+}
+
+/** Reads all sources. The error names all missing ones at once. */
+async function allProjected(
+  context: VolumeContext,
+  volume: string,
+  { sources = [] }: ProjectedVolumeSource,
+): Promise<Files> {
+  const files: Files = new Map();
+  const failures = new Set<string>();
+  for (const [i, source] of sources.entries()) {
+    try {
+      for (const [path, file] of await projected(context, source, `${volume}/${i}`)) files.set(path, file);
+    } catch (error) {
+      failures.add(messageOf(error));
+    }
+  }
+  const [first, ...more] = failures;
+  if (first === undefined) return files;
+  throw new MissingSourceError(more.length === 0 ? first : `[${[first, ...more].join(', ')}]`);
+}
+
+/** Makes the folder once, so that changes by containers stay. */
+async function makeEmptyDir(context: VolumeContext, folder: string, source: EmptyDirVolumeSource): Promise<void> {
+  const { pod, node, isSimulated } = context;
+  if ((await mkdir(folder, { recursive: true })) !== undefined) await chmod(folder, 0o777);
+  if (source.medium === 'Memory' && isSimulated !== true) {
+    const bytes = memoryVolumeBytes(pod, source, node.allocatable['memory'] ?? '0');
+    await mountMemory(folder, bytes);
+  }
+  const group = pod.spec?.securityContext?.fsGroup;
+  if (group !== undefined && (await readdir(folder)).length === 0) await giveToGroup(folder, group, mayWrite);
+}
+
+function unsupported(volume: Volume): string {
+  if (volume.csi) {
+    const failed = 'kubernetes.io/csi: mounter.SetUpAt failed to get CSI client';
+    return `${failed}: driver name ${volume.csi.driver} not found in the list of registered CSI drivers`;
+  }
+  const kind = Object.keys(volume).find((key) => key !== 'name') ?? 'unknown';
+  return `volumes of type ${kind} are not supported by this kubelet`;
+}
+
+const folderOf = ({ podDir }: VolumeContext, { name }: Volume): string => join(podDir, 'volumes', name);
+
+/** Prepares one volume, and resolves with its path on the host. */
+export async function prepareVolume(context: VolumeContext, volume: Volume): Promise<string> {
+  const folder = folderOf(context, volume);
+  const { pod, podDir, standIns, sources, csi, localVolumes, isSimulated } = context;
+  const claimName = claimNameOf(pod, volume);
+  const readonly = volume.persistentVolumeClaim?.readOnly === true;
+  const mountCsi: MountCsi | undefined =
+    csi && ((found, claim) => csi.publishPersistent(pod, podDir, { volume: found, claim, readonly }));
+  const note = (message: string): void => context.warn(message, 'HostPathNotWritable');
+  const place = { standIns, isSimulated, isReadOnly: readonly || !isWritten(pod, volume), note };
+  if (claimName !== undefined) {
+    const more = { folder: deviceFolderOf(podDir, volume.name), mountCsi, localVolumes, groups: context.groups };
+    return claimedPath(sources, pod, volume.name, claimName, { ...place, ...more });
+  }
+  if (volume.csi && csi) return csi.publishInline(pod, podDir, volume);
+  if (volume.image) return ''; // the kubelet pulls it with the containers' images
+  if (volume.hostPath) return hostPathOf(volume.hostPath, place);
+  if (volume.emptyDir) {
+    await makeEmptyDir(context, folder, volume.emptyDir);
+    return folder;
+  }
+  const made = await filesOf(context, volume);
+  if (made === undefined) {
+    throw new MissingSourceError(unsupported(volume));
+  }
+  await mkdir(folder, { recursive: true });
+  const group = context.pod.spec?.securityContext?.fsGroup;
+  await writeAtomically(folder, made.files, { mode: made.mode, group });
+  return folder;
+}
+
+/**
+ * Prepares the mounted volumes, and returns their paths on the host by name. If a volume fails, it warns and omits it.
+ * A volume from an earlier call continues without its objects.
+ */
+export async function mountVolumes(context: VolumeContext): Promise<Map<string, string>> {
+  const paths = new Map<string, string>();
+  for (const volume of mountedVolumes(context.pod)) {
+    try {
+      paths.set(volume.name, await prepareVolume(context, volume));
+    } catch (error) {
+      context.warn(`MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(error)}`);
+      const folder = folderOf(context, volume);
+      if (await hasFiles(folder)) paths.set(volume.name, folder);
+    }
+  }
+  return paths;
+}
+
+/**
+ * Brings the files of API objects up to date: ConfigMaps and Secrets as they are now, tokens before they end.
+ * A volume whose objects are gone stays as it was, and is warned of. One that was not mounted yet is left to that.
+ */
+export async function refreshVolumes(context: VolumeContext): Promise<void> {
+  const { pod, podDir, csi } = context;
+  await csi?.refresh(pod, podDir).catch((error: unknown) => context.warn(messageOf(error)));
+  for (const volume of pod.spec?.volumes ?? []) {
+    if (!isMadeOfObjects(volume) || !(await hasFiles(folderOf(context, volume)))) continue;
+    try {
+      await prepareVolume(context, volume);
+    } catch (error) {
+      context.warn(messageOf(error));
+    }
+  }
+}

@@ -1,0 +1,97 @@
+import type { IpFamily } from '../../base/ip-block.ts';
+import type { Log } from '../../base/log.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { socketIn } from '../../base/unix-socket.ts';
+import { serveConnect } from './connect-server.ts';
+import { dial } from './dial.ts';
+import { dnsPort, startDnsServer } from '../dns/dns-server.ts';
+import type { AnswerQuery } from '../dns/dns-server.ts';
+import type { Boundary } from './node-router.ts';
+import { leadOutward } from './outward-firewall.ts';
+import { firewallListeners, startOutwardRelay } from './outward-relay.ts';
+import { startRelay } from './relay.ts';
+import { ResolverConnection } from '../dns/resolver-connection.ts';
+
+export interface ClusterBoundaryOptions {
+  /** the folder of the sockets that connect the cluster's nodes with the machine */
+  readonly runDir: string;
+  /** the addresses at which nodes and pods reach the API servers, and a nameserver that answers like this machine's resolver; one for each family */
+  readonly apiAddresses: readonly string[];
+  readonly apiPort: number;
+  /** ports of this machine that pods reach at `apiAddresses` */
+  readonly sharedPorts?: readonly number[];
+  /** the addresses of the Service `kubernetes`, for nodes without a Service proxy */
+  readonly apiServiceAddresses: readonly string[];
+  /** the addresses of the Service `kube-dns`, likewise */
+  readonly dnsServiceAddresses?: readonly string[];
+  /** the ranges of nodes, pods and Services. All other addresses are outside */
+  readonly clusterRanges: readonly string[];
+  readonly log: Log;
+  /** answers for the cluster's names. `outside` answers like this machine's resolver */
+  readonly names?: (outside: AnswerQuery) => AnswerQuery;
+}
+
+const httpsPort = 443;
+/** Ranges that pods reach neither inside nor outside the cluster. */
+const nowhere: Readonly<Record<IpFamily, readonly string[]>> = {
+  IPv4: ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'],
+  IPv6: ['::1/128', 'fe80::/10', 'ff00::/8'],
+};
+
+const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' : 'IPv4');
+
+/**
+ * Connects the network around all nodes, which this process must be in, with the machine. Pods depend only on this process, so they keep the API, names and
+ * outside connections while a kubelet is down. If a part fails to start, the log tells what pods lack.
+ */
+export async function startClusterBoundary(options: ClusterBoundaryOptions): Promise<Boundary> {
+  const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;
+  const { dnsServiceAddresses = [], sharedPorts = [], names = (outside) => outside } = options;
+  const resolver = new ResolverConnection(socketIn(runDir, 'resolver'));
+  const families = apiAddresses.map(familyOf);
+  const listeners = firewallListeners(families);
+  // the other ports already lead to this machine
+  const ownPorts = sharedPorts.filter((port) => port !== apiPort && !listeners.some((each) => each.port === port));
+  const startOutward = async (): Promise<Boundary> => {
+    for (const family of families) {
+      const ofCluster = clusterRanges.filter((range) => familyOf(range) === family);
+      await leadOutward(family, [...ofCluster, ...nowhere[family]]);
+    }
+    return startOutwardRelay(socketIn(runDir, 'outward'), listeners);
+  };
+  const addresses = [
+    ...apiAddresses.map((host) => ({ host, port: apiPort })),
+    ...apiServiceAddresses.map((host) => ({ host, port: httpsPort })),
+  ];
+  const starts: Readonly<Record<string, Promise<Boundary>>> = {
+    'pods cannot reach the API': startRelay({ addresses, socket: socketIn(runDir, 'front') }),
+    'webhooks are unreachable while their kubelet is gone': serveConnect({
+      socket: socketIn(runDir, 'nodes'),
+      dial,
+      passesUdp: true,
+    }),
+    'pods cannot reach addresses outside of the cluster': startOutward(),
+    'pods cannot reach the shared ports of this machine': startOutwardRelay(
+      socketIn(runDir, 'outward'),
+      apiAddresses.flatMap((host) => ownPorts.map((port) => ({ host, port }))),
+    ),
+    'pods cannot find names': startDnsServer(
+      [...apiAddresses, ...dnsServiceAddresses].map((host) => ({ host, port: dnsPort })),
+      names((query) => resolver.ask(query)),
+    ),
+  };
+  const parts = await Promise.all(
+    Object.entries(starts).map(([lack, start]) =>
+      start.catch((error: unknown) => {
+        log.warn({ error: messageOf(error) }, `${lack}: ${messageOf(error)}`);
+        return { stop: () => Promise.resolve() };
+      }),
+    ),
+  );
+  return {
+    stop: async () => {
+      resolver.close();
+      await Promise.all(parts.map((part) => part.stop()));
+    },
+  };
+}

@@ -1,0 +1,84 @@
+import { createServer } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { abort, joinSockets } from '../../base/join-sockets.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { listenUnix } from '../../base/unix-socket.ts';
+import { passDatagrams } from './datagrams.ts';
+import { DialError, protocolHeader } from './dial.ts';
+import { parseTarget } from '../../base/connect-target.ts';
+import type { Target } from '../../base/connect-target.ts';
+
+export interface ConnectServerOptions {
+  /** path of the unix socket to listen on */
+  readonly socket: string;
+  /** opens a connection. Rejects with a DialError, whose text goes to the client */
+  readonly dial: (target: Target) => Promise<Socket>;
+  /** true if clients may also exchange datagrams with addresses of this network */
+  readonly passesUdp?: boolean;
+}
+
+export interface ConnectServer {
+  stop(): Promise<void>;
+}
+
+const connectionsMax = 10_000;
+const headTimeoutMs = 10_000;
+
+/** Answers the client. The first line also contains the reason, because kube-apiserver shows only that line. */
+function answer(client: Socket, code: number, reason: string): void {
+  const line = reason.replace(/[^\x20-\x7e]+/g, ' ');
+  const body = `${line}\n`;
+  client.end(
+    `HTTP/1.1 ${code} ${line}\r\ncontent-type: text/plain\r\ncontent-length: ${body.length}\r\nconnection: close\r\n\r\n${body}`,
+  );
+}
+
+/** Serves an HTTP proxy on a unix socket, which accepts only CONNECT. */
+export async function serveConnect({ socket, dial, passesUdp = false }: ConnectServerOptions): Promise<ConnectServer> {
+  const server = createServer({ headersTimeout: headTimeoutMs }, (_request, response) => {
+    response.writeHead(405, { allow: 'CONNECT', connection: 'close' }).end('only CONNECT is served here\n');
+  });
+  server.maxConnections = connectionsMax;
+  const open = new Set<Socket>();
+  server.on('connection', (client: Socket) => {
+    open.add(client);
+    client.once('close', () => open.delete(client));
+  });
+  const connect = async ({ url = '', headers }: IncomingMessage, client: Socket, head: Buffer): Promise<void> => {
+    client.on('error', () => client.destroy()); // errors may come before any reader
+    const target = parseTarget(url);
+    if (target === undefined) {
+      answer(client, 400, `not an address with a port: ${url.slice(0, 300)}`);
+      return;
+    }
+    if (passesUdp && headers[protocolHeader] === 'udp') {
+      client.write('HTTP/1.1 200 OK\r\n\r\n');
+      if (head.length > 0) client.unshift(head);
+      passDatagrams(client, target);
+      return;
+    }
+    try {
+      const there = await dial(target);
+      if (client.destroyed) {
+        abort(there);
+        return;
+      }
+      client.write('HTTP/1.1 200 OK\r\n\r\n');
+      if (head.length > 0) client.unshift(head);
+      joinSockets(client, there);
+    } catch (error) {
+      answer(client, error instanceof DialError ? error.code : 502, messageOf(error));
+    }
+  };
+  server.on('connect', (request: IncomingMessage, client: Socket, head: Buffer) => void connect(request, client, head));
+  const remove = await listenUnix(server, socket);
+  return {
+    stop: async () => {
+      remove();
+      const closed = new Promise((resolve) => server.close(resolve));
+      for (const client of open) client.destroy();
+      await closed;
+    },
+  };
+}

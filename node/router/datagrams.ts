@@ -1,0 +1,31 @@
+/** Carries UDP between the machine and a node's network over streams. The length stands before each datagram. */
+import { createSocket } from 'node:dgram';
+import { isIPv6 } from 'node:net';
+import type { Socket } from 'node:net';
+import { framed, messageReader } from '../dns/dns-message.ts';
+import type { Target } from '../../base/connect-target.ts';
+
+/** The most unread bytes. Further datagrams are lost, as in any network. */
+const unreadBytesMax = 1024 * 1024;
+
+export function writeDatagram(stream: Socket, datagram: Buffer): void {
+  if (stream.writableLength <= unreadBytesMax) stream.write(framed(datagram));
+}
+
+export const onDatagram = (stream: Socket, take: (datagram: Buffer) => void): Socket =>
+  stream.on('data', messageReader(take));
+
+/** Exchanges datagrams with `target` until the stream ends. The stream also ends if the target refuses them. */
+export function passDatagrams(stream: Socket, { host, port }: Target): void {
+  const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
+  stream.once('close', () => socket.close());
+  socket.on('error', () => stream.destroy());
+  socket.on('message', (datagram) => writeDatagram(stream, datagram));
+  socket.once('connect', () => {
+    onDatagram(stream, (datagram) => {
+      if (!stream.destroyed) socket.send(datagram, () => {}); // lost, as in any network
+    });
+  });
+  stream.once('end', () => stream.destroy());
+  socket.connect(port, host);
+}

@@ -1,0 +1,138 @@
+/**
+ * Lets one process serve all connections of pods to addresses outside, and read their targets from the sockets.
+ *
+ * Every address outside the cluster counts as the node's own, so the wanted address is the socket's local one. Node.js
+ * cannot read the wanted port (SO_ORIGINAL_DST), so the firewall writes its two bytes into fields that Node.js can read:
+ *
+ *     10.244.1.5:40312 → 203.0.113.7:443    443 = 1 · 256 + 187
+ *     192.0.2.1:40312  → 203.0.113.7:61627  61627 = 61440 + 187
+ *
+ * With IPv6, the false client address is 2001:db8::1.
+ */
+import { isIPv6 } from 'node:net';
+import type { IpFamily } from '../../base/ip-block.ts';
+import type { Target } from '../../base/connect-target.ts';
+
+/** Above the ports of clients on Linux and those of NodePorts. */
+export const firstListener = 61_440;
+export const listenerCount = 256;
+
+/** Addresses for documentation (RFC 5737, RFC 3849), which no client has. The last part is the high byte of the wanted port. */
+const disguises = {
+  IPv4: { start: '192.0.2.', base: 10 },
+  IPv6: { start: '2001:db8::', base: 16 },
+} as const;
+
+const disguiseOf = (family: IpFamily, high: number): string =>
+  `${disguises[family].start}${family === 'IPv6' && high === 0 ? '' : high.toString(disguises[family].base)}`;
+
+export interface SeenSocket {
+  readonly localAddress?: string | undefined;
+  readonly localPort?: number | undefined;
+  readonly remoteAddress?: string | undefined;
+}
+
+/** Returns the wanted target, or undefined if the socket is already closed. */
+export function wantedTarget({ localAddress, localPort, remoteAddress }: SeenSocket): Target | undefined {
+  if (localAddress === undefined || localPort === undefined || remoteAddress === undefined) return undefined;
+  // the firewall does not change connections to the listener's own port
+  const { start, base } = disguises[isIPv6(remoteAddress) ? 'IPv6' : 'IPv4'];
+  if (!remoteAddress.startsWith(start)) return { host: localAddress, port: localPort };
+  const high = parseInt(remoteAddress.slice(start.length) || '0', base);
+  return { host: localAddress, port: high * 256 + localPort - firstListener };
+}
+
+const bytes = Array.from({ length: 256 }, (_, byte) => byte);
+const listeners = `${firstListener}-${firstListener + listenerCount - 1}`;
+
+/** nft's names for the families. */
+const nftNames = {
+  IPv4: { table: 'ip', address: 'ipv4_addr' },
+  IPv6: { table: 'ip6', address: 'ipv6_addr' },
+} as const;
+
+/** Returns rules for `nft -f`. `inside` are the cluster's ranges of this family. */
+export const nftRules = (
+  family: IpFamily,
+  inside: readonly string[],
+): string => `table ${nftNames[family].table} kuorum-outward
+delete table ${nftNames[family].table} kuorum-outward
+table ${nftNames[family].table} kuorum-outward {
+  map listeners {
+    type inet_service : inet_service
+    elements = { ${bytes.map((low) => `${low} : ${firstListener + low}`).join(', ')} }
+  }
+  map disguises {
+    type inet_service : ${nftNames[family].address}
+    flags interval
+    elements = { ${bytes.map((high) => `${high * 256}-${high * 256 + 255} : ${disguiseOf(family, high)}`).join(', ')} }
+  }
+  chain to-listener {
+    ${nftNames[family].table} daddr { ${inside.join(', ')} } return
+    meta l4proto tcp dnat to :tcp dport & 255 map @listeners
+  }
+  chain disguise {
+    tcp dport ${listeners} ct status dnat snat to ct original proto-dst map @disguises
+  }
+  chain of-pods {
+    type nat hook prerouting priority dstnat;
+    jump to-listener
+  }
+  chain of-node {
+    type nat hook output priority -100;
+    jump to-listener
+  }
+  chain of-pods-arrived {
+    type nat hook input priority 100;
+    jump disguise
+  }
+  chain of-node-arrived {
+    type nat hook postrouting priority srcnat;
+    oif lo jump disguise
+  }
+}
+`;
+
+/** The position of the wanted port's low byte, for iptables' u32, which counts from the IP header. */
+const lowByte = { IPv4: '0>>22&0x3C@0&0xFF', IPv6: '40&0xFF' } as const;
+
+/** Returns the same rules for `iptables-restore --noflush` or `ip6tables-restore --noflush`, if nft is not installed. */
+export function iptablesRules(family: IpFamily, inside: readonly string[]): string {
+  const tcp = (rest: string): string => `-p tcp ${rest}`;
+  return [
+    '*nat',
+    ':KUORUM-OUTWARD - [0:0]',
+    ':KUORUM-DISGUISE - [0:0]',
+    ...inside.map((range) => `-A KUORUM-OUTWARD -d ${range} -j RETURN`),
+    ...bytes.map(
+      (low) =>
+        `-A KUORUM-OUTWARD ${tcp(`-m u32 --u32 "${lowByte[family]}=${low}" -j DNAT --to-destination :${firstListener + low}`)}`,
+    ),
+    ...bytes.map((high) => {
+      const wanted = `-m conntrack --ctstate DNAT --ctorigdstport ${high * 256}:${high * 256 + 255}`;
+      return `-A KUORUM-DISGUISE ${tcp(`${wanted} -j SNAT --to-source ${disguiseOf(family, high)}`)}`;
+    }),
+    '-A PREROUTING -j KUORUM-OUTWARD',
+    '-A OUTPUT -j KUORUM-OUTWARD',
+    `-A INPUT ${tcp(`--dport ${listeners.replace('-', ':')} -j KUORUM-DISGUISE`)}`,
+    `-A POSTROUTING -o lo ${tcp(`--dport ${listeners.replace('-', ':')} -j KUORUM-DISGUISE`)}`,
+    'COMMIT',
+    '',
+  ].join('\n');
+}
+
+/**
+ * For `ip -4 -batch` or `ip -6 -batch`. TCP connections to the world stay in the node. The kernel answers only from addresses in the table `local`, so their route has to
+ * be there. The node's routes to pods come first, and those to other nodes (the default route) are left to the table `main`.
+ */
+export const routesToListener = (inside: readonly string[]): string[] => [
+  'rule add pref 1 lookup local suppress_prefixlength 0',
+  'rule add pref 2 lookup main suppress_prefixlength 0',
+  'rule add pref 3 ipproto tcp lookup local',
+  'rule delete pref 0',
+  // the kernel has routes of its own for loopback
+  ...inside
+    .filter((range) => range !== '127.0.0.0/8' && range !== '::1/128')
+    .map((range) => `route replace throw ${range} table local`),
+  'route replace local default dev lo table local',
+];

@@ -1,0 +1,67 @@
+import { createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import type { IpFamily } from '../../base/ip-block.ts';
+import { abort, joinSockets } from '../../base/join-sockets.ts';
+import { dialThrough } from './dial.ts';
+import { firstListener, listenerCount, wantedTarget } from './outward-encoding.ts';
+import type { Target } from '../../base/connect-target.ts';
+
+export interface OutwardRelay {
+  stop(): Promise<void>;
+}
+
+/** The most connections of all pods on the node. */
+const connectionsMax = 8000;
+
+/** Returns the places to which the firewall (`outward-encoding.ts`) leads connections. */
+export const firewallListeners = (families: readonly IpFamily[]): Target[] =>
+  families.flatMap((family) =>
+    Array.from({ length: listenerCount }, (_, i) => ({
+      host: family === 'IPv6' ? '::' : '0.0.0.0',
+      port: firstListener + i,
+    })),
+  );
+
+/**
+ * Passes connections at `places` to the unix socket of a proxy, which connects to the wanted address from this machine's own
+ * network. If that fails, the client's connection is reset.
+ */
+export async function startOutwardRelay(proxySocket: string, places: readonly Target[]): Promise<OutwardRelay> {
+  const open = new Set<Socket>();
+  const pass = async (client: Socket): Promise<void> => {
+    client.on('error', () => client.destroy());
+    const target = wantedTarget(client);
+    if (target === undefined || open.size >= connectionsMax) {
+      abort(client);
+      return;
+    }
+    open.add(client);
+    client.once('close', () => open.delete(client));
+    try {
+      joinSockets(client, await dialThrough(proxySocket, target, 'the front is not running'));
+    } catch {
+      abort(client); // the client sees an address that does not answer, and tries again or gives up
+    }
+  };
+  const servers: Server[] = [];
+  const stop = async (): Promise<void> => {
+    const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));
+    for (const client of open) client.destroy();
+    await Promise.all(closed);
+  };
+  const listen = ({ host, port }: Target): Promise<void> => {
+    const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => void pass(client));
+    servers.push(server);
+    return new Promise((resolve, reject) => {
+      server.once('error', reject);
+      server.listen({ port, host, ipv6Only: host === '::' }, resolve);
+    });
+  };
+  try {
+    await Promise.all(places.map(listen));
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  return { stop };
+}

@@ -1,0 +1,103 @@
+/** Plays the machine, the node or the pod of `networks.sh`, as the argument says. The pod's answers go to standard output. */
+import { Resolver } from 'node:dns/promises';
+import { existsSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { sleep } from '../../../base/clock.ts';
+import { familyItems } from '../../../base/ip-block.ts';
+import { silentLog } from '../../../base/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { socketIn } from '../../../base/unix-socket.ts';
+import { serveOutward } from '../../../cluster/front/outward-socket.ts';
+import { serveResolver } from '../../../cluster/front/resolver-socket.ts';
+import type { Layout } from '../../../cluster/layout/layout.ts';
+import { startClusterBoundary } from '../cluster-router.ts';
+import { dialThrough } from '../dial.ts';
+import { startNodeBoundary } from '../node-router.ts';
+import type { Target } from '../../../base/connect-target.ts';
+import { startDnsServer } from './dns-server.ts';
+
+const runDir = process.env['RUN'] ?? '';
+const network = {
+  podCidr: '10.244.0.0/16,fd00:10:244::/56',
+  serviceCidr: '10.96.0.0/16,fd00:10:96::/112',
+  nodeCidr: '10.95.0.0/24,fd00:10:95::/112',
+};
+const [world, worldV6, pod] = ['203.0.113.7', 'fd77::7', '10.244.1.5'];
+
+const untilThere = async (name: string): Promise<void> => {
+  while (!existsSync(join(runDir, name))) await sleep(20);
+};
+
+/** The first bytes from a server, or the reason for their absence. */
+async function greetingOf({ host, port }: Target): Promise<string> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port });
+    socket.once('data', (data) => {
+      socket.destroy();
+      resolve(data.toString());
+    });
+    socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
+    socket.once('end', () => resolve('ended'));
+  });
+}
+
+const greet = (host: string, port: number): void => {
+  createServer((client) => client.end(`${client.localAddress}:${client.localPort}`)).listen(port, host);
+};
+
+const places: Readonly<Record<string, () => Promise<void>>> = {
+  machine: async () => {
+    for (const host of [world, worldV6]) for (const port of [80, 443, 61_441, 65_535]) greet(host, port);
+    greet('127.0.0.1', 80);
+    startDnsServer('127.0.0.1');
+    writeFileSync(join(runDir, 'resolv.conf'), 'nameserver 127.0.0.1\n');
+    await serveOutward({ runDir, config: { network }, apiAddresses: [] as readonly string[] } as Layout);
+    await serveResolver({ runDir }, join(runDir, 'resolv.conf'));
+    writeFileSync(join(runDir, 'machine-is-there'), '');
+    // as an API server that asks a webhook
+    await untilThere('pod-is-there');
+    const webhook = await dialThrough(socketIn(runDir, 'node-1'), { host: pod, port: 8443 }, 'node-1 is not running');
+    webhook.on('data', (data: Buffer) => writeFileSync(join(runDir, 'webhook-answered'), data));
+  },
+  node: async () => {
+    await untilThere('machine-is-there');
+    await startNodeBoundary({ runDir, name: 'node-1', apiPort: 6443 });
+    // in a cluster it has a network around all nodes
+    await startClusterBoundary({
+      runDir,
+      apiAddresses: ['10.95.0.1', 'fd00:10:95::1'],
+      apiPort: 6443,
+      apiServiceAddresses: ['10.96.0.1', 'fd00:10:96::1'],
+      clusterRanges: Object.values(network).flatMap(familyItems),
+      log: { ...silentLog, warn: (_fields: object, text: string) => void process.stderr.write(text) },
+    });
+    writeFileSync(join(runDir, 'node-is-there'), '');
+  },
+  pod: async () => {
+    greet(pod, 8443);
+    await untilThere('node-is-there');
+    writeFileSync(join(runDir, 'pod-is-there'), '');
+    const resolver = new Resolver();
+    resolver.setServers(['10.95.0.1']);
+    const texts = await resolver.resolveTxt('big.example').catch(messageOf);
+    const seen = {
+      world: await Promise.all([80, 443, 61_441, 65_535, 81].map((port) => greetingOf({ host: world, port }))),
+      worldV6: await Promise.all([80, 443, 61_441, 65_535, 81].map((port) => greetingOf({ host: worldV6, port }))),
+      refused: await Promise.all(
+        ['169.254.7.7', '10.96.0.9', '10.244.9.9', 'fd00:10:96::9', 'fd00:10:244:9::9'].map((host) =>
+          greetingOf({ host, port: 80 }),
+        ),
+      ),
+      // the listeners of the node, asked without a firewall that leads there
+      listener: await greetingOf({ host: '10.95.0.1', port: 61_440 }),
+      name: await resolver.resolve4('web.example').catch(messageOf),
+      longTexts: texts.length,
+    };
+    await untilThere('webhook-answered');
+    process.stdout.write(JSON.stringify(seen));
+    process.exit();
+  },
+};
+
+await places[process.argv[2] ?? '']?.();

@@ -1,0 +1,264 @@
+import { TLSSocket } from 'node:tls';
+import type { Socket } from 'node:net';
+import { systemClock } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { Connection, streamIdMax } from '../../http2/connection.ts';
+import type { StreamTable } from '../../http2/connection.ts';
+import { errorCode, protocolError } from '../../http2/frame.ts';
+import type { DecodedBlock } from '../../http2/head-cache.ts';
+import { GrpcError, grpcCode } from '../server.ts';
+import type { GrpcCode } from '../server.ts';
+import { callEnd } from './call-end.ts';
+import type { CallEnd } from './call-end.ts';
+import { headerListBytesMax } from './call-settings.ts';
+import { ClientCall } from './client-call.ts';
+import type { CallListener } from './client-call.ts';
+import { ClientWriter } from './client-writer.ts';
+import { MessageAssembler, wholeMessage } from './message-assembler.ts';
+
+/** How many bytes of an answer a server may send before the client reads them. */
+const streamWindow = 8 * 1024 * 1024;
+/** MaxInt32, as in etcd's own clients. */
+const messageBytesMaxDefault = 0x7fffffff;
+
+/** A call that failed. */
+export class CallError extends GrpcError {
+  /** true if the server never saw the call, so that the caller may repeat it at any server */
+  readonly unsent: boolean;
+  constructor(code: GrpcCode, message: string, unsent = false) {
+    super(code, message);
+    this.unsent = unsent;
+  }
+}
+
+export interface ClientConnectionOptions {
+  readonly onClosed?: () => void;
+  /** the limit of an answer's message */
+  readonly messageBytesMax?: number;
+  /** Writes the output that has collected until then. By default that is the end of the turn, so that all its requests leave in one write. */
+  readonly soon?: (write: () => void) => void;
+}
+
+/** The calls of one connection to a server. */
+export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
+  readonly #socket: Socket;
+  readonly #writer: ClientWriter;
+  readonly #connection: Connection<ClientCall, CallEnd>;
+  readonly #calls = new Map<number, ClientCall>();
+  /** for answers that come in pieces */
+  readonly #assemblers = new Map<ClientCall, MessageAssembler>();
+  readonly #messageBytesMax: number;
+  /**
+   * The header blocks of calls that wait for the connection, and whose requests wait for window. Calls cancelled before then never reach the
+   * server. Undefined once connected.
+   */
+  #early: Map<ClientCall, Buffer> | undefined = new Map();
+  #isGoing = false;
+
+  constructor(socket: Socket, options: ClientConnectionOptions) {
+    this.#socket = socket;
+    this.#messageBytesMax = options.messageBytesMax ?? messageBytesMaxDefault;
+    socket.setNoDelay(true);
+    this.#writer = new ClientWriter(socket, options.soon ?? ((write) => void setImmediate(write)));
+    this.#connection = new Connection(socket, {
+      writer: this.#writer,
+      streams: this,
+      readHead: (_, fields) => callEnd(fields),
+      nowMs: () => systemClock.monotonicMs(),
+      onGoAway: (lastStreamId) => this.#goAway(lastStreamId),
+      concurrentStreamsMax: 0,
+      streamWindow,
+      headerListBytesMax,
+    });
+    socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => this.#up());
+    socket.on('data', (chunk: Buffer) => this.#connection.receive(chunk));
+    socket.on('drain', () => this.#connection.drained());
+    socket.on('error', (error) => this.#connection.lost(messageOf(error)));
+    socket.on('close', () => {
+      this.#connection.lost();
+      options.onClosed?.();
+    });
+  }
+
+  get hasRoom(): boolean {
+    return !this.#isGoing && this.#connection.hasRoom;
+  }
+
+  get heardAtMs(): number {
+    return this.#connection.heardAtMs;
+  }
+
+  ping(): void {
+    this.#connection.ping();
+  }
+
+  begin(headerBlock: Buffer, listener: CallListener, deadlineMs: number): ClientCall {
+    const isEarly = this.#early !== undefined;
+    const window = isEarly ? 0 : this.#writer.windows.initial;
+    const call = new ClientCall(this.#connection.nextStreamId(), listener, deadlineMs, window);
+    this.#calls.set(call.id, call);
+    if (call.id >= streamIdMax) this.#isGoing = true;
+    if (isEarly) this.#early?.set(call, headerBlock);
+    else this.#writer.begin(call, headerBlock);
+    return call;
+  }
+
+  /** Sends a request, unless the call is over. `last` means that no more requests follow. */
+  send(call: ClientCall, request: Uint8Array, last: boolean): void {
+    if (this.#calls.has(call.id)) this.#writer.send(call, request, last);
+  }
+
+  endRequests(call: ClientCall): void {
+    if (this.#early?.has(call)) call.endsLater = true;
+    else if (this.#calls.has(call.id)) this.#writer.end(call);
+  }
+
+  /** Call it when a listener with a backlog has read a message. */
+  taken(call: ClientCall): void {
+    if (this.#calls.has(call.id)) this.#writer.giveBack(call, streamWindow);
+  }
+
+  /** Cancels a call. Its listener gets no further events. */
+  cancel(call: ClientCall): void {
+    if (!this.#calls.has(call.id)) return;
+    if (this.#early === undefined) this.#writer.reset(call.id, errorCode.cancel);
+    this.#forget(call);
+  }
+
+  /** Returns the next deadline after `afterMs`, or Infinity. */
+  nextDeadlineMs(afterMs: number): number {
+    let nextMs = Infinity;
+    for (const { deadlineMs } of this.#calls.values()) {
+      if (deadlineMs > afterMs && deadlineMs < nextMs) nextMs = deadlineMs;
+    }
+    return nextMs;
+  }
+
+  /** Ends calls after their deadline. */
+  expire(nowMs: number): void {
+    for (const call of this.#calls.values()) {
+      if (call.deadlineMs > nowMs) continue;
+      this.cancel(call);
+      call.listener.ended(
+        new CallError(grpcCode.deadlineExceeded, 'context deadline exceeded', this.#early !== undefined),
+      );
+    }
+  }
+
+  destroy(why: string): void {
+    this.cancelAll(why);
+    this.#socket.destroy();
+  }
+
+  // The connection calls the methods below.
+
+  get size(): number {
+    return this.#calls.size;
+  }
+
+  get(streamId: number): ClientCall | undefined {
+    return this.#calls.get(streamId);
+  }
+
+  values(): Iterable<ClientCall> {
+    return this.#calls.values();
+  }
+
+  open(): never {
+    throw protocolError('a server opens no streams');
+  }
+
+  receive(call: ClientCall, data: Buffer, frameBytes: number, endStream: boolean): void {
+    if (data.length > 0) this.#receiveData(call, data);
+    if (!this.#calls.has(call.id)) return;
+    if (endStream) {
+      this.#end(call, new CallError(grpcCode.internal, 'the server ended the call without a status'));
+      return;
+    }
+    call.owedBytes += frameBytes;
+    this.#writer.giveBack(call, streamWindow);
+  }
+
+  headers(call: ClientCall, block: DecodedBlock<CallEnd>, endStream: boolean): void {
+    if (!endStream) return; // the answer follows
+    const { code, message } = block.head(call.id);
+    if (code !== grpcCode.ok) this.#end(call, new CallError(code, message));
+    else if (this.#assemblers.get(call)?.end() === false) {
+      this.#end(call, new CallError(grpcCode.internal, 'the server broke off within a message'));
+    } else this.#end(call, undefined);
+  }
+
+  drop(call: ClientCall, code: number): void {
+    this.#forget(call);
+    const status = code === errorCode.cancel ? grpcCode.cancelled : grpcCode.unavailable;
+    const text = `the call was reset, with code ${code} of HTTP/2`;
+    call.listener.ended(new CallError(status, text, code === errorCode.refusedStream));
+  }
+
+  cancelAll(why = 'the connection was closed'): void {
+    this.#isGoing = true;
+    this.#endAll(this.#calls.values(), why, this.#early !== undefined);
+  }
+
+  #up(): void {
+    const early = this.#early ?? [];
+    this.#early = undefined;
+    for (const [call, headerBlock] of early) {
+      this.#writer.begin(call, headerBlock);
+      this.#writer.windows.grow(call, this.#writer.windows.initial);
+      if (call.endsLater) this.#writer.end(call);
+    }
+  }
+
+  #receiveData(call: ClientCall, data: Buffer): void {
+    let assembler = this.#assemblers.get(call);
+    if (assembler === undefined) {
+      // most frames contain exactly one message
+      const whole = wholeMessage(data);
+      if (whole !== undefined) {
+        call.listener.message(whole);
+        return;
+      }
+      assembler = new MessageAssembler(this.#messageBytesMax, undefined);
+      this.#assemblers.set(call, assembler);
+    }
+    try {
+      assembler.add(data, (message) => {
+        if (this.#calls.has(call.id)) call.listener.message(message);
+      });
+    } catch (error) {
+      if (!(error instanceof GrpcError)) throw error;
+      this.#end(call, error);
+    }
+  }
+
+  #end(call: ClientCall, error: GrpcError | undefined): void {
+    if (!call.requestsEnded) this.#writer.reset(call.id, errorCode.cancel);
+    this.#forget(call);
+    call.listener.ended(error);
+  }
+
+  #forget(call: ClientCall): void {
+    this.#calls.delete(call.id);
+    this.#assemblers.delete(call);
+    this.#early?.delete(call);
+    this.#writer.windows.forget(call);
+    call.dropOutbound();
+    if (this.#isGoing && this.#calls.size === 0) this.#socket.end();
+  }
+
+  /** Called if the server finishes its current calls and takes no new ones. */
+  #goAway(lastStreamId: number): void {
+    this.#isGoing = true;
+    const unseen = [...this.#calls.values()].filter(({ id }) => id > lastStreamId);
+    this.#endAll(unseen, 'the server is going away', true);
+    if (this.#calls.size === 0) this.#socket.end();
+  }
+
+  #endAll(calls: Iterable<ClientCall>, why: string, unsent: boolean): void {
+    for (const call of calls) {
+      this.#forget(call);
+      call.listener.ended(new CallError(grpcCode.unavailable, why, unsent));
+    }
+  }
+}

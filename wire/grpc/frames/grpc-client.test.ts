@@ -1,0 +1,309 @@
+import { createServer as createHttp2Server } from 'node:http2';
+import type { Http2Server, ServerHttp2Stream } from 'node:http2';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo, Server } from 'node:net';
+import t from 'tap';
+import { sleep } from '../../../base/clock.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
+import { serveGrpcJs } from '../grpc-js-server.ts';
+import { GrpcError, grpcCode } from '../server.ts';
+import type { GrpcServer, GrpcServerOptions, Method, ServerStream } from '../server.ts';
+import { createTestAuthority } from '../testing/certificates.ts';
+import { pemTls } from '../tls.ts';
+import { CallError } from './client-connection.ts';
+import { GrpcClient } from './grpc-client.ts';
+import { serveGrpc } from './grpc-server.ts';
+
+type Test = Pick<typeof t, 'teardown'>;
+
+const asIs = { decode: (bytes: Uint8Array) => bytes, encode: (bytes: Uint8Array) => bytes };
+const timeoutMs = 5_000;
+const echo = '/test.Echo/Once';
+const talk = '/test.Echo/Talk';
+const never = '/test.Echo/Never';
+const fail = '/test.Echo/Fail';
+const failAtLength = '/test.Echo/FailAtLength';
+const large = '/test.Echo/Large';
+
+const methods: readonly Method[] = [
+  { kind: 'unary', path: echo, request: asIs, response: asIs, handle: (request: Uint8Array) => request },
+  { kind: 'unary', path: never, request: asIs, response: asIs, handle: () => new Promise(() => {}) },
+  {
+    kind: 'unary',
+    path: fail,
+    request: asIs,
+    response: asIs,
+    handle: () => Promise.reject(new GrpcError(grpcCode.failedPrecondition, 'not now: 100 % – ü')),
+  },
+  {
+    kind: 'unary',
+    path: failAtLength,
+    request: asIs,
+    response: asIs,
+    handle: () => Promise.reject(new GrpcError(grpcCode.internal, `too long: ${'ü'.repeat(50_000)}`)),
+  },
+  { kind: 'unary', path: large, request: asIs, response: asIs, handle: () => Buffer.alloc(60_000_000) },
+  {
+    kind: 'bidi-stream',
+    path: talk,
+    request: asIs,
+    response: asIs,
+    async handle(stream: ServerStream<Uint8Array, Uint8Array>) {
+      for await (const request of stream.requests) {
+        stream.send(request);
+        await stream.drained();
+      }
+    },
+  },
+];
+
+function clientOf(test: Test, port: number): GrpcClient {
+  const client = new GrpcClient(`http://127.0.0.1:${port}`);
+  test.teardown(() => client.close());
+  return client;
+}
+
+async function connected(test: Test, serve: (options: GrpcServerOptions) => Promise<GrpcServer>): Promise<GrpcClient> {
+  const server = await serve({ urls: ['http://127.0.0.1:0'], methods, maxRequestBytes: 64 * 1024 * 1024 });
+  test.teardown(() => server.close());
+  return clientOf(test, server.ports[0]!);
+}
+
+async function listening(test: Test, server: Server | Http2Server): Promise<number> {
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  test.teardown(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+const failureOf = async (call: Promise<unknown>): Promise<CallError> => {
+  const error = await call.then(
+    () => new Error('it succeeded'),
+    (failure: unknown) => failure,
+  );
+  if (error instanceof CallError) return error;
+  throw error;
+};
+
+const sizes = [0, 1, 100, 16_379, 16_380, 70_000, 9_000_000];
+
+void t.test('an error’s long text is shortened, and harms no other call', async (t) => {
+  const client = await connected(t, serveGrpc);
+  const other = client.unary(never, Buffer.of(), 1000);
+  t.match(await failureOf(client.unary(failAtLength, Buffer.of(), timeoutMs)), {
+    code: grpcCode.internal,
+    message: /^too long: ü{100,}$/,
+  });
+  t.equal((await failureOf(other)).code, grpcCode.deadlineExceeded);
+});
+
+void t.test('other calls are answered during a large answer', async (t) => {
+  const client = await connected(t, serveGrpc);
+  const answer = client.unary(large, Buffer.of(), 60_000);
+  let taken = 0;
+  const arrived = { yet: false };
+  void answer.then(() => (arrived.yet = true));
+  for (; !arrived.yet; taken++) await client.unary(echo, Buffer.of(1), 60_000);
+  t.equal((await answer).length, 60_000_000);
+  t.ok(taken > 1, `${taken} calls`);
+});
+
+for (const [name, serve] of [
+  ['our server', serveGrpc],
+  ['grpc-js', serveGrpcJs],
+] as const) {
+  void t.test(`${name}: answers of all sizes, many at once, each to its own call`, async (t) => {
+    const client = await connected(t, serve);
+    const requests = [...sizes, ...Array.from({ length: 500 }, (_, i) => i)].map((size, i) => Buffer.alloc(size, i));
+    const answers = await Promise.all(requests.map((request) => client.unary(echo, request, timeoutMs)));
+    t.ok(answers.every((answer, i) => requests[i]!.equals(answer)));
+  });
+
+  void t.test(
+    `${name}: a stream carries messages both ways in order, and ends when both sides have finished`,
+    async (t) => {
+      const client = await connected(t, serve);
+      const heard: number[] = [];
+      const ends: unknown[] = [];
+      const stream = client.stream(
+        talk,
+        { hasleader: 'true' },
+        { message: (bytes) => void heard.push(bytes.length), ended: (error) => void ends.push(error) },
+      );
+      for (const size of sizes) stream.write(Buffer.alloc(size));
+      stream.end();
+      await eventually('the end', () => ends.length > 0);
+      t.same([heard, ends], [sizes, [undefined]]);
+    },
+  );
+
+  void t.test(
+    `${name}: failed calls reject with the server's status, late ones with DeadlineExceeded; cancelled ones report nothing`,
+    async (t) => {
+      const client = await connected(t, serve);
+      t.match(await failureOf(client.unary(fail, Buffer.of(), timeoutMs)), {
+        code: grpcCode.failedPrecondition,
+        message: 'not now: 100 % – ü',
+        unsent: false,
+      });
+      t.match(await failureOf(client.unary('/test.Echo/Nothing', Buffer.of(), timeoutMs)), {
+        code: grpcCode.unimplemented,
+      });
+      t.match(await failureOf(client.unary(never, Buffer.of(), 200)), {
+        code: grpcCode.deadlineExceeded,
+        unsent: false,
+      });
+      let ends = 0;
+      const stream = client.stream(talk, {}, { message: () => {}, ended: () => void ends++ });
+      stream.write(Buffer.of(1));
+      stream.cancel();
+      stream.write(Buffer.of(2));
+      t.same(Buffer.from(await client.unary(echo, Buffer.from('still there'), timeoutMs)).toString(), 'still there');
+      t.equal(ends, 0);
+      const cut = failureOf(client.unary(never, Buffer.of(), timeoutMs));
+      await client.unary(echo, Buffer.of(), timeoutMs);
+      client.close();
+      t.match(await cut, { code: grpcCode.unavailable, unsent: false });
+      t.match(await failureOf(client.unary(echo, Buffer.of(), timeoutMs)), { unsent: true });
+    },
+  );
+}
+
+void t.test('serverStream: the server waits for a slow reader, and notices when the reader stops', async (t) => {
+  const part = Buffer.alloc(64 * 1024, 7);
+  const endless = '/test.Echo/Endless';
+  let sent = 0;
+  let stopped = false;
+  const handle = async (stream: ServerStream<Uint8Array, Uint8Array>): Promise<void> => {
+    stream.signal.addEventListener('abort', () => (stopped = true), { once: true });
+    for (; !stream.signal.aborted; sent++) if (!stream.send(part)) await stream.drained();
+  };
+  const method: Method = { kind: 'server-stream', path: endless, request: asIs, response: asIs, handle };
+  const server = await serveGrpc({ urls: ['http://127.0.0.1:0'], methods: [method] });
+  t.teardown(() => server.close());
+  const client = clientOf(t, server.ports[0]!);
+  const settled = async (): Promise<number> => {
+    let before = -1;
+    await eventually('the server waits', async () => {
+      const isStill = sent === before;
+      before = sent;
+      await sleep(50);
+      return isStill && sent > 0;
+    });
+    return sent;
+  };
+  const messages = client.serverStream(endless, Buffer.of());
+  await messages.next();
+  const first = await settled();
+  t.ok(first * part.length < 32 * 1024 * 1024, `${first} messages wait`);
+  for (let i = 0; i < first; i++) await messages.next();
+  await eventually('it goes on', () => sent > first);
+  await messages.return();
+  await eventually('it stops', () => stopped);
+
+  const abort = new AbortController();
+  const others = client.serverStream(endless, Buffer.of(), { signal: abort.signal });
+  stopped = false;
+  await others.next();
+  abort.abort();
+  t.equal((await others.next()).done, true, 'an aborted call ends without an error');
+  await t.rejects(client.serverStream('/test.Echo/Nothing', Buffer.of()).next(), { code: grpcCode.unimplemented });
+});
+
+void t.test('an unreachable server has seen nothing, and the next call tries again', async (t) => {
+  const probe = createServer();
+  const port = await listening(t, probe);
+  await new Promise((resolve) => probe.close(resolve));
+  const client = clientOf(t, port);
+  t.match(await failureOf(client.unary(echo, Buffer.of(), timeoutMs)), {
+    code: grpcCode.unavailable,
+    message: /ECONNREFUSED/,
+    unsent: true,
+  });
+  const server = await serveGrpc({ urls: [`http://127.0.0.1:${port}`], methods });
+  t.teardown(() => server.close());
+  t.equal((await client.unary(echo, Buffer.of(1), timeoutMs)).length, 1);
+  await server.close();
+  t.match(await failureOf(client.unary(echo, Buffer.of(), timeoutMs)), { code: grpcCode.unavailable });
+});
+
+void t.test('the server never sees a call that was cancelled before the connection', async (t) => {
+  const authority = await createTestAuthority('test');
+  const heard: string[] = [];
+  const handle = (request: Uint8Array): Uint8Array => {
+    heard.push(Buffer.from(request).toString());
+    return request;
+  };
+  const server = await serveGrpc({
+    urls: ['https://127.0.0.1:0'],
+    methods: [{ kind: 'unary', path: echo, request: asIs, response: asIs, handle }],
+    tls: await authority.issue('server'),
+  });
+  t.teardown(() => server.close());
+  let open = (): void => {};
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  const gate = createServer((socket) => {
+    const on = connect(server.ports[0]!, '127.0.0.1');
+    void opened.then(() => socket.pipe(on).pipe(socket));
+    for (const each of [socket, on]) each.on('error', () => {});
+  });
+  const tls = pemTls(await authority.issue('client'));
+  const client = new GrpcClient(`https://127.0.0.1:${await listening(t, gate)}`, tls);
+  t.teardown(() => client.close());
+  const early = failureOf(client.unary(echo, Buffer.from('early'), 100));
+  const late = client.unary(echo, Buffer.from('late'), timeoutMs);
+  t.match(await early, { code: grpcCode.deadlineExceeded, unsent: true });
+  open();
+  await late;
+  t.same(heard, ['late']);
+});
+
+void t.test('a server that disconnects may have seen the call, and one without HTTP/2 is reported', async (t) => {
+  const deaf = await listening(
+    t,
+    createServer((socket) => socket.once('data', () => socket.destroy())),
+  );
+  t.match(await failureOf(clientOf(t, deaf).unary(echo, Buffer.of(), timeoutMs)), { unsent: false });
+  const old = await listening(
+    t,
+    createServer((socket) => void socket.on('error', () => {}).write('HTTP/1.1 400 Bad Request\r\n\r\n')),
+  );
+  t.match(await failureOf(clientOf(t, old).unary(echo, Buffer.of(), timeoutMs)), { message: /a frame of \d+ bytes/ });
+});
+
+/** Answers with what it was sent, by Node's own HTTP/2. */
+function echoByNode(stream: ServerHttp2Stream): void {
+  stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+  stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+  stream.pipe(stream);
+}
+
+void t.test(
+  'servers that limit streams get more connections, and a server that goes away finishes its calls',
+  async (t) => {
+    const server = createHttp2Server({ settings: { maxConcurrentStreams: 2 } });
+    let connections = 0;
+    const waiting: ServerHttp2Stream[] = [];
+    server.on('session', () => void connections++);
+    server.on('stream', (stream) => void waiting.push(stream));
+    const client = clientOf(t, await listening(t, server));
+    const first = client.unary(echo, Buffer.of(1), timeoutMs);
+    await eventually('the first', () => waiting.length === 1);
+    const others = [2, 3, 4].map((n) => client.unary(echo, Buffer.of(n), timeoutMs));
+    await eventually('all', () => waiting.length === 4);
+    t.ok(connections >= 2, `${connections} connections`);
+    const before = connections;
+    for (const { session } of waiting) session?.goaway(0, 2 ** 31 - 1);
+    await eventually('the word', async () => {
+      const call = client.unary(echo, Buffer.of(5), timeoutMs);
+      await eventually('another', () => waiting.length > 4);
+      for (const stream of waiting.splice(4)) echoByNode(stream);
+      await call;
+      return connections > before;
+    });
+    for (const stream of waiting) echoByNode(stream);
+    t.same(
+      (await Promise.all([first, ...others])).map((answer) => answer[0]),
+      [1, 2, 3, 4],
+    );
+  },
+);

@@ -1,0 +1,175 @@
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { awakeFrom, sleep, systemClock } from '../../../base/clock.ts';
+import { DeadlineTimer } from '../../../base/deadline-timer.ts';
+import { Connection } from '../../http2/connection.ts';
+import { commonNameOf } from '../common-name.ts';
+import { grpcOnly } from '../http-answer.ts';
+import { handshakeMs, PortMux } from '../port-mux.ts';
+import type { ConnectionLimits, GrpcServer, GrpcServerOptions, HttpHandler, Method, Traffic } from '../server.ts';
+import { AnswerWriter } from './answer-writer.ts';
+import type { Call } from './call.ts';
+import { callHead } from './call-head.ts';
+import type { CallHead } from './call-head.ts';
+import { concurrentCallsMax, headerListBytesMax, streamWindow } from './call-settings.ts';
+import { CallTable } from './calls.ts';
+import { KeepAlive } from './keep-alive.ts';
+import type { KeepAliveLimits } from './keep-alive.ts';
+
+/** The longest time between two checks of a connection: whether its client is there and reads its answers. */
+const restMsMax = 2_000;
+/** The defaults of etcd's --grpc-keepalive-interval and -timeout. */
+const silenceMsDefault = 2 * 60 * 60 * 1000;
+const answerMsDefault = 20_000;
+
+/** How long the last answers may take when the server closes. */
+const lastBytesMs = 500;
+
+const defaultMaxRequestBytes = 4 * 1024 * 1024;
+
+interface Peer {
+  readonly connection: Connection<Call, CallHead>;
+  readonly calls: CallTable;
+  readonly sinceMs: number;
+  readonly keepAlive: KeepAlive;
+}
+
+/** A gRPC server that reads and writes HTTP/2 frames directly on its sockets. */
+class SocketServer implements GrpcServer {
+  readonly #methods: ReadonlyMap<string, Method>;
+  readonly #maxRequestBytes: number;
+  readonly #http: HttpHandler;
+  readonly #mux: PortMux;
+  readonly #limits: ConnectionLimits;
+  readonly #keepAliveLimits: KeepAliveLimits;
+  readonly #peers = new Set<Peer>();
+  readonly #deadlines = new DeadlineTimer(systemClock, (nowMs) => this.#sweep(nowMs));
+  #idle: (() => void) | undefined;
+  ports: readonly number[] = [];
+
+  constructor(options: GrpcServerOptions) {
+    const { methods, maxRequestBytes = defaultMaxRequestBytes, http = grpcOnly } = options;
+    this.#limits = options.limits ?? {};
+    const { keepAliveMs: silenceMs = silenceMsDefault, keepAliveAnswerMs: answerMs = answerMsDefault } = this.#limits;
+    this.#keepAliveLimits = { silenceMs, answerMs };
+    this.#methods = new Map(methods.map((method) => [method.path, method]));
+    this.#maxRequestBytes = maxRequestBytes;
+    this.#http = http;
+    this.#mux = new PortMux(options, ['h2', 'http/1.1'], (socket, first) => this.#serveHttp2(socket, first));
+  }
+
+  async listen(options: GrpcServerOptions): Promise<void> {
+    try {
+      this.ports = await this.#mux.listen(options);
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+  }
+
+  /** Gives calls `graceMs` to finish, and then cuts them. */
+  async close(graceMs = 0): Promise<void> {
+    const closed = this.#mux.stopListening();
+    for (const { connection } of this.#peers) connection.goAway();
+    if (graceMs > 0 && this.#busy) {
+      await new Promise<void>((resolve) => {
+        const cancel = systemClock.after(graceMs, resolve);
+        this.#idle = () => {
+          cancel();
+          resolve();
+        };
+        this.#deadlines.expect(0);
+      });
+    }
+    if (graceMs > 0) await this.#sendLastBytes();
+    for (const { connection } of this.#peers) connection.destroy();
+    this.#mux.cut();
+    this.#deadlines.stop();
+    await closed;
+  }
+
+  /** Waits until the last bytes of answers are sent. */
+  async #sendLastBytes(): Promise<void> {
+    for (const { connection } of this.#peers) connection.destroySoon();
+    for (let waitedMs = 0; this.#peers.size > 0 && waitedMs < lastBytesMs; waitedMs += 10) await sleep(10);
+  }
+
+  traffic(): Traffic {
+    return this.#mux.traffic();
+  }
+
+  get #busy(): boolean {
+    for (const { connection } of this.#peers) if (connection.streamCount > 0) return true;
+    return false;
+  }
+
+  #serveHttp2(socket: Socket, first: Buffer): void {
+    const peer = this.#peerOf(socket);
+    const { connection } = peer;
+    this.#peers.add(peer);
+    this.#deadlines.expect(this.#nextLook(peer.sinceMs));
+    socket.on('data', (chunk: Buffer) => connection.receive(chunk));
+    socket.on('drain', () => connection.drained());
+    socket.on('close', () => {
+      connection.lost();
+      this.#peers.delete(peer);
+      if (!this.#busy) this.#idle?.();
+    });
+    connection.receive(first);
+    socket.resume();
+  }
+
+  #peerOf(socket: Socket): Peer {
+    const nowMs = (): number => systemClock.monotonicMs();
+    // write after all resolved promises, so that their answers leave in one write
+    const soon = (action: () => void): void => process.nextTick(action);
+    const writer = new AnswerWriter(socket, soon, (call) => calls.done(call));
+    let name: { readonly of: string | undefined } | undefined;
+    const concurrentStreamsMax = Math.min(this.#limits.maxConcurrentCalls ?? concurrentCallsMax, concurrentCallsMax);
+    const options = {
+      methods: this.#methods,
+      maxRequestBytes: this.#maxRequestBytes,
+      http: this.#http,
+      nowMs,
+      // the certificate never changes, and reading it takes long
+      peerCommonName: () => (name ??= { of: commonNameOf(socket) }).of,
+      encrypted: socket instanceof TLSSocket,
+      maxConcurrentCalls: concurrentStreamsMax,
+      onDeadline: (atMs: number) => this.#deadlines.expect(atMs),
+    };
+    const calls = new CallTable(options, writer, `${socket.remoteAddress ?? 'unix'}:${socket.remotePort ?? 0}`);
+    const announced = { concurrentStreamsMax, streamWindow, headerListBytesMax };
+    const connection = new Connection(socket, { ...announced, writer, streams: calls, readHead: callHead, nowMs });
+    const keepAlive = new KeepAlive(connection, this.#keepAliveLimits, () => connection.destroy());
+    return { connection, calls, sinceMs: nowMs(), keepAlive };
+  }
+
+  /**
+   * Returns when to check silent peers again, which may be up to a quarter later than their limits. It prefers times at which other
+   * periodic work runs, too.
+   */
+  #nextLook(nowMs: number): number {
+    const { silenceMs, answerMs } = this.#keepAliveLimits;
+    const restMs = Math.min(restMsMax, ...[silenceMs, answerMs].filter((ms) => ms > 0).map((ms) => ms / 4));
+    return restMs < 1000 ? nowMs + restMs : awakeFrom(nowMs + restMs - 500);
+  }
+
+  /** Checks all connections. Returns the time of the next check. */
+  #sweep(nowMs: number): number {
+    let nextMs = this.#peers.size > 0 ? this.#nextLook(nowMs) : Infinity;
+    for (const { connection, calls, sinceMs, keepAlive } of this.#peers) {
+      nextMs = Math.min(nextMs, calls.expire(nowMs));
+      if (!connection.started && nowMs - sinceMs > handshakeMs) connection.destroy();
+      else keepAlive.look(nowMs);
+    }
+    if (this.#idle !== undefined && !this.#busy) this.#idle();
+    return this.#idle === undefined ? nextMs : nowMs;
+  }
+}
+
+/** Serves `methods` on every URL. If one cannot be bound, rejects and binds none. */
+export async function serveGrpc(options: GrpcServerOptions): Promise<GrpcServer> {
+  const server = new SocketServer(options);
+  await server.listen(options);
+  return server;
+}

@@ -1,0 +1,87 @@
+import { systemClock } from '../../../base/clock.ts';
+import { grpcCode } from '../server.ts';
+import type { GrpcCode, GrpcError } from '../server.ts';
+import { clientTls } from '../tls.ts';
+import type { TlsSettings } from '../tls.ts';
+import { callBlock } from './call-head.ts';
+import type { ClientCall } from './client-call.ts';
+import { ClientConnection } from './client-connection.ts';
+import { openSocket } from './client-socket.ts';
+import { KeepAlive } from './keep-alive.ts';
+
+const lookMs = 3_000;
+/** an answer is overdue at the next look */
+const keepAliveLimits = { silenceMs: 5_000, answerMs: lookMs / 2 };
+
+export interface GrpcStreamTarget {
+  /** `http://h:1` or `https://h:1` */
+  readonly url: string;
+  readonly path: string;
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly tls?: TlsSettings | undefined;
+  readonly maxMessageBytes: number;
+}
+
+export interface GrpcStreamEvents {
+  onMessage(message: Uint8Array): void;
+  /** called when there is room again after `send` returned false */
+  onDrain(): void;
+  /** the last event. Not called if this side closes the stream */
+  onEnd(code: GrpcCode, message: string): void;
+}
+
+/** The client's half of one bidirectional call on its own connection, which it watches over with pings. */
+export class GrpcStream {
+  readonly #events: GrpcStreamEvents;
+  readonly #connection: ClientConnection;
+  readonly #call: ClientCall;
+  readonly #stopKeepAlive: () => void;
+  #isFull = false;
+  #hasEnded = false;
+
+  constructor({ url, path, metadata, tls, maxMessageBytes }: GrpcStreamTarget, events: GrpcStreamEvents) {
+    this.#events = events;
+    this.#connection = new ClientConnection(openSocket(url, tls && clientTls(tls)), {
+      messageBytesMax: maxMessageBytes,
+      soon: (write) => process.nextTick(write), // callers send what belongs together as one message
+    });
+    const ended = (error: GrpcError | undefined): void => this.#end(error?.code ?? grpcCode.ok, error?.message ?? '');
+    const listener = { message: (bytes: Uint8Array) => events.onMessage(bytes), ended };
+    this.#call = this.#connection.begin(callBlock(url, path, metadata), listener, Infinity);
+    const keepAlive = new KeepAlive(this.#connection, keepAliveLimits, () =>
+      this.#end(grpcCode.unavailable, 'the peer does not answer'),
+    );
+    this.#stopKeepAlive = systemClock.every(lookMs, () => keepAlive.look(systemClock.monotonicMs()));
+  }
+
+  /** Sends a message, whose bytes must not change. If it returns false, wait for `onDrain`. */
+  send(message: Uint8Array): boolean {
+    if (this.#hasEnded) return true;
+    this.#connection.send(this.#call, message, false);
+    if (this.#call.hasRoom) return true;
+    if (!this.#isFull) void this.#drain();
+    return false;
+  }
+
+  async #drain(): Promise<void> {
+    this.#isFull = true;
+    await this.#call.drained();
+    this.#isFull = false;
+    if (!this.#hasEnded) this.#events.onDrain();
+  }
+
+  /** Ends the call and the connection, and drops unsent data. */
+  close(): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.#stopKeepAlive();
+    this.#connection.cancel(this.#call);
+    this.#connection.destroy('closed');
+  }
+
+  #end(code: GrpcCode, message: string): void {
+    if (this.#hasEnded) return;
+    this.close();
+    this.#events.onEnd(code, message);
+  }
+}

@@ -1,0 +1,47 @@
+import { systemClock } from '../../../base/clock.ts';
+
+interface Pinged {
+  /** when the peer last sent anything, by the monotonic clock */
+  readonly heardAtMs: number;
+  ping(): void;
+}
+
+export interface KeepAliveLimits {
+  /** pings the peer after this time of silence; 0 for never */
+  readonly silenceMs: number;
+  /** the time for the answer; 0 for no limit */
+  readonly answerMs: number;
+}
+
+/** Finds out whether a silent peer is still there. */
+export class KeepAlive {
+  readonly #connection: Pinged;
+  readonly #limits: KeepAliveLimits;
+  readonly #onLost: () => void;
+  #pingedAtMs = -Infinity;
+
+  constructor(connection: Pinged, limits: KeepAliveLimits, onLost: () => void) {
+    this.#connection = connection;
+    this.#limits = limits;
+    this.#onLost = onLost;
+  }
+
+  get #waits(): boolean {
+    return this.#connection.heardAtMs < this.#pingedAtMs;
+  }
+
+  /** Call it regularly. It pings the peer, or calls `onLost` if an answer is overdue. */
+  look(nowMs: number): void {
+    const { silenceMs, answerMs } = this.#limits;
+    if (!this.#waits) {
+      if (silenceMs === 0 || nowMs - this.#connection.heardAtMs < silenceMs) return;
+      this.#pingedAtMs = nowMs;
+      this.#connection.ping();
+    } else if (answerMs > 0 && nowMs - this.#pingedAtMs > answerMs) {
+      // after a pause of this process, the answer may have arrived unread
+      systemClock.soon(() => {
+        if (this.#waits) this.#onLost();
+      });
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import { WaitingWriters } from '../../../base/waiting-writers.ts';
+
+/** writers should wait while more than this is unread */
+const highBytes = 256 * 1024;
+
+/**
+ * The messages of a stream that wait for their reader. The flow-control window bounds their size, or `hasRoom` and `drained` do, if the writer
+ * respects them.
+ */
+export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undefined> {
+  readonly #onTaken: () => void;
+  #items: { readonly message: T; readonly bytes: number }[] = [];
+  #bytes = 0;
+  #waiting: ((result: IteratorResult<T, undefined>) => void) | undefined;
+  #ended = false;
+  readonly #writers = new WaitingWriters();
+
+  /** Calls `onTaken` when the reader takes a message that had to wait. */
+  constructor(onTaken: () => void = () => {}) {
+    this.#onTaken = onTaken;
+  }
+
+  /** The number of waiting messages. */
+  get size(): number {
+    return this.#items.length;
+  }
+
+  /** The size of the waiting messages. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** False if writers should wait for `drained`. */
+  get hasRoom(): boolean {
+    return this.#ended || this.#bytes < highBytes;
+  }
+
+  drained(): Promise<void> {
+    return this.hasRoom ? Promise.resolve() : this.#writers.wait();
+  }
+
+  push(message: T, bytes: number): void {
+    if (this.#ended) return;
+    const waiting = this.#waiting;
+    if (waiting === undefined) {
+      this.#items.push({ message, bytes });
+      this.#bytes += bytes;
+      return;
+    }
+    this.#waiting = undefined;
+    waiting({ done: false, value: message });
+  }
+
+  /** Ends the queue after the waiting messages. */
+  end(): void {
+    this.#ended = true;
+    this.#waiting?.({ done: true, value: undefined });
+    this.#waiting = undefined;
+    this.#writers.release();
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  next(): Promise<IteratorResult<T, undefined>> {
+    const item = this.#items.shift();
+    if (item !== undefined) {
+      this.#bytes -= item.bytes;
+      if (this.hasRoom) this.#writers.release();
+      this.#onTaken();
+      return Promise.resolve({ done: false, value: item.message });
+    }
+    if (this.#ended) return Promise.resolve({ done: true, value: undefined });
+    return new Promise((resolve) => (this.#waiting = resolve));
+  }
+
+  /** Called if the reader stops. Further messages are dropped. */
+  return(): Promise<IteratorResult<T, undefined>> {
+    this.#items = [];
+    this.#bytes = 0;
+    this.end();
+    this.#onTaken();
+    return Promise.resolve({ done: true, value: undefined });
+  }
+}

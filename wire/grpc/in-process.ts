@@ -1,0 +1,276 @@
+import { systemClock } from '../../base/clock.ts';
+import { ownTurn } from '../../base/slices.ts';
+import { MessageQueue } from './frames/message-queue.ts';
+import { GrpcError, grpcCode } from './server.ts';
+import type { CallContext, GrpcServer, GrpcServerOptions, Method, ServerStream } from './server.ts';
+
+/** A streaming handler must wait after it has sent this much within one turn of the event loop. */
+const turnBytesMax = 256 * 1024;
+/** Receivers need milliseconds to decode a message from this size. */
+const largeMessageBytes = 64 * 1024;
+
+/** The caller's identity, which a connection and its certificate would otherwise provide. */
+export interface Caller {
+  readonly peer: string;
+  readonly commonName: string | undefined;
+}
+
+/** Receives the events of a stream, but never before `stream` has returned. */
+export interface StreamListener {
+  message(bytes: Uint8Array): void;
+  /** called once; without an error, the server has sent everything */
+  ended(error: GrpcError | undefined): void;
+}
+
+export interface CallerStream {
+  write(request: Uint8Array): void;
+  /** ends the requests */
+  end(): void;
+  cancel(): void;
+}
+
+const errorOf = (error: unknown): GrpcError =>
+  error instanceof GrpcError
+    ? error
+    : new GrpcError(grpcCode.unknown, error instanceof Error ? error.message : String(error));
+
+const cut = (): GrpcError => new GrpcError(grpcCode.unavailable, 'the call was cut');
+const refused = (): GrpcError =>
+  new GrpcError(grpcCode.unavailable, 'ECONNREFUSED: the server in this process is closed');
+
+/** A handler's view of its caller. It creates the signal on demand, because most calls do not need one. */
+class Context implements CallContext {
+  readonly #caller: Caller;
+  readonly #metadata: Readonly<Record<string, string>>;
+  #controller: AbortController | undefined;
+  protected over = false;
+
+  constructor(caller: Caller, metadata: Readonly<Record<string, string>>) {
+    this.#caller = caller;
+    this.#metadata = metadata;
+  }
+
+  get peer(): string {
+    return this.#caller.peer;
+  }
+
+  get peerCommonName(): string | undefined {
+    return this.#caller.commonName;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      if (this.over) this.#controller.abort(cut());
+    }
+    return this.#controller.signal;
+  }
+
+  metadata(name: string): string | undefined {
+    return this.#metadata[name];
+  }
+
+  abort(): void {
+    this.over = true;
+    this.#controller?.abort(cut());
+  }
+}
+
+/** Both halves of a streaming call. */
+class Stream extends Context implements ServerStream<unknown, unknown>, CallerStream {
+  readonly requests = new MessageQueue<unknown>();
+  readonly #method: Method;
+  readonly #listener: StreamListener;
+  readonly #onOver: () => void;
+  #outbound: Uint8Array[] = [];
+  #end: { readonly error: GrpcError | undefined } | undefined;
+  #turnBytes = 0;
+  #turned: Promise<void> | undefined;
+
+  constructor(
+    caller: Caller,
+    metadata: Record<string, string>,
+    call: { method: Method; listener: StreamListener; onOver: () => void },
+  ) {
+    super(caller, metadata);
+    this.#method = call.method;
+    this.#listener = call.listener;
+    this.#onOver = call.onOver;
+  }
+
+  write(request: Uint8Array): void {
+    if (this.over) return;
+    try {
+      this.requests.push(this.#method.request.decode(request), request.length);
+    } catch (error) {
+      this.finish(errorOf(error));
+    }
+  }
+
+  end(): void {
+    this.requests.end();
+  }
+
+  cancel(): void {
+    if (this.over) return;
+    this.abort();
+    this.requests.end();
+    this.#outbound = [];
+    this.#onOver();
+  }
+
+  send(message: unknown): boolean {
+    if (this.over || this.#end !== undefined) return true;
+    const bytes = this.#method.response.encode(message);
+    this.#deliverSoon(bytes.length >= largeMessageBytes);
+    this.#outbound.push(bytes);
+    this.#turnBytes += bytes.length;
+    if (this.#turnBytes < turnBytesMax) return true;
+    this.#turned ??= new Promise((resolve) => {
+      systemClock.soon(() => {
+        this.#turnBytes = 0;
+        this.#turned = undefined;
+        resolve();
+      });
+    });
+    return false;
+  }
+
+  drained(): Promise<void> {
+    return this.#turned ?? Promise.resolve();
+  }
+
+  finish(error: GrpcError | undefined): void {
+    if (this.over || this.#end !== undefined) return;
+    this.#deliverSoon();
+    this.#end = { error };
+  }
+
+  /** Calls the listener in a later turn, so that its errors do not end up in the handler. */
+  #deliverSoon(isLarge = false): void {
+    if (this.#outbound.length > 0) return;
+    if (isLarge) void ownTurn().then(() => this.#deliver());
+    else queueMicrotask(() => this.#deliver());
+  }
+
+  #deliver(): void {
+    const messages = this.#outbound;
+    this.#outbound = [];
+    for (const bytes of messages) if (!this.over) this.#listener.message(bytes);
+    if (this.over || this.#end === undefined) return;
+    this.cancel();
+    this.#listener.ended(this.#end.error);
+  }
+}
+
+type Methods = ReadonlyMap<string, Method>;
+
+/** Calls methods with encoded messages, but without a connection. */
+class InProcessCalls {
+  readonly #methods: Methods;
+  readonly #caller: Caller;
+  readonly #onClosed: () => void;
+  readonly #cuts = new Set<() => void>();
+  #closed = false;
+
+  constructor(methods: Methods, caller: Caller, onClosed: () => void) {
+    this.#methods = methods;
+    this.#caller = caller;
+    this.#onClosed = onClosed;
+  }
+
+  /** Returns the answer. Rejects with a GrpcError, which is DeadlineExceeded after `timeoutMs`. */
+  unary(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      if (this.#closed) throw refused();
+      const method = this.#find(path);
+      if (method.kind !== 'unary') throw new GrpcError(grpcCode.internal, `${path} is a stream`);
+      const context = new Context(this.#caller, {});
+      const settle = (act: () => void): void => {
+        if (!this.#cuts.delete(cutIt)) return;
+        cancelTimer();
+        act();
+      };
+      const giveUp = (error: GrpcError): void =>
+        settle(() => {
+          context.abort();
+          reject(error);
+        });
+      const cutIt = (): void => giveUp(cut());
+      const cancelTimer = systemClock.after(timeoutMs, () =>
+        giveUp(new GrpcError(grpcCode.deadlineExceeded, 'context deadline exceeded')),
+      );
+      this.#cuts.add(cutIt);
+      const handled = (async (): Promise<Uint8Array> =>
+        method.response.encode(await method.handle(method.request.decode(request), context)))();
+      handled.then(
+        (answer) => settle(() => resolve(answer)),
+        (error: unknown) => settle(() => reject(errorOf(error))),
+      );
+    });
+  }
+
+  stream(path: string, metadata: Record<string, string>, listener: StreamListener): CallerStream {
+    const method = this.#find(path);
+    if (method.kind === 'unary') throw new GrpcError(grpcCode.internal, `${path} is no stream`);
+    const cutIt = (): void => stream.finish(this.#closed ? refused() : cut());
+    const onOver = (): void => void this.#cuts.delete(cutIt);
+    const stream = new Stream(this.#caller, metadata, { method, listener, onOver });
+    this.#cuts.add(cutIt);
+    if (this.#closed) cutIt();
+    else
+      method.handle(stream).then(
+        () => stream.finish(undefined),
+        (error: unknown) => stream.finish(errorOf(error)),
+      );
+    return stream;
+  }
+
+  close(): void {
+    for (const cutIt of this.#cuts) cutIt();
+    this.#closed = true;
+    this.#onClosed();
+  }
+
+  #find(path: string): Method {
+    const method = this.#methods.get(path);
+    if (method === undefined) throw new GrpcError(grpcCode.unimplemented, `unknown method ${path}`);
+    return method;
+  }
+}
+
+/** Gives callers in the server's process access to its methods. `serve` replaces the function that serves remote clients. */
+export class InProcessPort {
+  readonly #serve: (options: GrpcServerOptions) => Promise<GrpcServer>;
+  readonly #callers = new Set<InProcessCalls>();
+  #methods: Methods | undefined;
+
+  constructor(serve: (options: GrpcServerOptions) => Promise<GrpcServer>) {
+    this.#serve = serve;
+  }
+
+  /** true while methods are served */
+  get isOpen(): boolean {
+    return this.#methods !== undefined;
+  }
+
+  /** Ignores servers without methods, which serve plain HTTP. */
+  async serve(options: GrpcServerOptions): Promise<GrpcServer> {
+    const server = await this.#serve(options);
+    if (options.methods.length === 0) return server;
+    this.#methods = new Map(options.methods.map((method) => [method.path, method]));
+    const close = (graceMs?: number): Promise<void> => {
+      this.#methods = undefined;
+      for (const caller of this.#callers) caller.close();
+      return server.close(graceMs);
+    };
+    return { ports: server.ports, ...(server.traffic && { traffic: () => server.traffic!() }), close };
+  }
+
+  connect(caller: Caller): InProcessCalls {
+    const calls = new InProcessCalls(this.#methods ?? new Map(), caller, () => this.#callers.delete(calls));
+    if (this.#methods === undefined) calls.close();
+    else this.#callers.add(calls);
+    return calls;
+  }
+}

@@ -1,0 +1,76 @@
+import type { PeerCertificate, SecureContext, SecureContextOptions } from 'node:tls';
+import { sharedContext } from '../../base/client-pem.ts';
+import type { ClientPem } from '../../base/client-pem.ts';
+import { trustingContext } from '../../base/trusted-certificates.ts';
+
+/** PEM texts of one side of a connection. */
+export interface TlsPem {
+  readonly cert: string;
+  readonly key: string;
+  /** trusted authorities; default: those of the system */
+  readonly ca?: string | undefined;
+  /** the certificate as a client, if it differs */
+  readonly client?: { readonly cert: string; readonly key: string } | undefined;
+}
+
+export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
+
+export interface TlsSettings extends TlsPem {
+  /** returns the current texts for each new connection: the same object until something changes. Without it, the fields above are used */
+  readonly current?: (() => TlsPem) | undefined;
+  readonly minVersion?: TlsVersion | undefined;
+  readonly maxVersion?: TlsVersion | undefined;
+  /** the ciphers of TLS 1.2 with OpenSSL's names, separated by `:` */
+  readonly ciphers?: string | undefined;
+  /** returns the reason to refuse a certificate with a valid signature; undefined to accept it */
+  readonly refuses?: ((certificate: PeerCertificate) => string | undefined) | undefined;
+  /** a server refuses clients without a certificate from `ca`; default: true if there is a `ca` */
+  readonly requireClientCert?: boolean | undefined;
+  /** trusts any server; only for self-signed certificates */
+  readonly trustsAnybody?: boolean | undefined;
+}
+
+export const pemNow = (tls: TlsSettings): TlsPem => tls.current?.() ?? tls;
+
+export const requiresClientCert = (tls: TlsSettings): boolean => tls.requireClientCert ?? tls.ca !== undefined;
+
+/** Converts the settings for Node's TLS, for a server or a client. */
+export function contextOf(tls: TlsSettings, pem: TlsPem, side: 'server' | 'client'): SecureContextOptions {
+  const { cert, key } = (side === 'client' ? pem.client : undefined) ?? pem;
+  const { minVersion, maxVersion, ciphers } = tls;
+  return {
+    cert,
+    key,
+    ...(pem.ca !== undefined && { ca: pem.ca }),
+    ...(minVersion !== undefined && { minVersion }),
+    ...(maxVersion !== undefined && { maxVersion }),
+    ...(ciphers !== undefined && { ciphers, honorCipherOrder: true }),
+  };
+}
+
+const clientContexts = new WeakMap<TlsSettings, { readonly pem: TlsPem; readonly context: SecureContext }>();
+
+/** The authorities that a client trusts, and its own certificate. */
+export interface ClientTls {
+  /** returns the context for each new connection */
+  readonly context: () => SecureContext;
+  /** by default, the server's certificate must be from a trusted authority and match the URL's host */
+  readonly trustsAnybody?: boolean | undefined;
+}
+
+export const clientTls = (tls: TlsSettings): ClientTls => ({
+  context: () => clientContext(tls),
+  trustsAnybody: tls.trustsAnybody,
+});
+
+export const pemTls = (pem: ClientPem): ClientTls => ({ context: sharedContext(pem) });
+
+/** Returns the context for a client's next connection. It is cached, because parsing certificates takes longer than connecting. */
+function clientContext(tls: TlsSettings): SecureContext {
+  const pem = pemNow(tls);
+  const known = clientContexts.get(tls);
+  if (known?.pem === pem) return known.context;
+  const context = trustingContext(contextOf(tls, pem, 'client'));
+  clientContexts.set(tls, { pem, context });
+  return context;
+}

@@ -1,0 +1,42 @@
+import { WaitingWriters } from '../../base/waiting-writers.ts';
+
+/** writers must wait while more than this is unsent */
+const highBytes = 256 * 1024;
+
+/** The sending half of a stream: its window, the data that waits for it, and the writers that wait until that is sent. */
+export class SendingStream {
+  readonly id: number;
+  /** the flow-control window of the stream */
+  sendWindow: number;
+  /** waiting data, and its size in `outboundBytes` */
+  outbound: Buffer[] = [];
+  outboundBytes = 0;
+  /** made on first use, because most streams need none */
+  #writers: WaitingWriters | undefined;
+
+  constructor(id: number, sendWindow: number) {
+    this.id = id;
+    this.sendWindow = sendWindow;
+  }
+
+  /** False if writers must wait for `drained`. */
+  get hasRoom(): boolean {
+    return this.outboundBytes < highBytes;
+  }
+
+  drained(): Promise<void> {
+    return this.hasRoom ? Promise.resolve() : (this.#writers ??= new WaitingWriters()).wait();
+  }
+
+  /** Called after a part of the waiting data was sent. */
+  wentOn(): void {
+    if (this.outboundBytes < highBytes / 2) this.#writers?.release();
+  }
+
+  /** Drops the waiting data of a closed stream. */
+  dropOutbound(): void {
+    this.outbound = [];
+    this.outboundBytes = 0;
+    this.wentOn();
+  }
+}
