@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Node, Pod, PodSpec } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
+import { version } from '../../base/version.ts';
 import { configMaps, leases, nodes, pods } from '../../client/resources.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-api-server.ts';
@@ -23,7 +24,7 @@ void t.test('the node registers itself, is Ready, and keeps its lease', async (t
       { type: 'InternalIP', address: '127.0.0.1' },
       { type: 'Hostname', address: 'n1' },
     ],
-    nodeInfo: { containerRuntimeVersion: 'kuorum-embedded://0.1.0-simulated' },
+    nodeInfo: { containerRuntimeVersion: `kuorum-embedded://${version}-simulated` },
   });
   await eventually('the node is Ready', () => {
     const { status } = server.store.get(nodes, '', 'n1') as Node;
