@@ -1,4 +1,4 @@
-/** Runs the session that README.md shows, and compares what is printed with what README says. `...` stands for anything. */
+/** Runs the commands of the tutorial, and compares their output with the page. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,36 +6,36 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { playSession, sessionOf } from '../testing/documented-session.ts';
+import { playSession, sessionOf, tutorial } from '../testing/documented-session.ts';
 import { execute, freePortBlock, kubectlBinaries } from '../testing/local-cluster.ts';
 
 const skip = kubectlBinaries().length > 0 ? (ociMissing() ?? false) : 'needs kubectl';
 
 // no registry is asked for images in a network of its own
-if (!hasOwnNetwork) void t.test('README.md without a network', { skip, timeout: 300_000 }, inOwnNetwork);
-else void t.test('the session of README.md', { skip, timeout: 300_000 }, playReadme);
+if (!hasOwnNetwork) void t.test('the tutorial without a network', { skip, timeout: 600_000 }, inOwnNetwork);
+else void t.test('the commands of the tutorial', { skip, timeout: 600_000 }, playTutorial);
 
-async function playReadme(t: Test): Promise<void> {
+async function playTutorial(t: Test): Promise<void> {
   // on a busy machine there may be an election more, for another reason
-  const page = readFileSync('README.md', 'utf8').replace(/(leads term \.\.\.: )peer connection closed/, '$1...');
+  const page = readFileSync(tutorial, 'utf8').replace(/(leads term \.\.\.: )peer connection closed/, '$1...');
   const steps = sessionOf(page);
-  t.ok(steps.length > 5, 'README shows a session');
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-readme-'));
+  t.ok(steps.length > 20, 'the tutorial shows commands');
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-tutorial-'));
   const port = await freePortBlock(3);
   const program = join(process.cwd(), 'bin', 'kuorum.mjs');
-  const dataDir = join(folder, 'data');
+  const env = {
+    KUBECONFIG: join(folder, '.kuorum', 'kubeconfig'),
+    HOME: folder,
+    XDG_STATE_HOME: join(folder, 'state'),
+    KUORUM_IMAGES: join(folder, 'images'),
+    NO_COLOR: '1',
+  };
   const run = (command: string) => {
-    // the reader's cluster is in ./.kuorum on port 6443; the test's has a folder and ports of its own
+    // the reader's cluster has port 6443
     const own = command
-      .replaceAll(/npx kuorum ([a-z]+)/g, `${process.execPath} ${program} $1 --data-dir ${dataDir}`)
-      .replace(/(kuorum\.mjs up )/, `$1--port ${port} `);
-    const env = {
-      KUBECONFIG: join(dataDir, 'kubeconfig'),
-      HOME: folder,
-      KUORUM_IMAGES: join(folder, 'images'),
-      NO_COLOR: '1',
-    };
-    return execute('sh', ['-c', own], { env });
+      .replace('kuorum up', `$& --port ${port}`)
+      .replaceAll('npx kuorum', `${process.execPath} ${program}`);
+    return execute('sh', ['-c', own], { env, cwd: folder, timeoutMs: 180_000 });
   };
   t.teardown(async () => {
     await run('npx kuorum reset');

@@ -1,9 +1,9 @@
-/** `npm run recording`: runs README.md's session on a real cluster and writes it to docs/pictures/session.svg. */
+/** `npm run recording`: runs the start of the tutorial on a real cluster and writes it to docs/pictures/session.svg. */
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sessionOf } from '../testing/documented-session.ts';
+import { picturedSession } from '../testing/documented-session.ts';
 import { freePortBlock } from '../testing/ports.ts';
 import { terminalSvg } from './terminal-svg.ts';
 import type { TimedLine } from './terminal-svg.ts';
@@ -48,7 +48,7 @@ function run(command: string): Promise<TimedLine[]> {
 const recorded: TimedLine[] = [];
 let nowMs = 500;
 try {
-  for (const { command } of sessionOf(readFileSync('README.md', 'utf8'))) {
+  for (const { command } of picturedSession()) {
     nowMs += typingMs * command.length;
     recorded.push({ atMs: nowMs, text: `${prompt}${command}` });
     let before = 0;

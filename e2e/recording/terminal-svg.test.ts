@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { sessionOf } from '../testing/documented-session.ts';
+import { picturedSession } from '../testing/documented-session.ts';
 import { coloured, terminalSvg } from './terminal-svg.ts';
 
 void t.test('coloured turns terminal colours into SVG, escapes text, and cuts long lines', (t) => {
@@ -19,10 +19,10 @@ void t.test('terminalSvg scrolls as soon as the screen is full', (t) => {
   t.end();
 });
 
-void t.test('docs/pictures/session.svg shows the session of README.md (`npm run recording` makes it)', (t) => {
+void t.test('docs/pictures/session.svg shows the start of the tutorial (`npm run recording` makes it)', (t) => {
   const svg = readFileSync('docs/pictures/session.svg', 'utf8');
   const shown = [...svg.matchAll(/<tspan class="green">\$<\/tspan> (.*?)<\/text>/g)].map(([, command]) => command);
-  const commands = sessionOf(readFileSync('README.md', 'utf8')).map(({ command }) => coloured(command, 102));
+  const commands = picturedSession().map(({ command }) => coloured(command, 102));
   t.same(shown, commands);
   t.end();
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import type { Test } from 'tap';
 import { pause } from './local-cluster.ts';
 import type { Outcome } from './local-cluster.ts';
@@ -20,6 +21,11 @@ export function sessionOf(markdown: string): Step[] {
   return steps;
 }
 
+export const tutorial = 'docs/tutorial.md';
+
+/** The commands in the README's picture: the first four steps of the tutorial. */
+export const picturedSession = (): Step[] => sessionOf(readFileSync(tutorial, 'utf8').replace(/^## 5\. [^]*/m, ''));
+
 /** Returns a pattern for the output. A line `...` matches any lines, and `...` inside a line any text. All runs of blanks match each other. */
 export function patternOf(lines: readonly string[]): RegExp {
   const linePattern = (line: string): string =>
@@ -34,7 +40,7 @@ export function patternOf(lines: readonly string[]): RegExp {
 
 /** Commands that change nothing. */
 const looks =
-  /^(export [^;]*; *)?(kubectl (.* )?(get|wait|auth can-i)|(npx )?kuorum (status|member list)|curl|grep|etcdctl .*get) /;
+  /^(export [^;]*; *)?(kubectl (.* )?(get|wait|auth can-i)|(npx )?kuorum (status|why|member list)|curl|grep|etcdctl .*get) /;
 const patienceMs = 120_000;
 
 /**
