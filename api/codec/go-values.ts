@@ -30,6 +30,11 @@ const zeroValues: Partial<Record<TypeNode['kind'], unknown>> = {
   duration: '0s',
 };
 
+/** Larger numbers are written with digits that exceed an int64, and Go's clients could not read the object. */
+const writableMax = 2 ** 63 - 1024;
+
+export const writableInteger = (value: number): number => Math.max(-writableMax, Math.min(writableMax, value));
+
 /** Returns Go's zero value of the type as JSON. */
 export function zeroOf(node: TypeNode): unknown {
   if (node.kind === 'struct') return finishStruct(structOf(node.name), {});

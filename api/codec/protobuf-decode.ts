@@ -7,7 +7,7 @@ import { formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { formatMicroTime, formatTime } from '../meta/time.ts';
 import type { StructSchema, TypeNode } from '../schema/schema.ts';
 import { emptyMessage, jsonSchemaType, structOf } from '../schema/schema.ts';
-import { fieldValue, finishStruct, omitted } from './go-values.ts';
+import { fieldValue, finishStruct, omitted, writableInteger } from './go-values.ts';
 import { nestingMax, parseJson } from './json-scanner.ts';
 
 /** The bytes are not a valid message. */
@@ -130,7 +130,7 @@ function readValue(reader: Reader, node: TypeNode, wireType: number, embedded: D
     case 'int32':
       return reader.int32();
     case 'int64':
-      return Number(reader.int64());
+      return writableInteger(Number(reader.int64()));
     case 'float64':
       return reader.double();
     case 'bytes':

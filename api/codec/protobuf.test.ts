@@ -100,6 +100,17 @@ void t.test('broken bytes are refused, never misread', (t) => {
   t.end();
 });
 
+void t.test('the largest and smallest int64 stay within int64 as JSON', (t) => {
+  const gvk = { group: 'apps', version: 'v1', kind: 'ControllerRevision' };
+  const envelope = (revision: string): string => `6b387300120${(revision.length / 2 + 1).toString(16)}18${revision}`;
+  const written = ['ffffffffffffffff7f', '80808080808080808001'].map((revision) => {
+    const { object } = decodeBody(fromHex(envelope(revision)), 'application/vnd.kubernetes.protobuf', gvk);
+    return JSON.stringify(object['revision']);
+  });
+  t.strictSame(written, ['9223372036854775000', '-9223372036854775000']);
+  t.end();
+});
+
 void t.test('nesting deeper than the limit is refused', (t) => {
   let json = '{"a":1}';
   for (let i = 0; i < nestingMax + 1; i++) json = `{"a":${json}}`;

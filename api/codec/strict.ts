@@ -9,7 +9,7 @@ import { formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { formatMicroTime, formatTime, isNormalTime, parseMicroTime, parseTime, zeroTimeSeconds } from '../meta/time.ts';
 import type { SchemaField, StructSchema, TypeNode } from '../schema/schema.ts';
 import { jsonSchemaType, structOf } from '../schema/schema.ts';
-import { fieldValue, finishStruct, omitted, zeroOf } from './go-values.ts';
+import { fieldValue, finishStruct, omitted, writableInteger, zeroOf } from './go-values.ts';
 import { JsonNumber, plain } from './json-scanner.ts';
 
 /** A value of the wrong type; the message is Go's. */
@@ -179,16 +179,13 @@ function decodeMap(value: unknown, node: TypeNode & { kind: 'map' }, place: Plac
 const int32Range: [bigint, bigint] = [-(2n ** 31n), 2n ** 31n - 1n];
 const int64Range: [bigint, bigint] = [-(2n ** 63n), 2n ** 63n - 1n];
 
-/** Larger numbers are written with digits that exceed an int64, and Go's clients could not read the object. */
-const writableMax = 2 ** 63 - 1024;
-
 function decodeInteger(value: unknown, node: TypeNode, place: Place, [low, high]: [bigint, bigint]): number {
   if (typeof value !== 'number' && !(value instanceof JsonNumber)) throw wrongType(value, node, place);
   const text = value instanceof JsonNumber ? value.text : String(value);
   if (!/^-?[0-9]{1,20}$/.test(text)) throw wrongType(value, node, place, `number ${text}`);
   const exact = BigInt(text);
   if (exact < low || exact > high) throw wrongType(value, node, place, `number ${text}`);
-  return Math.max(-writableMax, Math.min(writableMax, Number(exact)));
+  return writableInteger(Number(exact));
 }
 
 type Scalar = Exclude<TypeNode, { kind: 'struct' | 'list' | 'map' | 'any' | 'fieldsV1' | 'rawExtension' | 'schemaOr' }>;
