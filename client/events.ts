@@ -20,8 +20,15 @@ const lastWordsMs = 1_000;
 export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
-  /** Records an event. It never throws and never waits. `ref` is the kind of the object. */
-  event(ref: ResourceRef, object: KubeObject, type: EventType, reason: string, message: string): void;
+  /** Records an event. It never throws and never waits. `ref` is the kind of the object, and `fieldPath` a part of it. */
+  event(
+    ref: ResourceRef,
+    object: KubeObject,
+    type: EventType,
+    reason: string,
+    message: string,
+    fieldPath?: string,
+  ): void;
   /** Sends queued events, then ends. */
   stop(): Promise<void>;
 }
@@ -84,7 +91,14 @@ class Recorder implements EventRecorder {
     this.#log = options.log ?? silentLog;
   }
 
-  event(ref: ResourceRef, object: KubeObject, type: EventType, reason: string, message: string): void {
+  event(
+    ref: ResourceRef,
+    object: KubeObject,
+    type: EventType,
+    reason: string,
+    message: string,
+    fieldPath?: string,
+  ): void {
     const { metadata } = object;
     if (this.#stopped || !metadata?.name || !this.#spend(`${metadata.uid ?? metadata.name} ${type}`)) return;
     const now = rfc3339(this.#clock.nowMs());
@@ -103,6 +117,7 @@ class Recorder implements EventRecorder {
         namespace: metadata.namespace,
         uid: metadata.uid,
         resourceVersion: metadata.resourceVersion,
+        ...(fieldPath !== undefined && { fieldPath }),
       },
       type,
       reason,
@@ -142,7 +157,7 @@ class Recorder implements EventRecorder {
     const resource = this.#options.client.resource(events);
     const { involvedObject: object, lastTimestamp, type, reason, message } = event;
     const key = createHash('sha1')
-      .update([object.kind, object.uid ?? object.name, type, reason, message].join('\0'))
+      .update([object.kind, object.uid ?? object.name, object.fieldPath, type, reason, message].join('\0'))
       .digest('base64');
     const before = this.#written.get(key);
     if (before) {

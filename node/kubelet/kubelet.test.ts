@@ -167,7 +167,7 @@ void t.test('init containers run one after the other, before the containers', as
 });
 
 void t.test('probes, hooks and scripts of the annotation decide readiness', async (t) => {
-  const { create, phase, condition, get, reasons } = await startNode(t);
+  const { create, phase, condition, get, reasons, events } = await startNode(t);
   const probed = {
     readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 },
     lifecycle: { postStart: { exec: {} } },
@@ -178,6 +178,9 @@ void t.test('probes, hooks and scripts of the annotation decide readiness', asyn
   await eventually('up is ready', () => condition('up', 'Ready') === 'True');
   await eventually('down runs', () => phase('down') === 'Running');
   await eventually('down was probed', () => reasons().includes('Unhealthy'));
+  const ofDown = events().filter(({ involvedObject }) => involvedObject.name === 'down');
+  const paths = new Set(ofDown.map(({ involvedObject }) => involvedObject.fieldPath));
+  t.strictSame([...paths], [`spec.containers{${container([]).name}}`], 'events name the container');
   t.equal(condition('down', 'Ready'), 'False');
   // the second attempt has the second name
   await eventually('the pull failed', () =>

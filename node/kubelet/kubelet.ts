@@ -1,3 +1,4 @@
+import { containerFieldPath } from '../../api/pods/pod-references.ts';
 import { join } from 'node:path';
 import { amountsOf } from '../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
@@ -320,10 +321,11 @@ class NodeKubelet implements Kubelet {
       clock,
       run: activity.watchProbes(probeRunnerFor(runtime)),
       changed: (uid) => this.#workers.wake(uid),
-      failed: ({ pod }, kind, { output, isError }) => {
+      failed: ({ pod, container }, kind, { output, isError }) => {
         const name = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
         const how = isError ? 'errored and resulted in unknown state' : 'failed';
-        this.#recorder.event(pods, pod, 'Warning', 'Unhealthy', `${name} probe ${how}: ${output}`);
+        const fieldPath = containerFieldPath(pod, container.name);
+        this.#recorder.event(pods, pod, 'Warning', 'Unhealthy', `${name} probe ${how}: ${output}`, fieldPath);
       },
     });
   }

@@ -1,3 +1,4 @@
+import { containerFieldPath } from '../../../api/pods/pod-references.ts';
 import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
 import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -172,8 +173,9 @@ export class PodActions {
     await this.#options.cgroups?.remove(uid);
   }
 
-  #eventsOf(pod: Pod): EventSink {
-    return (type, reason, message) => this.#options.recorder.event(pods, pod, type, reason, message);
+  #eventsOf(pod: Pod, container?: string): EventSink {
+    const fieldPath = containerFieldPath(pod, container);
+    return (type, reason, message) => this.#options.recorder.event(pods, pod, type, reason, message, fieldPath);
   }
 
   async #sandboxConfig(
@@ -280,7 +282,7 @@ export class PodActions {
     const container = containersOf(pod).find(({ name }) => name === action.container.name) ?? action.container;
     const sandbox = observed.sandboxes.find(({ id }) => id === sandboxId);
     const podIps = podIpsOf(pod, sandbox, hostIps);
-    const event = this.#eventsOf(pod);
+    const event = this.#eventsOf(pod, container.name);
     const countRestart = (): void => {
       const before = record.restarts.get(container.name);
       if (backsOff) record.restarts.set(container.name, nextBackoff(before, clock.nowMs(), restartDelayMsMax));
@@ -332,7 +334,7 @@ export class PodActions {
       if (failure === undefined || this.#closing.signal.aborted) return;
       this.#options.log.debug({ pod: keyOf(pod), container: container.name, failure }, 'a postStart hook failed');
       // The output may be secret, and more people can read events than logs.
-      this.#eventsOf(pod)('Warning', 'FailedPostStartHook', 'PostStartHook failed');
+      this.#eventsOf(pod, container.name)('Warning', 'FailedPostStartHook', 'PostStartHook failed');
       hookFailures.set(containerId, failure);
     }, uid);
   }
@@ -347,7 +349,7 @@ export class PodActions {
     record.stopping.set(id, untilMs);
     if (replaced) record.replaced.add(id);
     const { pod } = record;
-    const event: EventSink = pod ? this.#eventsOf(pod) : () => {};
+    const event: EventSink = pod ? this.#eventsOf(pod, action.name) : () => {};
     if (known === undefined) event('Normal', 'Killing', why);
     const isCurrent = (): boolean => record.stopping.get(id) === untilMs;
     this.#run(async () => {

@@ -1,3 +1,4 @@
+import { containerFieldPath } from '../../../api/pods/pod-references.ts';
 import { parseTime } from '../../../api/meta/time.ts';
 import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
@@ -317,7 +318,8 @@ export class PodWorkers {
       if (state?.waiting?.reason !== 'CrashLoopBackOff') continue;
       if (before.find((known) => known.name === name)?.state?.waiting?.reason === 'CrashLoopBackOff') continue;
       const what = `${name} in pod ${pod.metadata?.name}_${pod.metadata?.namespace}(${pod.metadata?.uid})`;
-      this.#options.recorder.event(pods, pod, 'Warning', 'BackOff', `Back-off restarting failed container ${what}`);
+      const message = `Back-off restarting failed container ${what}`;
+      this.#options.recorder.event(pods, pod, 'Warning', 'BackOff', message, containerFieldPath(pod, name));
     }
   }
 
