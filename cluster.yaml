@@ -13,7 +13,7 @@ replicas: 3
 # With false, it stays down until you run `kuorum replace`.
 healReplicas: true
 
-# Port for kubectl on 127.0.0.1. A proxy, the front, spreads connections over the API servers that work.
+# Port for kubectl on 127.0.0.1. A proxy, the balancer, spreads connections over the API servers that work.
 # Replica n also uses port + 10n (API server), port + 10n + 1 (etcd clients) and port + 10n + 2 (etcd peers).
 # Fixed once the cluster has data.
 port: 6443

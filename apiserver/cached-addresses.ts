@@ -79,7 +79,7 @@ export class CachedAddresses implements KnownAddresses {
       if (refusal !== undefined) return refusal;
     }
     if (this.#addresses.hasRealNode) return undefined;
-    return `nothing leads to service ${namespace}/${name} at ${address}: all nodes are simulated`;
+    return `nothing routes to service ${namespace}/${name} at ${address}: all nodes are simulated`;
   }
 
   async refusalOfEndpoint(

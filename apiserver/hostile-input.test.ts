@@ -1,4 +1,4 @@
-/** Requests that once did harm, one line each. The fuzzer finds them (`npm run fuzz`); here they stay mended. */
+/** Requests that once did harm, one line each. The fuzzer finds them (`npm run fuzz`); here they stay fixed. */
 import t from 'tap';
 import { systemClock } from '../base/clock.ts';
 import { startTestServer, type RequestOptions } from './testing/test-server.ts';

@@ -34,7 +34,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly streamsPerConnection?: number;
   /** the address for clients and for the endpoints of the Service `kubernetes`; by default the server's address */
   readonly advertiseAddress?: string;
-  /** the port of a front for several servers */
+  /** the port of a balancer for several servers */
   readonly advertisePort?: number;
   readonly tls: ServingTls;
   /** the client certificate for extension API servers, which then trust the user in a request */

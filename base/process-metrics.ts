@@ -22,7 +22,7 @@ export function processMetrics(clock: Clock): string {
   const startS = clock.nowMs() / 1000 - process.uptime();
   const files = openFiles();
   return [
-    one('process_cpu_seconds_total', 'counter', 'Processor time spent.', (user + system) / 1e6),
+    one('process_cpu_seconds_total', 'counter', 'CPU time spent.', (user + system) / 1e6),
     one('process_resident_memory_bytes', 'gauge', 'Memory in use.', rss),
     one('process_start_time_seconds', 'gauge', 'When the process began, in seconds since 1970.', startS),
     one('nodejs_heap_size_used_bytes', 'gauge', "Memory in use on Node.js's heap.", heapUsed),

@@ -135,7 +135,7 @@ export class ApiProcesses {
     return [...this.store.members, ...this.servers].map(({ process }) => process.pid!);
   }
 
-  /** Returns the processor time of the store and the API servers since their start. */
+  /** Returns the CPU time of the store and the API servers since their start. */
   cpuSeconds(): number {
     return this.#pids().reduce((sum, pid) => sum + cpuSeconds(pid), 0);
   }

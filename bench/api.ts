@@ -6,7 +6,7 @@
  *                         [--minutes 8]   begins no round after this time
  *
  * Prints a table; writes bench/results/api-<date>.json and .svg. Runs unattended, in less than 12 minutes,
- * and leaves nothing behind. If a measurement fails, the report names it, and the others go on.
+ * and leaves nothing behind. If a measurement fails, the report names it, and the others continue.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';

@@ -55,7 +55,7 @@ async function prepare(leader: StoreMember): Promise<void> {
   for (const key of keys) await leader.client.put({ key, value: benchValue }, putTimeoutMs);
 }
 
-/** Runs a workload through the leader, and measures the processor time of all members. */
+/** Runs a workload through the leader, and measures the CPU time of all members. */
 async function measure(group: StoreProcesses, workload: Workload, operations: number): Promise<Figures> {
   const { clientUrl } = await group.healthy();
   const used = (): number => group.members.reduce((sum, { process }) => sum + cpuSeconds(process.pid!), 0);

@@ -11,7 +11,7 @@ const settleMs = 10_000;
 /** The number of puts while a member is down. */
 const missedPuts = 50_000;
 const pollMs = 10;
-const patienceMs = 300_000;
+const waitMsMax = 300_000;
 
 /** Puts the keys `from` to `to` with 256 B each, many at a time. */
 async function fill({ client }: StoreMember, from: number, to: number): Promise<void> {
@@ -41,7 +41,7 @@ async function untilCurrent(member: StoreMember, leader: StoreMember): Promise<n
     const [wanted, own] = await Promise.all([applied(leader), applied(member)]);
     const tookMs = systemClock.monotonicMs() - startedMs;
     if (own >= wanted) return tookMs;
-    if (tookMs > patienceMs) throw new Error(`${member.name} is not current after ${patienceMs} ms`);
+    if (tookMs > waitMsMax) throw new Error(`${member.name} is not current after ${waitMsMax} ms`);
     await sleep(pollMs);
   }
 }

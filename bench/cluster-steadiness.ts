@@ -4,7 +4,7 @@
  *
  *   npm run bench:steadiness -- --cluster [--definitions 100] [--nodes 1000] [--pods 900] [--save]
  *
- * The own lateness is the processor time of the event loop's own work, which does not depend on other work on the machine. It needs kubectl, and skips
+ * The own lateness is the CPU time of the event loop's own work, which does not depend on other work on the machine. It needs kubectl, and skips
  * kube-scheduler if it is not installed. --save writes bench/results/event-loop-<date>.json.
  */
 import { once } from 'node:events';
@@ -40,7 +40,7 @@ const { cert = '', key = '' } = loadKubeconfig(cluster.kubeconfig);
 const pair: ClientPair = { cert, key };
 
 /** Connects again if the cluster closes a connection, and counts these cases. */
-const front = {
+const balancer = {
   cuts: 0,
   connection: new ApiConnection(`https://127.0.0.1:${cluster.port}`, pair),
   async request(...call: Parameters<ApiConnection['request']>): Promise<ApiAnswer> {
@@ -64,13 +64,13 @@ const latenessSoFar = (): Promise<Buckets[]> =>
 const rows: Record<string, Record<string, string | number>> = {};
 async function measure(name: string, work: () => Promise<Record<string, string | number>>): Promise<void> {
   const before = await latenessSoFar();
-  const cutsBefore = front.cuts;
+  const cutsBefore = balancer.cuts;
   const found = await work();
   const after = await latenessSoFar();
   const late = Object.keys(latenessMetrics).map(
     (title, i) => [`worst ${title}`, `≤ ${worstMs(before[i]!, after[i]!)} ms`] as const,
   );
-  rows[name] = { ...found, ...Object.fromEntries(late), 'connections cut': front.cuts - cutsBefore };
+  rows[name] = { ...found, ...Object.fromEntries(late), 'connections cut': balancer.cuts - cutsBefore };
   console.log(name, rows[name]);
 }
 
@@ -86,7 +86,7 @@ async function applyDefinitions(): Promise<Record<string, number>> {
   return { created: Number(flags.definitions) - failed, failed };
 }
 
-const load = new PodsToSchedule(front);
+const load = new PodsToSchedule(balancer);
 const schedule = async (name: string, spec: object): Promise<number> =>
   Math.round((await load.rateOf(name, Number(flags.pods), { ...podKinds['anti'], ...spec })) * 10) / 10;
 
@@ -118,7 +118,7 @@ try {
     if (real !== undefined) await measure(realName, () => scheduleByReal(real));
   }
 } finally {
-  front.connection.close();
+  balancer.connection.close();
   await cluster.destroy();
 }
 console.table(rows);

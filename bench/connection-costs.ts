@@ -1,5 +1,5 @@
 /**
- * Measures the cost of new connections through the firewall rules of several proxies. The proxies take short turns, and only processor time counts, so other
+ * Measures the cost of new connections through the firewall rules of several proxies. The proxies take short turns, and only CPU time counts, so other
  * work on the machine hardly changes the result.
  */
 import { spawnSync } from 'node:child_process';
@@ -37,7 +37,7 @@ const open = ({ host, port }: Way): Promise<boolean> =>
     socket.on('error', () => resolve(false));
   });
 
-/** Returns the processor time for a connection in microseconds: of the client, the server and the kernel's rules. */
+/** Returns the CPU time for a connection in microseconds: of the client, the server and the kernel's rules. */
 async function turn(way: Way): Promise<number> {
   const beginMs = systemClock.monotonicMs();
   const before = process.cpuUsage();

@@ -12,7 +12,7 @@ import { startFleet } from '../node/fleet/fleet.ts';
 import type { Fleet } from '../node/fleet/fleet.ts';
 
 const pollMs = 50;
-const patienceMs = 30 * 60_000;
+const timeoutMs = 30 * 60_000;
 const writers = 24;
 const leaseMs = 5_000;
 const lostNode = 'node-0';
@@ -45,7 +45,7 @@ const template = (app: string, spec: Partial<PodSpec> = {}) => ({
 async function secondsUntil(what: string, isDone: () => boolean | Promise<boolean>): Promise<number> {
   const beginMs = systemClock.monotonicMs();
   while (!(await isDone())) {
-    if (systemClock.monotonicMs() - beginMs > patienceMs) throw new Error(`not after ${patienceMs} ms: ${what}`);
+    if (systemClock.monotonicMs() - beginMs > timeoutMs) throw new Error(`not after ${timeoutMs} ms: ${what}`);
     await sleep(pollMs);
   }
   return (systemClock.monotonicMs() - beginMs) / 1000;

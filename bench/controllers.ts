@@ -4,7 +4,7 @@
  *
  *   npm run bench:controllers -- [--nodes 1000] [--pods 3000] [--objects 10000] [--lost 100] [--whole] [--limited] [--save]
  *
- * With --whole, the real ones work on a real kube-apiserver and etcd, and processor time and memory are those of the whole control planes.
+ * With --whole, the real ones work on a real kube-apiserver and etcd, and CPU time and memory are those of the whole control planes.
  * The real ones send only 20 requests per second by default, which would take an hour here, so they run without that limit. --limited measures
  * them with it, too. It needs kube-controller-manager and kube-scheduler (npm run peers).
  */
@@ -87,16 +87,16 @@ async function measure(group: ApiProcesses, kubeconfig: string, side: string, wo
     return group.store.spawn(program, [...args, `--kubeconfig=${kubeconfig}`, '--leader-elect=false'], log);
   });
   const sum = (of: (pid: number) => number): number => running.reduce((total, { pid = 0 }) => total + of(pid), 0);
-  const processorSeconds = (): number => sum(cpuSeconds) + (flags.whole ? group.cpuSeconds() : 0);
+  const totalCpuSeconds = (): number => sum(cpuSeconds) + (flags.whole ? group.cpuSeconds() : 0);
   try {
     const namespace = `bench-${Object.keys(table).length}`;
     await work.prepare(namespace);
     for (const [part, run] of Object.entries(work.parts(namespace))) {
-      const before = processorSeconds();
+      const before = totalCpuSeconds();
       const seconds = await run();
       const cost = {
         seconds: rounded(seconds),
-        'processor seconds': rounded(processorSeconds() - before),
+        'processor seconds': rounded(totalCpuSeconds() - before),
         MB: Math.round(sum(residentBytes) / 1e6 + (flags.whole ? group.residentMB() : 0)),
       };
       table[`${part}: ${side}`] = cost;

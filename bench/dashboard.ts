@@ -94,7 +94,7 @@ async function printCost(pid: number): Promise<void> {
   const before = cpuSeconds(pid);
   await sleep(idleMs);
   const idlePercent = ((cpuSeconds(pid) - before) / idleMs) * 1e5;
-  print('processor time of the command', `${before.toFixed(1)} s, and when idle ${idlePercent.toFixed(1)} % of a core`);
+  print('CPU time of the command', `${before.toFixed(1)} s, and when idle ${idlePercent.toFixed(1)} % of a core`);
   print('memory of the command', `${(residentBytes(pid) / 1e6).toFixed(0)} MB`);
 }
 
@@ -121,6 +121,6 @@ for (let run = 1; run <= runs; run++) {
   await once(dashboard, 'exit');
 }
 for (const [what, tookMs] of shortest) print(what, `${Math.round(tookMs)} ms`);
-print('longest task of the page, processor time', `${Math.round(stallMs)} ms`);
+print('longest task of the page, CPU time', `${Math.round(stallMs)} ms`);
 await browser.close();
 serving.disconnect();

@@ -39,7 +39,7 @@ const sides: Readonly<Record<'kuorum' | 'real', Programs>> = {
   real: { apiserver, etcd, apiserverFlags: ['--advertise-address=192.0.2.1', '--endpoint-reconciler-type=none'] },
 };
 
-/** Returns the processor time of all ended processes that this one started. */
+/** Returns the CPU time of all ended processes that this one started. */
 function endedSeconds(): number {
   const stat = readFileSync('/proc/self/stat', 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

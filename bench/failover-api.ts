@@ -1,6 +1,6 @@
 /**
  * Measures failover like failover.ts, but for a whole cluster of three replicas that `kuorum up` starts. Two clients write
- * ConfigMaps through the front, while the benchmark kills or pauses the replica that leads the store. Run:
+ * ConfigMaps through the balancer, while the benchmark kills or pauses the replica that leads the store. Run:
  * npm run bench:failover-api -- [--kills 20] [--mode kill|pause]
  *
  * Prints a line for each try and a summary, and writes bench/results/failover-api-<mode>-<date>.json.
@@ -54,7 +54,7 @@ console.table(outage);
 saveResult(`failover-api-${mode}`, `npm run bench:failover-api -- --kills ${flags.kills} --mode ${mode}`, {
   date: new Date(started).toISOString(),
   scheduling: scheduling(),
-  unit: 'ms from the signal to the end of the first write begun after it, through the front, three replicas, defaults',
+  unit: 'ms from the signal to the end of the first write begun after it, through the balancer, three replicas, defaults',
   outage,
   tries,
 });

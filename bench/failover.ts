@@ -16,7 +16,7 @@ import { saveResult } from './save-result.ts';
 const members = 3;
 const writePeriodMs = 5;
 const writeTimeoutMs = 3_000;
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 const settleMs = 700;
 
 const modes = ['kill', 'pause', 'stop', 'disk'] as const;
@@ -49,12 +49,12 @@ function strike(group: StoreProcesses, leader: StoreMember, mode: Mode): Promise
 }
 
 async function firstWrite(writers: readonly SteadyWriter[], sinceMs: number): Promise<number> {
-  const deadline = sinceMs + patienceMs;
+  const deadline = sinceMs + timeoutMs;
   for (; systemClock.monotonicMs() < deadline; await sleep(2)) {
     const ends = writers.map((writer) => writer.firstAfter(sinceMs)).filter((end) => end !== undefined);
     if (ends.length > 0) return Math.min(...ends) - sinceMs;
   }
-  throw new Error(`no write within ${patienceMs} ms`);
+  throw new Error(`no write within ${timeoutMs} ms`);
 }
 
 /** Returns the longest time without an acknowledged write until the leader hands over. Writes continue with the other members' disks. */

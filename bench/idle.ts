@@ -1,5 +1,5 @@
 /**
- * Measures the processor time and wake-ups of each process of an idle default cluster (three replicas, two nodes),
+ * Measures the CPU time and wake-ups of each process of an idle default cluster (three replicas, two nodes),
  * some time after its start:
  *
  *   npm run bench:idle -- [--starts 1] [--seconds 60] [--settle 30] [--replicas 3] [--nodes 2] [--runtime auto] [--save]

@@ -1,5 +1,5 @@
 /**
- * Measures `startCluster()`, which users call in tests: the time until it resolves, the processor time of the cluster until then, and the
+ * Measures `startCluster()`, which users call in tests: the time until it resolves, the CPU time of the cluster until then, and the
  * time of `stop()`:
  *
  *   npm run bench:library -- [--rounds 10] [--nodes 1]
@@ -32,4 +32,4 @@ for (let round = 0; round < Number(flags.rounds); round++) {
   stops.push(systemClock.monotonicMs() - endsMs);
 }
 console.log(`scheduling: ${scheduling()}; all in ms`);
-console.table({ 'start to ready': summaryOf(starts), 'processor time': summaryOf(cpu), stop: summaryOf(stops) });
+console.table({ 'start to ready': summaryOf(starts), 'CPU time': summaryOf(cpu), stop: summaryOf(stops) });

@@ -5,7 +5,7 @@ import type { ClientPair } from './api-connection.ts';
 /** The distance between the ports of the replicas' API servers. */
 const portStep = 10;
 
-/** The own lateness is the processor time of the event loop's own work, which does not depend on other work on the machine. */
+/** The own lateness is the CPU time of the event loop's own work, which does not depend on other work on the machine. */
 export const latenessMetrics = { 'own lateness': delayNames[1], lateness: delayNames[0] };
 
 /** Maps each bucket's bound to how often the lateness was below it, for all replicas together. */

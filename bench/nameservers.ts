@@ -17,7 +17,7 @@ import { KnownNames } from '../node/dns/known-names.ts';
 import { cpuSeconds, residentBytes } from './process-usage.ts';
 
 const port = 5353;
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 export interface NameserverRun {
   /** our command */
@@ -49,7 +49,7 @@ const corefile = (kubeconfig: string): string => `.:${port} {
 async function untilKnown(name: string): Promise<void> {
   const resolver = new Resolver({ timeout: 1000, tries: 1 });
   resolver.setServers([`127.0.0.1:${port}`]);
-  const endMs = systemClock.monotonicMs() + patienceMs;
+  const endMs = systemClock.monotonicMs() + timeoutMs;
   while ((await resolver.resolve4(name).catch(() => [])).length === 0) {
     if (systemClock.monotonicMs() > endMs) throw new Error(`no nameserver knows ${name}`);
     await sleep(100);

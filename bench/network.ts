@@ -43,7 +43,7 @@ const { values: flags } = parseArgs({
   },
 });
 const writers = 24;
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 const endpoints = ['10.9.9.1', '10.9.9.2'] as const;
 const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
 
@@ -121,7 +121,7 @@ const ask = (host: string, port = 80): Promise<string> =>
 async function untilAnswers(host: string, wanted: string): Promise<number> {
   const beginMs = systemClock.monotonicMs();
   while ((await ask(host)) !== wanted) {
-    if (systemClock.monotonicMs() - beginMs > patienceMs) throw new Error(`${host}: no answer of ${wanted}`);
+    if (systemClock.monotonicMs() - beginMs > timeoutMs) throw new Error(`${host}: no answer of ${wanted}`);
     await sleep(2);
   }
   return systemClock.monotonicMs() - beginMs;

@@ -3,7 +3,7 @@
  *
  *   npm run bench:node -- [--pods 100] [--save]
  *
- * It needs root and containerd. Processor time is that of the whole machine from the first request until the last pod runs.
+ * It needs root and containerd. CPU time is that of the whole machine from the first request until the last pod runs.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,7 +34,7 @@ const program = ['sleep', '99999'];
 const settleMs = 10_000;
 const ticksPerSecond = 100;
 
-/** Returns the processor time of the whole machine in seconds. */
+/** Returns the CPU time of the whole machine in seconds. */
 function machineSeconds(): number {
   const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0] = (
     readFileSync('/proc/stat', 'utf8').split('\n')[0] ?? ''
@@ -122,7 +122,7 @@ async function measure(runtime: string): Promise<Record<string, number>> {
     return {
       'one pod runs after, ms (median)': round(summaryOf(single).median),
       [`${podCount} pods run after, s`]: round(allMs / 1000, 1),
-      'processor time of a pod, ms': round((seconds * 1000) / podCount),
+      'CPU time of a pod, ms': round((seconds * 1000) / podCount),
       'memory of a pod beside its program, MB': round(overhead / 1e6, 2),
     };
   } finally {

@@ -26,11 +26,11 @@ interface TraceEvent {
   readonly pid: number;
   readonly tid: number;
   readonly args?: { readonly name?: string };
-  /** the processor time in microseconds */
+  /** the CPU time in microseconds */
   readonly tdur?: number;
 }
 
-/** Returns the processor time in milliseconds of the longest task in which the page could not react. A clock would also count other programs. */
+/** Returns the CPU time in milliseconds of the longest task in which the page could not react. A clock would also count other programs. */
 export async function longestTaskMs(browser: Browser, page: Page, work: () => Promise<unknown>): Promise<number> {
   await browser.startTracing(page, { categories: ['toplevel'] });
   await work();

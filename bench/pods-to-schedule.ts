@@ -4,7 +4,7 @@ import { sleep, systemClock } from '../base/clock.ts';
 import type { ApiAnswer } from './api-connection.ts';
 
 const writers = 24;
-const patienceMs = 200_000;
+const timeoutMs = 200_000;
 const hostname = 'kubernetes.io/hostname';
 const zone = 'topology.kubernetes.io/zone';
 const labelSelector = { matchLabels: { app: 'a' } };
@@ -73,7 +73,7 @@ export class PodsToSchedule {
       }),
     );
     for (; (await this.#waiting(namespace)) > 0; await sleep(50)) {
-      if (systemClock.monotonicMs() - beginMs > patienceMs) throw new Error(`${namespace}: pods still wait`);
+      if (systemClock.monotonicMs() - beginMs > timeoutMs) throw new Error(`${namespace}: pods still wait`);
     }
     return count / ((systemClock.monotonicMs() - beginMs) / secondsMs);
   }

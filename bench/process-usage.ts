@@ -4,7 +4,7 @@ import { join } from 'node:path';
 /** The unit of times in /proc/<pid>/stat (USER_HZ), which is 100 on every common Linux. */
 const ticksPerSecond = 100;
 
-/** Returns the processor time of a process since its start in seconds, in user and kernel mode. */
+/** Returns the CPU time of a process since its start in seconds, in user and kernel mode. */
 export function cpuSeconds(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   // the program's name may contain any character, but the fields after it are numbers

@@ -64,6 +64,6 @@ const day = new Date(systemClock.nowMs()).toISOString().slice(0, 10);
 const results = new URL('results/', import.meta.url);
 mkdirSync(results, { recursive: true });
 writeFileSync(new URL(`profile-${day}.json`, results), `${JSON.stringify({ command, workloads: found }, null, 2)}\n`);
-const title = `# Where the leader's time goes\n\n\`${command}\`, ${day}: microseconds of processor time an operation.\n\n`;
+const title = `# Where the leader's time goes\n\n\`${command}\`, ${day}: microseconds of CPU time an operation.\n\n`;
 writeFileSync(new URL(`profile-${day}.md`, results), title + profileTable(found));
 console.log(`written to bench/results/profile-${day}.json and .md`);

@@ -9,7 +9,7 @@ export type Figures = Readonly<Record<string, number>>;
 
 export interface Workload {
   readonly name: string;
-  /** the number of operations for which the processor time is measured */
+  /** the number of operations for which the CPU time is measured */
   readonly operations: number;
   readonly needsEtcdBenchmark?: true;
   /** returns the figures. The names of rates end with `/s`, and those of times with ` ms`: see goals.ts */

@@ -38,7 +38,7 @@ const helpWords = ['--help', '-h', 'help', '--version', '-V', 'envtest'];
 /** True if the command may only want a text. If not, the small program says so before anything has happened. */
 const mayWantHelp = ([, , ...args]) => args.length === 0 || args.some((arg) => helpWords.includes(arg));
 
-/** Components load most of the whole program; other commands, and the front, would only pay for reading code they never run. */
+/** Components load most of the whole program; other commands, and the balancer, would only pay for reading code they never run. */
 const componentCommands = [
   'host-cluster',
   'etcd',

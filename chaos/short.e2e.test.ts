@@ -22,7 +22,7 @@ async function torment(t: Test, duration: string): Promise<RunResult> {
     duration,
     '--seed',
     '1',
-    // the load, not the faults, takes most of the processor time
+    // the load, not the faults, takes most of the CPU time
     '--clients',
     '4',
     '--period',

@@ -15,7 +15,7 @@ const rememberedEventsMax = 2_000;
 const burstPerObject = 25;
 const refillMs = 300_000;
 /** the time to send queued events after `stop`; then they are dropped */
-const lastWordsMs = 1_000;
+const drainMs = 1_000;
 
 export type EventType = 'Normal' | 'Warning';
 
@@ -135,7 +135,7 @@ class Recorder implements EventRecorder {
   async stop(): Promise<void> {
     this.#stopped = true;
     if (!this.#sending) return;
-    const cancel = this.#clock.after(lastWordsMs, () => this.#queue.clear());
+    const cancel = this.#clock.after(drainMs, () => this.#queue.clear());
     await this.#sending;
     cancel();
   }

@@ -54,7 +54,7 @@ function run(spec: ExecSpec, input: object): Promise<string> {
   });
 }
 
-/** `cluster` is what programs get that want `provideClusterInfo`. Calls of `token` reject with the program's last words if it fails. */
+/** `cluster` is what programs get that want `provideClusterInfo`. Calls of `token` reject with the program's error output if it fails. */
 export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = systemClock): CredentialSource {
   const apiVersion = spec.apiVersion ?? 'client.authentication.k8s.io/v1';
   let known: Credential | undefined;

@@ -48,7 +48,7 @@ const jitterFactor = 1.2;
 /** Candidates with a witness do not need the release, and without a quorum it cannot succeed, as when a whole cluster stops. */
 const witnessedReleaseMs = 1000;
 /** client-go's default duration; we never extend a lease beyond it */
-const patientDurationMs = 15_000;
+const durationMsMax = 15_000;
 /** each quick renewal reduces the extension by this factor */
 const calming = 0.95;
 
@@ -89,7 +89,7 @@ class Campaign {
    * and stop its work forever. So losing a lease to nobody doubles this factor, and quick renewals reduce it to 1. Others wait for the
    * recorded duration, so it grows only between two terms.
    */
-  #patience = 1;
+  #durationFactor = 1;
   #observedLease: Lease | undefined;
   /** the last change of the record that we saw, by our own monotonic clock */
   #observedAtMs = 0;
@@ -118,11 +118,11 @@ class Campaign {
   }
 
   get #durationMs(): number {
-    return this.#shortestMs.duration * this.#patience;
+    return this.#shortestMs.duration * this.#durationFactor;
   }
 
   get #deadlineMs(): number {
-    return this.#shortestMs.deadline * this.#patience;
+    return this.#shortestMs.deadline * this.#durationFactor;
   }
 
   isLeader(): boolean {
@@ -204,7 +204,8 @@ class Campaign {
       if (!renewed && this.observed.holderIdentity !== this.#options.identity) break;
       const sinceMs = this.#clock.monotonicMs() - this.#renewedAtMs;
       if (sinceMs >= this.#deadlineMs) break;
-      if (renewed && sinceMs < this.#shortestMs.deadline / 2) this.#patience = Math.max(1, this.#patience * calming);
+      if (renewed && sinceMs < this.#shortestMs.deadline / 2)
+        this.#durationFactor = Math.max(1, this.#durationFactor * calming);
     }
     const isLost = !isOver();
     const isLostToNobody = isLost && this.observed.holderIdentity === this.#options.identity;
@@ -215,8 +216,8 @@ class Campaign {
     await whenEnded;
     // a leader that is cut off cannot release it, and the others do not wait for that
     if (!isCutOff) await this.#release();
-    const patienceMax = Math.max(1, patientDurationMs / this.#shortestMs.duration);
-    if (isLostToNobody) this.#patience = Math.min(patienceMax, this.#patience * 2);
+    const factorMax = Math.max(1, durationMsMax / this.#shortestMs.duration);
+    if (isLostToNobody) this.#durationFactor = Math.min(factorMax, this.#durationFactor * 2);
   }
 
   /** Waits until the next renewal. Returns true if this leader is cut off. */

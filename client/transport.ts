@@ -19,7 +19,7 @@ const responseBytesMax = 512 * 1024 * 1024;
 const requestTimeoutMsDefault = 60_000;
 const serverDownMs = 2_000;
 /** the total time for connecting with all retries, as in client-go */
-const connectPatienceMs = 30_000;
+const connectTimeoutMs = 30_000;
 /** The limits for retries after a 429 or 503 with Retry-After: their number, and the wait before each. */
 const retryAfterAttemptsMax = 5;
 const retryAfterMsMax = 10_000;
@@ -153,7 +153,7 @@ export class Transport {
 
   /** Retries while all servers are silent, because a handshake can take long on a busy machine. */
   async #send(request: TransportRequest, signal: AbortSignal, isWatch: boolean): Promise<Sent> {
-    const untilMs = this.#clock.monotonicMs() + connectPatienceMs;
+    const untilMs = this.#clock.monotonicMs() + connectTimeoutMs;
     for (;;) {
       try {
         return await this.#sendToAny(request, signal, isWatch);

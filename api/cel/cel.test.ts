@@ -1,5 +1,5 @@
 import t from 'tap';
-import { processorMs } from '../../base/testing/processor-ms.ts';
+import { cpuMs } from '../../base/testing/cpu-ms.ts';
 import { compile, evaluate, type Program } from './cel.ts';
 import { escapeProperty } from './escaping.ts';
 import { CostExceeded } from './errors.ts';
@@ -272,7 +272,7 @@ void t.test('escapeProperty returns names that expressions can use', async (t) =
 });
 
 void t.test('the time for long texts grows linearly', (t) => {
-  const ms = processorMs(() => {
+  const ms = cpuMs(() => {
     t.equal(parseDuration('1'.repeat(500_000)), undefined);
     const spaces = `a${' '.repeat(500_000)}a`;
     const outcome = evaluate(compiled('object.trim() == object'), { object: fromJson(spaces) });

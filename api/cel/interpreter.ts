@@ -9,7 +9,7 @@ import type { Environment } from './environment.ts';
 import { EvaluationError, noSuchKey } from './errors.ts';
 import { Frame } from './frame.ts';
 import { planMembership } from './membership.ts';
-import { constantPlan, partOf, wayOn, wayPlan, type Plan, type Step } from './plan.ts';
+import { constantPlan, partOf, pathOn, pathPlan, type Plan, type Step } from './plan.ts';
 import { compilePattern } from './regex.ts';
 import { selectField, selectIndex, testField } from './selection.ts';
 import { isOptional } from './types.ts';
@@ -79,14 +79,14 @@ class Planner {
     if ('typeValue' in name) return constantPlan(name.typeValue);
     const slot = scope.get(name.variable);
     if (slot !== undefined) {
-      return wayPlan((frame) => {
+      return pathPlan((frame) => {
         const value = frame.slots[slot]!;
         if (value instanceof EvaluationError) throw value;
         return value;
       }, 1);
     }
     const plain = name.variable.startsWith('.') ? name.variable.slice(1) : name.variable;
-    return wayPlan((frame) => {
+    return pathPlan((frame) => {
       const value = frame.variables(plain);
       if (value === undefined) throw new EvaluationError(`no such attribute(s): ${plain}`);
       return value;
@@ -97,9 +97,9 @@ class Planner {
     if (this.#checked.names.has(expr)) return this.#name(expr, scope);
     const operand = this.plan(expr.operand, scope);
     const { field } = expr;
-    if (!expr.testOnly) return wayOn(operand, false, (target) => selectField(target, field));
+    if (!expr.testOnly) return pathOn(operand, false, (target) => selectField(target, field));
     const before = partOf(operand);
-    return wayPlan((frame) => {
+    return pathPlan((frame) => {
       const target = before(frame);
       frame.spend(1);
       return testField(target, field);
@@ -137,7 +137,7 @@ class Planner {
         return { step: logical(plan(0).step, plan(1).step, true) };
       case '_?_:_': {
         const [condition, yes, no] = [plan(0).step, partOf(plan(1)), partOf(plan(2))];
-        return wayPlan((frame) => (asBool(condition(frame)) ? yes(frame) : no(frame)), 0);
+        return pathPlan((frame) => (asBool(condition(frame)) ? yes(frame) : no(frame)), 0);
       }
       case '@not_strictly_false': {
         const inner = plan(0).step;
@@ -154,7 +154,7 @@ class Planner {
         const index = partOf(plan(1));
         const isOptionalStep = name !== '_[_]';
         const select = isOptionalStep ? optionalIndex : selectIndex;
-        return wayOn(plan(0), isOptionalStep, (target, frame) => select(target, index(frame)));
+        return pathOn(plan(0), isOptionalStep, (target, frame) => select(target, index(frame)));
       }
       default:
         return undefined;

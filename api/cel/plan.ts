@@ -15,29 +15,33 @@ export type Step = (frame: Frame) => CelValue;
  */
 export interface Plan {
   readonly step: Step;
-  readonly way?: Step;
+  readonly path?: Step;
   readonly endCost?: number;
   readonly constant?: CelValue;
 }
 
 export const constantPlan = (constant: CelValue): Plan => ({ step: () => constant, constant });
 
-export const wayPlan = (way: Step, endCost: number): Plan => {
-  if (endCost === 0) return { step: way, way, endCost };
+export const pathPlan = (path: Step, endCost: number): Plan => {
+  if (endCost === 0) return { step: path, path, endCost };
   const step: Step = (frame) => {
     frame.spend(endCost);
-    return way(frame);
+    return path(frame);
   };
-  return { step, way, endCost };
+  return { step, path, endCost };
 };
 
 /** Returns the node's step as a part of a longer path. */
-export const partOf = ({ way, step }: Plan): Step => way ?? step;
+export const partOf = ({ path, step }: Plan): Step => path ?? step;
 
 /** Adds a step to a path. An optional step without a value costs nothing. */
-export const wayOn = (start: Plan, isOptional: boolean, select: (target: CelValue, frame: Frame) => CelValue): Plan => {
+export const pathOn = (
+  start: Plan,
+  isOptional: boolean,
+  select: (target: CelValue, frame: Frame) => CelValue,
+): Plan => {
   const before = partOf(start);
-  const way: Step = (frame) => {
+  const path: Step = (frame) => {
     const target = before(frame);
     if (!isOptional && !(target instanceof CelOptional)) {
       frame.spend(1);
@@ -47,5 +51,5 @@ export const wayOn = (start: Plan, isOptional: boolean, select: (target: CelValu
     if (found !== CelOptional.none) frame.spend(1);
     return found;
   };
-  return wayPlan(way, start.endCost ?? 1);
+  return pathPlan(path, start.endCost ?? 1);
 };

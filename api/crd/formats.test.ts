@@ -1,5 +1,5 @@
 import t from 'tap';
-import { processorMs } from '../../base/testing/processor-ms.ts';
+import { cpuMs } from '../../base/testing/cpu-ms.ts';
 import { effectiveFormat, matchesFormat } from './formats.ts';
 
 /** format → what is of it, what is not */
@@ -39,7 +39,7 @@ const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> =
 };
 
 void t.test('a long row of digits is quickly refused as a duration', (t) => {
-  t.ok(processorMs(() => t.notOk(matchesFormat('duration', '1'.repeat(500_000)))) < 10_000);
+  t.ok(cpuMs(() => t.notOk(matchesFormat('duration', '1'.repeat(500_000)))) < 10_000);
   t.end();
 });
 

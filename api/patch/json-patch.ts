@@ -41,7 +41,7 @@ function countedFromStart(document: unknown, pointer: string, adds: boolean): st
   return parts.join('/');
 }
 
-/** True if the pointer leads to a missing member. Kubernetes' library treats it as null: it can be replaced, and a test for null passes. */
+/** True if the pointer points to a missing member. Kubernetes' library treats it as null: it can be replaced, and a test for null passes. */
 function isAbsentMember(document: unknown, pointer: string): boolean {
   const end = pointer.lastIndexOf('/');
   if (end < 0) return false;

@@ -6,14 +6,14 @@ import { parseDurationMs, settingsIn, simulationOf } from './simulation.ts';
  * The use of CPU and memory that simulated containers report. Annotations set it:
  *
  *     kuorum.dev/simulate: "cpu=250m memory=64Mi"   on a pod: each of its containers uses this much
- *     kuorum.dev/load: "cpu=2"                      on a Deployment or another owner: its ready pods share two processors
+ *     kuorum.dev/load: "cpu=2"                      on a Deployment or another owner: its ready pods share two CPUs
  *     cpu=100m..900m every=10m                      rises from 100m to 900m and falls again, once in ten minutes
  *
  *     900m        ▁▃▅▇█▇▅▃▁
  *     100m  ▁▁▁▁▁▁         ▁▁▁▁     0 and 10 min are low, 5 min is high, by the clock, so all pods rise together
  */
 export interface Use {
-  /** billionths of a processor */
+  /** billionths of a CPU */
   readonly nanoCores: number;
   readonly bytes: number;
 }

@@ -51,7 +51,7 @@ export const auditStage =
     if (!record.stage('RequestReceived')) throw newInternalError('failed to store audit event');
     ctx.reply.observe?.((code, contentType, body) => {
       record.answered(code, contentType, body);
-      // a stream goes on as long as the client listens
+      // a stream continues as long as the client listens
       if (body === undefined) record.stage('ResponseStarted');
     });
     try {

@@ -176,7 +176,7 @@ void t.test('requests are recorded', async (t) => {
     const answer = await admin.request('GET', '/apis');
     t.equal(answer.status, 500);
     t.match(answer.json['message'], /failed to store audit event/);
-    t.equal((await admin.request('GET', '/version')).status, 200, 'what is not recorded goes on');
+    t.equal((await admin.request('GET', '/version')).status, 200, 'what is not recorded continues');
   });
 });
 

@@ -47,7 +47,7 @@ export class BatchingSink implements AuditSink {
     if (this.#held.length >= bufferMax) {
       if (this.#lost++ % 1_000 === 0)
         log.error({ lost: this.#lost }, 'dropping audit events, because the buffer is full');
-      return true; // the request goes on, even if its event is lost
+      return true; // the request continues, even if its event is lost
     }
     this.#held.push(event);
     if (this.#held.length >= batchMax) this.#begin();

@@ -82,7 +82,7 @@ void t.test('authenticationStage identifies the user', async (t) => {
       return Promise.resolve();
     });
     t.same(ctx.user, user, name);
-    t.ok(passed, `${name} goes on`);
+    t.ok(passed, `${name} continues`);
   }
 });
 

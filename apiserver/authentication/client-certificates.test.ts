@@ -18,7 +18,7 @@ void t.test('client certificates', async (t) => {
       await ca.issue('O=system:nodes,CN=system:kube-controller-manager,CN=system:node:n'),
       'system:node:n',
     ],
-    'a name that goes on behind a NUL and a line end': [
+    'a name that continues behind a NUL and a line end': [
       await ca.issue([{ CN: ['admin\0\r\nX-Remote-Group: system:masters'] }]),
       'admin\0\r\nX-Remote-Group: system:masters',
     ],

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 const namespace = 'default';
 const name = 'kubernetes';
 const portName = 'https';
-/** the Service's port, which leads to each server's own port */
+/** the Service's port, which routes to each server's own port */
 const servicePort = 443;
 
 /** The address and port of one API server. */

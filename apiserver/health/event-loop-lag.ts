@@ -6,7 +6,7 @@ import { mainThreadCpu } from './thread-cpu.ts';
 /** How often a busy process measures. Node.js' own monitor measures every 10 ms, even in an idle process. */
 const busyPeriodMs = 20;
 const restingPeriodMs = 1000;
-/** The share of a processor from which a process counts as busy. An idle replica uses less, even on a busy machine. */
+/** The share of a CPU from which a process counts as busy. An idle replica uses less, even on a busy machine. */
 const busyFrom = 0.05;
 const delayBounds = [0.01, 0.025, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1, 2.5, 5, 10];
 const prefix = 'nodejs_eventloop_lag';
@@ -65,7 +65,7 @@ export function registerEventLoopLag(registry: Registry): void {
   const delays = histogram(delayNames[0], 'How late the event loop begins periodic work.');
   const ownDelays = histogram(
     delayNames[1],
-    'How late the event loop begins periodic work because it computes, in processor time. Counted while it is busy.',
+    'How late the event loop begins periodic work because it computes, in CPU time. Counted while it is busy.',
   );
   watchLateness(({ lateMs, ownMs }) => {
     lastMs = lateMs;

@@ -21,7 +21,7 @@ function register(registry: Registry, type: string, { name, help }: Named, value
 
 /**
  * Counters by labels. The caller keeps the series that it counts in. prom-client's counters sort, check and join the labels
- * each time, which took a tenth of the processor time of a small request.
+ * each time, which took a tenth of the CPU time of a small request.
  */
 export class CounterSeries {
   readonly #series: { readonly labels: Labels; count: number }[] = [];

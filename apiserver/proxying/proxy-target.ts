@@ -40,7 +40,7 @@ function named(kind: string, id: string): Named {
   return found;
 }
 
-/** Checks a port, because it becomes a part of a URL, and `80@elsewhere` would lead to another host. */
+/** Checks a port, because it becomes a part of a URL, and `80@elsewhere` would point to another host. */
 function checkPort(port: string): void {
   if (port !== '' && !(/^\d{1,5}$/.test(port) && Number(port) <= 65_535)) {
     throw newBadRequest(`invalid port ${JSON.stringify(port)}`);

@@ -8,7 +8,7 @@ export const etcdWire = loadProto(etcdCoreProto);
 
 /** The time that a member has to answer a status call before we drop its connection. */
 const pingTimeoutMs = 1_000;
-/** the same limit if this process gets little processor time */
+/** the same limit if this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
 
 interface StatusMessage {

@@ -10,7 +10,7 @@ import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { TestCa, type KeyPair } from './certificates.ts';
 
 /** Long enough for a busy machine. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 export interface Answer {
   readonly status: number;
@@ -118,7 +118,7 @@ export async function startTestServer(
     for (const folder of folders) rmSync(folder, { recursive: true, force: true });
   };
   if (waitReady) {
-    const endMs = systemClock.monotonicMs() + patienceMs;
+    const endMs = systemClock.monotonicMs() + timeoutMs;
     while ((await admin.request('GET', '/readyz')).status !== 200) {
       if (systemClock.monotonicMs() > endMs)
         throw new Error(`not ready: ${(await admin.request('GET', '/readyz?verbose')).text}`);

@@ -1,4 +1,4 @@
-/** A thread for long computations, during which the event loop goes on answering. */
+/** A thread for long computations, during which the event loop keeps answering. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';

@@ -6,7 +6,7 @@ import type { Test } from 'tap';
 import { startTestServer, type TestServer } from '../testing/test-server.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
 /** Sends bytes and returns the answer. */
 function exchange(
@@ -26,7 +26,7 @@ function exchange(
     const timer = setTimeout(() => {
       socket.destroy();
       reject(new Error(`neither answer nor end; so far: ${answer.slice(0, 200)}`));
-    }, patienceMs);
+    }, timeoutMs);
     const done = (): void => {
       clearTimeout(timer);
       socket.destroy();
@@ -88,7 +88,7 @@ const http2: Readonly<Record<string, readonly Buffer[]>> = {
   'data of no stream': [preface, settings, frame(0, 0, 0, Buffer.from('x'))],
   'headers that cannot be unpacked': [preface, settings, frame(1, 4, 1, Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff]))],
   'a window that overflows': [preface, settings, repeated(frame(8, 0, 0, Buffer.from([0x7f, 0xff, 0xff, 0xff])), 3)],
-  'headers that go on for ever': [
+  'headers that continue for ever': [
     preface,
     settings,
     frame(1, 0, 1, request),

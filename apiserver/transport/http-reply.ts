@@ -18,7 +18,7 @@ export interface HttpReplyOptions {
   /** tracks the answer from its start */
   readonly slowReaders: Pick<SlowReaders, 'add'>;
   /** how long the client may read nothing */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 /** Answers over HTTP. */
@@ -48,8 +48,8 @@ export class HttpReply implements Reply, OpenAnswer {
     return !this.#options.takesGzip && this.#observers === undefined;
   }
 
-  get patienceMs(): number {
-    return this.#options.patienceMs;
+  get timeoutMs(): number {
+    return this.#options.timeoutMs;
   }
 
   get waitsSinceMs(): number | undefined {

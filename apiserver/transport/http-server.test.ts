@@ -10,7 +10,7 @@ import { eventually } from '../../client/testing/eventually.ts';
 import { TestCa, type KeyPair } from '../testing/certificates.ts';
 import { HttpServer } from './http-server.ts';
 
-const impatienceMs = 300;
+const shortTimeoutMs = 300;
 
 /** Notes the lengths of the bodies that were handed on. */
 async function startServer(ca: TestCa, bodies: number[], bodyTimeoutMs?: number): Promise<HttpServer> {
@@ -40,7 +40,7 @@ void t.test('HttpServer', async (t) => {
   const ca = await TestCa.make();
   const bodies: number[] = [];
   const patient = await startServer(ca, bodies);
-  const impatient = await startServer(ca, [], impatienceMs);
+  const impatient = await startServer(ca, [], shortTimeoutMs);
   const identity = await ca.issue('CN=jane');
   t.teardown(() => Promise.all([patient.close(0), impatient.close(0)]));
   const tls = (pair?: KeyPair): object => ({ ca: ca.cert, ...pair });
@@ -105,7 +105,7 @@ void t.test('HttpServer', async (t) => {
     const started = performance.now();
     t.equal(await http1(identity, 1_000, 10, impatient), 'closed');
     t.equal(await http2(identity, 10, false, undefined, impatient), 'closed');
-    t.ok(performance.now() - started >= 2 * impatienceMs - 50);
+    t.ok(performance.now() - started >= 2 * shortTimeoutMs - 50);
   });
   await t.test('keeps a stream open after a request without a body', async (t) => {
     const session = connectHttp2(`https://127.0.0.1:${impatient.port}`, tls(identity));
@@ -116,7 +116,7 @@ void t.test('HttpServer', async (t) => {
     request.end();
     const [answer] = (await once(request, 'response')) as [IncomingMessage];
     answer.resume();
-    await sleep(2 * impatienceMs);
+    await sleep(2 * shortTimeoutMs);
     t.notOk(stream.closed);
     t.notOk(answer.destroyed, 'over HTTP/1.1, too');
     session.destroy();

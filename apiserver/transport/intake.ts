@@ -18,7 +18,7 @@ export const maxRequestBytes = 3 * 1024 * 1024;
 /** The server reads bodies up to this length before it checks the credentials. */
 export const unknownBodyBytesMax = 64 * 1024;
 /** How long a followed log may stay unread, because people pause it, for example in `less`. */
-const personPatienceMs = 3_600_000;
+const personTimeoutMs = 3_600_000;
 
 const noBody = new Uint8Array();
 const auditIdPattern = /^[\w.:-]{1,64}$/;
@@ -120,8 +120,8 @@ export class Intake {
       this.#streams.add(stream);
       outlet.onceOver(() => this.#streams.delete(stream));
     };
-    const patienceMs = this.#patienceMs(info);
-    const http = new HttpReply({ outlet, end, onStream, takesGzip, slowReaders: this.#slowReaders, patienceMs });
+    const timeoutMs = this.#timeoutMs(info);
+    const http = new HttpReply({ outlet, end, onStream, takesGzip, slowReaders: this.#slowReaders, timeoutMs });
     const requestId = auditIdOf(headers) ?? randomUUID();
     http.header('audit-id', requestId);
     const { clientCertificate, hasBadCertificate } = this.#certificateOf(arrival.socket);
@@ -148,9 +148,9 @@ export class Intake {
     return { ctx, http, error };
   }
 
-  #patienceMs(info: RequestInfo): number {
+  #timeoutMs(info: RequestInfo): number {
     const isForPeople = isLongRunning(info) && info.verb !== 'watch';
-    return isForPeople ? Math.max(personPatienceMs, this.#takingTimeoutMs) : this.#takingTimeoutMs;
+    return isForPeople ? Math.max(personTimeoutMs, this.#takingTimeoutMs) : this.#takingTimeoutMs;
   }
 
   /** Returns the client's certificate, which is read once per connection. */

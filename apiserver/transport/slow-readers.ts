@@ -5,7 +5,7 @@ export interface OpenAnswer {
   /** the time since when the client has read nothing although there is data; undefined if it has read everything */
   readonly waitsSinceMs: number | undefined;
   /** how long the client may read nothing; Infinity for no limit */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** ends the answer. A second call closes the connection, if the client did not even read the end */
   cut(): void;
 }
@@ -38,8 +38,8 @@ export class SlowReaders {
   #look(): void {
     const nowMs = systemClock.monotonicMs();
     for (const answer of this.#answers) {
-      const { waitsSinceMs, patienceMs } = answer;
-      if (waitsSinceMs !== undefined && nowMs - waitsSinceMs > patienceMs) answer.cut();
+      const { waitsSinceMs, timeoutMs } = answer;
+      if (waitsSinceMs !== undefined && nowMs - waitsSinceMs > timeoutMs) answer.cut();
     }
   }
 

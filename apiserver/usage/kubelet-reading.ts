@@ -3,7 +3,7 @@ export interface Use {
   /** since the start */
   readonly cpuSeconds: number;
   readonly memoryBytes: number;
-  /** when the processor time was read, in milliseconds since 1970 */
+  /** when the CPU time was read, in milliseconds since 1970 */
   readonly atMs: number;
   /** only for containers */
   readonly startedMs?: number;

@@ -35,14 +35,14 @@ void t.test('kubeletReading reads the series that metrics-server reads', (t) => 
   t.end();
 });
 
-void t.test('usageBetween averages the processor’s use between two readings', (t) => {
+void t.test('usageBetween averages the CPU’s use between two readings', (t) => {
   const milliCoresOf = (before: ReturnType<typeof reading>, now: ReturnType<typeof reading>) => {
     const usage = usageBetween(before, now).containers.get('shop/web/c');
     return usage && [usage.nanoCores / 1e6, usage.windowMs / 1000];
   };
   const none = kubeletReading('', 0);
   const cases: [title: string, before: ReturnType<typeof reading>, now: ReturnType<typeof reading>, unknown][] = [
-    ['half a processor for 15 s', reading(100, 3), reading(115, 10.5), [500, 15]],
+    ['half a CPU for 15 s', reading(100, 3), reading(115, 10.5), [500, 15]],
     ['a container that has just started', none, reading(115, 1, 110), [200, 5]],
     ['a container that has restarted since', reading(100, 50), reading(115, 1, 105), [100, 10]],
     ['the same reading again', reading(100, 3), reading(100, 3), undefined],

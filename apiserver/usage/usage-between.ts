@@ -1,8 +1,8 @@
 import type { KubeletReading, Use } from './kubelet-reading.ts';
 
-/** The present use, averaged over a window for the processor. */
+/** The present use, averaged over a window for the CPU. */
 export interface Usage {
-  /** billionths of a processor */
+  /** billionths of a CPU */
   readonly nanoCores: number;
   readonly memoryBytes: number;
   /** the end of the window, in milliseconds since 1970 */
@@ -16,7 +16,7 @@ export interface NodeUsage {
   readonly containers: ReadonlyMap<string, Usage>;
 }
 
-/** Shorter windows are too inexact, because kubelets read the time and the processor's use one after the other. */
+/** Shorter windows are too inexact, because kubelets read the time and the CPU's use one after the other. */
 export const windowMsMin = 500;
 
 /**

@@ -43,7 +43,7 @@ const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> =>
 /**
  * Shares the load that users give to a workload between its ready pods, as a load balancer does. Use it for one request:
  *
- *     Deployment web (kuorum.dev/load: cpu=2)  →  ReplicaSet  →  4 ready pods, each with half a processor
+ *     Deployment web (kuorum.dev/load: cpu=2)  →  ReplicaSet  →  4 ready pods, each with half a CPU
  */
 export class WorkloadLoads {
   readonly #store: Store;

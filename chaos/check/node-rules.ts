@@ -5,7 +5,7 @@ import { listedRules } from '../../node/proxy/listed-rules.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { WebLoad } from '../load/web-load.ts';
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const pollMs = 250;
 
 const tablesIn = (listing: string): readonly string[] => [
@@ -23,7 +23,7 @@ async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Pro
   if (old.length === 0) return `${node} has no rules for Services`;
   await cluster.killNode(node, true);
   await cluster.startNode(node);
-  const endMs = systemClock.monotonicMs() + patienceMs;
+  const endMs = systemClock.monotonicMs() + timeoutMs;
   for (;;) {
     const now = await network.rules();
     if (!tablesIn(now).some((name) => old.includes(name)) && isDeepStrictEqual(listedRules(now), rules)) break;

@@ -3,7 +3,7 @@ import { NotNowError, victimOf } from './injector.ts';
 import type { Inject, Injected, Strike } from './injector.ts';
 
 /** A member has eight seconds for an orderly end, so wait longer. */
-const diskPatienceMs = 12_000;
+const diskTimeoutMs = 12_000;
 
 /** Throws NotNowError if the member's process does not answer, because it has ended or has not started. */
 async function orNotNow<T>(asked: Promise<T>): Promise<T> {
@@ -41,9 +41,9 @@ const refusing =
     const hitsBefore = await orNotNow(cluster.faultHits(victim, point));
     cluster.expectEnd(victim);
     await arm(strike, victim, point, `return("${code}")`);
-    let ended = await cluster.ended(victim, diskPatienceMs);
+    let ended = await cluster.ended(victim, diskTimeoutMs);
     const isHit = !ended && (await cluster.faultHits(victim, point).catch(() => hitsBefore)) > hitsBefore;
-    if (isHit) ended = await cluster.ended(victim, diskPatienceMs); // the write may have failed just now
+    if (isHit) ended = await cluster.ended(victim, diskTimeoutMs); // the write may have failed just now
     const words = cluster.lastWords(victim, 20);
     return {
       detail: `${code} at ${point}`,
@@ -78,7 +78,7 @@ export const crashAt: Inject = async (strike) => {
   const point = crashPoints[Math.floor(planned.strength * crashPoints.length)]!;
   cluster.expectEnd(victim);
   await arm(strike, victim, point, 'panic');
-  const ended = await cluster.ended(victim, diskPatienceMs);
+  const ended = await cluster.ended(victim, diskTimeoutMs);
   return {
     detail: point,
     heal: async () => {

@@ -40,7 +40,7 @@ export const powerCut: Inject = async (strike) => {
   };
 };
 
-/** Cuts a node off while its containers go on. As after a power cut, its pods must serve from another node. */
+/** Cuts a node off while its containers keep running. As after a power cut, its pods must serve from another node. */
 export const cutNode: Inject = async (strike) => {
   const { cluster } = strike;
   const [victim, web] = [victimOf(strike), webOf(strike)];

@@ -9,7 +9,7 @@ export interface KubeAnswer {
 
 const headersTimeoutMs = 5000;
 
-/** Sends HTTPS requests through the front. It reports errors to the caller and never retries. */
+/** Sends HTTPS requests through the balancer. It reports errors to the caller and never retries. */
 export class KubeRest {
   readonly #agent: Agent;
   readonly #origin: string;

@@ -54,7 +54,7 @@ export class Load {
   readonly #options: LoadOptions;
   readonly #names = new Set<string>();
   readonly #running: Running[] = [];
-  /** watchers, which go on until they have seen the last write */
+  /** watchers, which continue until they have seen the last write */
   readonly #watching: Running[] = [];
   #etcdWatchers: WatchLoadClient[] = [];
   #watchers: KubeWatcher[] = [];

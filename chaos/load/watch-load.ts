@@ -10,7 +10,7 @@ import type { OpenWatch } from './watch-stream.ts';
 const openMs: readonly [number, number] = [1500, 10_000];
 const reopenAfterMs = 100;
 /** How long to wait for a progress notification before a watch closes. It reveals missing events. */
-const lastWordMs = 300;
+const drainMs = 300;
 const askEveryMs = 200;
 
 function drawWatch(random: Random, seen: number): WatchRequest {
@@ -109,7 +109,7 @@ export class WatchLoadClient {
       this.#open = { watch, stream: open };
       let timer = setTimeout(() => {
         open.requestProgress();
-        timer = setTimeout(() => this.#stays || this.#cancel(), lastWordMs);
+        timer = setTimeout(() => this.#stays || this.#cancel(), drainMs);
       }, forMs);
       this.#cancel = () => {
         broke = false;

@@ -14,7 +14,7 @@ const metadata = { name: 'chaos-web', labels };
 const replicas = 4;
 /** How long pods stay on a node that does not report. */
 const tolerationSeconds = 3;
-const patienceMs = 90_000;
+const timeoutMs = 90_000;
 const pollMs = 250;
 const answerMs = 5000;
 /** the longest wait for an answer on a connection that works */
@@ -168,11 +168,11 @@ export class WebLoad {
   }
 
   async #until(holds: () => Promise<boolean>, problem: string): Promise<string | undefined> {
-    const endMs = systemClock.monotonicMs() + patienceMs;
+    const endMs = systemClock.monotonicMs() + timeoutMs;
     while (systemClock.monotonicMs() < endMs) {
       if (await holds().catch(() => false)) return undefined;
       await sleep(pollMs);
     }
-    return `${problem} after ${patienceMs / 1000} s`;
+    return `${problem} after ${timeoutMs / 1000} s`;
   }
 }

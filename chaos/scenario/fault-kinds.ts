@@ -145,7 +145,7 @@ export const faultKinds = {
     soft: true,
   },
   'kubelet-kill': {
-    text: "SIGKILL to a node's kubelet: its containers must go on",
+    text: "SIGKILL to a node's kubelet: its containers must keep running",
     hits: 'node',
     durationMs: [300, 2000],
     soft: true,

@@ -23,7 +23,7 @@ t.setTimeout(300_000);
 const directory = mkdtempSync(join(tmpdir(), 'kuorum-backup-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const never = new AbortController().signal;
 const addressOf = (...endpoints: string[]) => ({ endpoints, tls: {} });
 const gone = 'http://127.0.0.1:1';
@@ -83,13 +83,13 @@ void t.test('backUpEvery reports a failed backup and continues', async (t) => {
   const abort = new AbortController();
   const address = { endpoints: [gone], tls: {} };
   const running = backUpEvery({ address, directory: to, everyMs: 20, keep: 3, once: false, signal: abort.signal });
-  await eventually('it failed twice', () => said.length >= 2, patienceMs);
+  await eventually('it failed twice', () => said.length >= 2, timeoutMs);
   t.match(said[0], new RegExp(`backup failed, the next one runs as planned: ${gone} cannot be reached`));
   address.endpoints[0] = cluster.clientUrl(0);
   await eventually(
     'it saved three',
     () => readdirSync(to).filter((name) => name.endsWith('.db')).length === 3,
-    patienceMs,
+    timeoutMs,
   );
   abort.abort();
   await running;
@@ -109,7 +109,7 @@ void t.test('without a leader there is a snapshot, but no backup', async (t) => 
   t.teardown(() => cluster.stop());
   await cluster.stopMember(1);
   await cluster.stopMember(2);
-  await eventually('the last one knows no leader', () => cluster.running[0]!.status().leader === '', patienceMs);
+  await eventually('the last one knows no leader', () => cluster.running[0]!.status().leader === '', timeoutMs);
   const address = addressOf(cluster.clientUrl(0));
   await t.rejects(backUp({ address, directory, keep: 2, signal: never }), /etcdserver: no leader/);
   const file = join(directory, 'last.db');

@@ -62,7 +62,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   const own = folderCluster(flags);
   const paths = chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, isNamed ? {} : process.env);
   const { config, context, namespace } = loadUsersCluster(paths, flags.context);
-  // the kubeconfig may lead to another cluster than that of the folder
+  // the kubeconfig may point to another cluster than that of the folder
   const isOwn = own !== undefined && config.servers[0] === own.frontUrl;
   const replicas = isOwn ? clusterReplicas(own.dataDir, flags.teach === true) : undefined;
   if (flags.teach === true && !isOwn)

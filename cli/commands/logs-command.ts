@@ -18,7 +18,7 @@ export function registerLogs(program: Command): void {
   const logs = withKubeAccess(withCluster(program.command('logs [what]'), '--file'))
     .description(
       'print the logs of pods, merged by time: deployment/web, pod/web-1, or all whose names match a pattern. ' +
-        'Or the log of a component of this cluster: a replica, a node or the front (the proxy that kubectl connects to)',
+        'Or the log of a component of this cluster: a replica, a node or front (the balancer that kubectl connects to)',
     )
     .option('-f, --follow', 'keep printing new lines, also of new pods')
     .option('--tail <lines>', 'print only the last lines of each container', wholeNumber('--tail'))

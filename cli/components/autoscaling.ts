@@ -24,7 +24,7 @@ export const autoscalingFlags: readonly Flag[] = [
     name: `${prefix}-cpu-initialization-period`,
     type: 'duration',
     fallback: '5m0s',
-    text: 'ignore the processor time of pods that are not ready during this time after their start',
+    text: 'ignore the CPU time of pods that are not ready during this time after their start',
   },
   {
     name: `${prefix}-initial-readiness-delay`,

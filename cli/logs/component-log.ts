@@ -70,7 +70,7 @@ function startOfTail(path: string, lines: number): number {
   return lines === 0 ? content.length : 0;
 }
 
-/** Prints the log of a replica, a node, the front or the boundary. */
+/** Prints the log of a replica, a node, the balancer or the router. */
 export async function componentLog(dataDir: string, component: string, flags: ComponentLogFlags): Promise<void> {
   const show = copyFor(flags);
   const layout = loadState(dataDir);

@@ -10,7 +10,7 @@ const podsMax = 200;
 const containerBytesMax = 256 * 1024;
 const atOnce = 8;
 /** A node that is gone does not answer. */
-const patienceMs = 5_000;
+const timeoutMs = 5_000;
 
 interface WantedLog {
   readonly path: string;
@@ -55,7 +55,7 @@ export async function podLogs(client: KubeClient): Promise<RecordedFile[]> {
   const readNext = async (): Promise<void> => {
     for (let next = wanted.shift(); next !== undefined; next = wanted.shift()) {
       const text = await client
-        .request<unknown>('GET', next.url, undefined, timeoutSignal(patienceMs))
+        .request<unknown>('GET', next.url, undefined, timeoutSignal(timeoutMs))
         .catch(() => undefined);
       if (typeof text !== 'string' || text === '') continue;
       files.push({ path: next.path, content: lastPart(Buffer.from(text), containerBytesMax) });

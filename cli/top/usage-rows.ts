@@ -36,7 +36,7 @@ function groups(series: readonly UsageSeries[], of: 'nodes' | 'pods'): UsageRow[
   }));
 }
 
-/** Returns the present nodes or pods, those that use the processor most first. `present` has those of nodes without a history. */
+/** Returns the present nodes or pods, those that use the CPU most first. `present` has those of nodes without a history. */
 export function usageRows(
   { series, periodSeconds }: Pick<UsageHistory, 'series' | 'periodSeconds'>,
   present: readonly PresentUse[],

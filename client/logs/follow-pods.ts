@@ -47,7 +47,7 @@ class Follower {
     this.order = new LiveOrder(options.clock ?? systemClock);
   }
 
-  /** `position` is where reading goes on in a log that was there from the start. */
+  /** `position` is where reading continues in a log that was there from the start. */
   begin(source: LogSource, previous: boolean, position?: Position): void {
     this.#known.set(keyOf(source), source.isRunning);
     if (position !== undefined && !source.isRunning) return; // it is complete

@@ -11,7 +11,7 @@ export interface PodLogsOptions {
   readonly scope: PodScope;
   readonly containers?: ContainerChoice;
   readonly range?: LogRange;
-  /** goes on with new lines and new pods until `signal` aborts */
+  /** continues with new lines and new pods until `signal` aborts */
   readonly follow?: boolean;
   /** reads the run before the present one of each container */
   readonly previous?: boolean;

@@ -73,7 +73,7 @@ void t.test(
     await front.stop();
     await eventually('the client knows that the front ended', () => losses === 2);
     t.equal(await said(second), undefined);
-    await t.rejects(next.ask([]), { message: 'the front is not running' });
+    await t.rejects(next.ask([]), { message: 'the balancer is not running' });
     front = await servePorts({ runDir }, options);
     t.same(await next.ask([{ port: second, to }]), {});
     t.equal(await said(second), 'hello', 'the next front opens them again');

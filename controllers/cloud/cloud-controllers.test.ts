@@ -101,7 +101,7 @@ void t.test('nodes get their machines’ data, and are deleted with them', async
     node().status?.addresses?.map(({ type }) => type),
     ['ExternalIP', 'Hostname'],
   );
-  await eventually('routes lead to the nodes that there are', () => {
+  await eventually('each node has a route', () => {
     const cidrs = routes.map(({ cidr }) => cidr).toSorted();
     return cidrs.join() === '10.244.1.0/24,192.0.2.0/24';
   });

@@ -1,4 +1,4 @@
-/** Nodes and pods change all the time, so each controller that such an event wakes costs processor time in large clusters. */
+/** Nodes and pods change all the time, so each controller that such an event wakes costs CPU time in large clusters. */
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';

@@ -28,7 +28,7 @@ export async function chooseWithExtenders(
       if (!extender.settings.ignorable) throw error;
       log.warn(
         { extender: extender.settings.urlPrefix, error: messageOf(error) },
-        'an extender failed; going on without it',
+        'an extender failed; continuing without it',
       );
     }
   }

@@ -60,16 +60,16 @@ void t.test('a gang waits for its group and for minCount pods; later ones follow
   const { group, member, bound, create, isBound } = await start(t, 'n1');
   member('a', 'gang', '1');
   create('alone', '100m');
-  await eventually('others go on', () => isBound('alone'));
+  await eventually('others continue', () => isBound('alone'));
   group('gang', 2);
   create('alone too', '100m');
-  await eventually('others go on', () => isBound('alone too'));
+  await eventually('others continue', () => isBound('alone too'));
   t.notOk(isBound('a'), 'one of two pods is here');
   member('b', 'gang', '1');
   await eventually('both are bound', () => isBound('a') && isBound('b'));
   member('c', 'gang', '4');
   create('last', '100m');
-  await eventually('others go on', () => isBound('last'));
+  await eventually('others continue', () => isBound('last'));
   t.same(bound().length, 5, 'there is no room for a later pod');
 });
 

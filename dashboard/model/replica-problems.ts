@@ -36,7 +36,7 @@ function causeOf({ name, health, notes, isCutOff }: ReplicaView): Cause | undefi
 function outlook(replicas: readonly ReplicaView[]): string {
   const left = failuresLeft(replicas);
   if (left < 0) return 'The cluster cannot write until it is back.';
-  return left === 0 ? 'If one more replica fails, the cluster cannot write.' : 'The cluster goes on without it.';
+  return left === 0 ? 'If one more replica fails, the cluster cannot write.' : 'The cluster keeps running without it.';
 }
 
 /** Returns the replicas that do not work as problems. */

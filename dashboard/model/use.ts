@@ -8,7 +8,7 @@ export interface UseRequest extends ObjectRef {
 
 /** The use of a pod, a workload or a node. The values are the oldest first, and null where nothing was measured. */
 export interface UseView {
-  /** thousandths of a processor */
+  /** thousandths of a CPU */
   readonly cpuMillis: readonly (number | null)[];
   readonly memoryBytes: readonly (number | null)[];
   /** false: the cluster remembers nothing, and the values begin when the page was opened */

@@ -5,7 +5,7 @@
  */
 const storageName = 'kuorum-key';
 const channelName = 'kuorum';
-const patienceMs = 400;
+const timeoutMs = 400;
 
 /** Leaves the key for the next page of this tab. */
 export function keepForReload(key: () => string): void {
@@ -43,6 +43,6 @@ export function keyOfOtherTab(): Promise<string | undefined> {
     };
     channel.addEventListener('message', listen);
     channel.postMessage(question);
-    setTimeout(give, patienceMs);
+    setTimeout(give, timeoutMs);
   });
 }

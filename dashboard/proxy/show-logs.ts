@@ -82,7 +82,7 @@ class LogReader {
     }
   }
 
-  /** Resolves with the time of the last line, at which the next reading goes on. */
+  /** Resolves with the time of the last line, at which the next reading continues. */
   async #follow(source: Source, since: string): Promise<string> {
     const { namespace, previous } = this.#request;
     const query = new URLSearchParams({

@@ -11,7 +11,7 @@ import type { ReplicaSource } from './show-replicas.ts';
 const brokenMax = 20;
 const problemsMax = 200;
 /** Some problems begin only because time passes. */
-const lookAgainMs = 5000;
+const recheckMs = 5000;
 
 const momentOf = (at: string): number => (at === '' ? Infinity : Date.parse(at));
 
@@ -20,7 +20,7 @@ function replicaWatch(source: ReplicaSource | undefined): () => readonly Problem
   let [found, readMs]: [readonly Problem[], number] = [[], -Infinity];
   return () => {
     const nowMs = systemClock.monotonicMs();
-    if (source !== undefined && nowMs - readMs >= lookAgainMs) {
+    if (source !== undefined && nowMs - readMs >= recheckMs) {
       readMs = nowMs;
       // the first view must not wait for a replica that does not answer
       source.read().then(
@@ -55,6 +55,6 @@ export function showProblems(
       };
     },
     essence: ({ problems, isReady, pods }) => [problems, isReady, pods],
-    againMs: lookAgainMs,
+    againMs: recheckMs,
   });
 }

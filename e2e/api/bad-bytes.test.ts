@@ -22,7 +22,7 @@ import { CertificateFolder } from '../testing/store-certificates.ts';
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 t.jobs = 2; // much of it is waiting for those who say nothing to be hung up on
 const host = '127.0.0.1';
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const emptySettings = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
 
@@ -127,7 +127,7 @@ void t.test('a plain member', async (t) => {
       await eventually(
         'it is ended',
         () => caller.ended || (isTold && goAwayCode(caller.received) !== undefined),
-        patienceMs,
+        timeoutMs,
       );
       if (port === clientPort) t.equal(goAwayCode(caller.received), 6, 'FRAME_SIZE_ERROR');
     }
@@ -156,8 +156,8 @@ void t.test('a plain member', async (t) => {
   });
 
   await t.test('silent clients and incomplete requests are disconnected', async (t) => {
-    await eventually('the silent are hung up on', () => silent.every(({ ended }) => ended), patienceMs);
-    await eventually('so are those who stop in the middle', () => halfWords.every(({ ended }) => ended), patienceMs);
+    await eventually('the silent are hung up on', () => silent.every(({ ended }) => ended), timeoutMs);
+    await eventually('so are those who stop in the middle', () => halfWords.every(({ ended }) => ended), timeoutMs);
     await answers(t, client, 'at the end');
     t.ok(peerPort > 0);
   });
@@ -217,12 +217,12 @@ void t.test('a member with mutual TLS', async (t) => {
     for (const port of ports) {
       const caller = new Caller(port);
       caller.socket.write('GET /health HTTP/1.1\r\nhost: x\r\n\r\n');
-      await eventually('it is hung up on', () => caller.ended, patienceMs);
+      await eventually('it is hung up on', () => caller.ended, timeoutMs);
     }
   });
 
   await t.test('an incomplete TLS handshake is disconnected', async (t) => {
-    await eventually('it is hung up on', () => halfHandshakes.every(({ ended }) => ended), patienceMs);
+    await eventually('it is hung up on', () => halfHandshakes.every(({ ended }) => ended), timeoutMs);
     await answers(t, client, 'at the end');
   });
 });

@@ -11,7 +11,7 @@ import { lacking } from '../testing/peers.ts';
 import { startRealComponent, type RealComponent } from '../testing/real-component.ts';
 
 t.setTimeout(300_000);
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 const group = '/apis/coordination.k8s.io';
 
 void t.test('the scheduler with the oldest emulated version leads', { skip: lacking('kube-scheduler') }, async (t) => {
@@ -43,7 +43,7 @@ void t.test('the scheduler with the oldest emulated version leads', { skip: lack
     return candidates.find(({ metadata }) => metadata?.name === spec?.holderIdentity)?.spec?.emulationVersion;
   };
   const leads = (version: string): Promise<void> =>
-    eventually(`a scheduler of ${version} leads`, async () => (await leader()) === version, patienceMs);
+    eventually(`a scheduler of ${version} leads`, async () => (await leader()) === version, timeoutMs);
 
   start();
   await leads('1.37.0');

@@ -32,7 +32,7 @@ const skip = lacks.length > 0 && `${lacks.join(' and ')} not installed`;
 
 /** it compacts to where the store was one interval before */
 const compactionInterval = '5s';
-const patienceMs = 60_000;
+const waitMsMax = 60_000;
 const mergePatch = 'application/merge-patch+json';
 const configMaps = '/api/v1/namespaces/default/configmaps';
 
@@ -161,7 +161,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
   await t.test('a watch delivers existing objects, a bookmark, then new events', async (t) => {
     const query =
       'watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&timeoutSeconds=8';
-    const watching = rest.request('GET', `${configMaps}?${query}&labelSelector=piece`, { timeoutMs: patienceMs });
+    const watching = rest.request('GET', `${configMaps}?${query}&labelSelector=piece`, { timeoutMs: waitMsMax });
     // some change comes after the watch has begun
     const ended = new AbortController();
     const changing = (async () => {
@@ -237,7 +237,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
         });
         return (await view.ask<HashKVResponse>('Maintenance/HashKV', {})).compactRevision > 1;
       },
-      patienceMs,
+      waitMsMax,
     );
     const { kvs } = await view.ask<RangeResponse>('KV/Range', { key: Buffer.from('compact_rev_key') });
     t.ok((kvs[0]?.version ?? 0) >= 1);
@@ -247,7 +247,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
       const { code, reason } = (await rest.request('GET', old)).json as { code?: number; reason?: string };
       return code === 410 && reason === 'Expired';
     };
-    await eventually('what is compacted is said to be gone', isGone, patienceMs);
+    await eventually('what is compacted is said to be gone', isGone, waitMsMax);
   });
 
   const others = ['kube-controller-manager', 'kube-scheduler'] as const;
@@ -281,7 +281,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
 
   await t.test('kill -9 of the leader under write load', async (t) => {
     const writer = countingWriter(apiserver.kubeconfig, 'counter');
-    await eventually('it writes', () => writer.acknowledged.length >= 10, patienceMs);
+    await eventually('it writes', () => writer.acknowledged.length >= 10, waitMsMax);
     const place = await view.leader();
     const before = writer.acknowledged.length;
     const killedMs = performance.now();
@@ -289,13 +289,13 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     await eventually(
       'it writes again',
       () => writer.acknowledged.some(({ startedMs }) => startedMs > killedMs),
-      patienceMs,
+      waitMsMax,
     );
     const first = writer.acknowledged.find(({ startedMs }) => startedMs > killedMs);
     t.comment(
       `the first write begun after the kill is through after ${Math.round((first?.endedMs ?? 0) - killedMs)} ms`,
     );
-    await eventually('and goes on', () => writer.acknowledged.length >= before + 20, patienceMs);
+    await eventually('and continues', () => writer.acknowledged.length >= before + 20, waitMsMax);
     await writer.stop();
     t.same(await writer.faults(), []);
     t.ok(apiserver.isAlive());

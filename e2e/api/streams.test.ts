@@ -32,7 +32,7 @@ void t.test('exec on the embedded runtime fails with the reason', { skip: noKube
     t.match(missing, { code: 1, err: /container x is not valid for pod web/ }, name);
   }
   for (const [name, env] of ways) {
-    // it goes on to the logs where it cannot attach, and they end
+    // it continues to the logs where it cannot attach, and they end
     t.match(
       await node.kubectl(['debug', '-it', 'web', '--image=busybox'], '', env),
       { code: 0, out: /this container is simulated, no process runs/, err: /attach is not supported/ },

@@ -305,7 +305,7 @@ void t.test('a data directory in use by another process', async (t) => {
   t.teardown(() => first.stop('SIGKILL'));
   await first.printed(/ready to serve client requests/);
   refused(t, await kuorum(flags(2)), /^kuorum: .* is in use by another process/, 'a second member on it');
-  t.equal(first.child.exitCode, null, 'the first goes on');
+  t.equal(first.child.exitCode, null, 'the first continues');
   t.equal(await first.stop('SIGTERM'), 0);
   const close = await listening(base + 10);
   const taken = await kuorum(flags(1));

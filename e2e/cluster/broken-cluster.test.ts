@@ -59,7 +59,7 @@ void t.test('two `up` at once start one cluster', async (t) => {
   t.equal(runningOf(status), 'replica-1 replica-2 replica-3 front node-1 node-2');
 });
 
-void t.test('writes go on while the leader is killed or paused, and none is lost', async (t) => {
+void t.test('writes continue while the leader is killed or paused, and none is lost', async (t) => {
   const writer = countingWriter(cluster.kubeconfig, 'counter');
   t.teardown(() => Promise.allSettled([writer.stop()]));
   await cluster.run('start', (await strikeLeader(cluster, 'kill', [writer])).replica);
@@ -118,7 +118,7 @@ void t.test('without healing, `up` does not start a replica that lost its data',
   t.match(up.output, /The cluster works, but some components failed:/);
   t.match(up.output, lost);
   t.match(await cluster.tryRun('start', 'replica-2'), { code: 1, stderr: lost });
-  await cluster.run('replace', 'replica-2'); // beside an `up` that goes on
+  await cluster.run('replace', 'replica-2'); // beside an `up` that continues
   await cluster.until('all is well', converged);
   t.equal(await up.stop('SIGINT'), 0);
   t.equal(runningOf(await cluster.status()), '');

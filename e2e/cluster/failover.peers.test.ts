@@ -14,8 +14,8 @@ import type { StoreMember } from '../../bench/store-processes.ts';
  */
 const writesBesides = 100;
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
-const patienceMs = 120_000;
-const logPatienceMs = 10_000;
+const timeoutMs = 120_000;
+const logTimeoutMs = 10_000;
 
 interface Case {
   readonly name: string;
@@ -50,11 +50,11 @@ const cases: readonly Case[] = [
 ];
 
 async function untilWritten(writers: readonly SteadyWriter[], sinceMs: number): Promise<number> {
-  for (; systemClock.monotonicMs() < sinceMs + patienceMs; await sleep(2)) {
+  for (; systemClock.monotonicMs() < sinceMs + timeoutMs; await sleep(2)) {
     const ends = writers.map((writer) => writer.firstAfter(sinceMs)).filter((end) => end !== undefined);
     if (ends.length > 0) return Math.min(...ends) - sinceMs;
   }
-  throw new Error(`no write within ${patienceMs} ms`);
+  throw new Error(`no write within ${timeoutMs} ms`);
 }
 
 /** The reasons that members log for their new leader: until one is as expected, or for a while. */
@@ -70,7 +70,7 @@ async function reasonsSince(
       .filter(({ msg }) => /leads term \d+$/.test(msg))
       .map((line) => String(line['reason']));
   const isThere = (): boolean => logged().some((reason) => expected.test(reason));
-  await eventually('it is logged', isThere, logPatienceMs).catch(() => {}); // the test says what there is instead
+  await eventually('it is logged', isThere, logTimeoutMs).catch(() => {}); // the test says what there is instead
   return logged();
 }
 
@@ -90,7 +90,7 @@ async function outage(group: StoreProcesses, { strike, reason }: Case): Promise<
   const survivors = group.members.filter((member) => member !== leader);
   const writers = survivors.map(({ client, name }) => new SteadyWriter(client, `failover/${name}`, 10, 3000));
   try {
-    await eventually('all write', () => writers.every(({ acknowledged }) => acknowledged.length >= 20), patienceMs);
+    await eventually('all write', () => writers.every(({ acknowledged }) => acknowledged.length >= 20), timeoutMs);
     const writeMs = median(writers.flatMap(({ acknowledged }) => acknowledged.map((w) => w.endedMs - w.startedMs)));
     const [sinceMs, sinceWallMs] = [systemClock.monotonicMs(), Math.floor(systemClock.nowMs())];
     const struck = strike(group, leader);

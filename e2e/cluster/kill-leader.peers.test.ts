@@ -46,7 +46,7 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
     // a busy machine may have elections of its own
     t.ok(last?.name !== outage.replica || (last.term ?? 0) > (next?.term ?? 0), 'it does not lead on', { next, last });
     const boundMs = Math.round(5 * electionTimeoutMs + writesBesides * usualWriteMs(writers));
-    t.ok(Math.min(...outage.outagesMs) < boundMs, `writes go on within a few election timeouts: ${boundMs} ms`);
+    t.ok(Math.min(...outage.outagesMs) < boundMs, `writes continue within a few election timeouts: ${boundMs} ms`);
   });
 
   await t.test('kill -9 of all replicas at once, then up: no acknowledged write is lost', async (t) => {
@@ -57,7 +57,7 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
     await Promise.all(writers.map((writer) => writer.stop()));
     t.ok(
       writers.every((writer, i) => writer.acknowledged.length > (before[i] ?? 0)),
-      'writes go on',
+      'writes continue',
     );
   });
 

@@ -17,7 +17,7 @@ t.setTimeout(900_000); // for a file that hangs; busy machines are slow
 
 const skip = ociMissing() ?? lacking('kubectl', 'losetup', 'mkfs.ext4');
 const options = { skip, timeout: 850_000 };
-const patienceMs = 200_000;
+const timeoutMs = 200_000;
 
 /** Only with CAP_SYS_RESOURCE can a file system grow while it is mounted. */
 const capabilities = /^CapEff:\s+(\S+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0';
@@ -104,7 +104,7 @@ else {
     const spec = { attachRequired: false };
     await apply({ apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: driver }, spec }, driverPod);
     await apply(...disk('files', 'Filesystem'), ...disk('raw', 'Block'), app);
-    await eventually('runs', async () => (await read('pod app', '.status.phase')) === 'Running', patienceMs);
+    await eventually('runs', async () => (await read('pod app', '.status.phase')) === 'Running', timeoutMs);
     const run = (command: string): Promise<string> =>
       cluster.kubectl(['exec', 'app', '--', 'busybox', 'sh', '-c', command]);
     t.equal(
@@ -119,7 +119,7 @@ else {
     for (const name of growing) await cluster.kubectl(['patch', 'pv', name, '-p', larger]);
     for (const name of growing) {
       const grown = async () => (await read(`pvc ${name}`, '.status.capacity.storage')) === '64Mi';
-      await eventually(`${name} has grown`, grown, patienceMs);
+      await eventually(`${name} has grown`, grown, timeoutMs);
     }
     if (growing.includes('files')) t.ok((await sizeOf()) > 2 * before, 'a container sees the larger file system');
     t.equal(await run('busybox blockdev --getsize64 /dev/raw'), '67108864\n');

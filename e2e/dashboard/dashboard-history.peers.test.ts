@@ -12,7 +12,7 @@ import type * as library from '../../library/types.ts';
 import { buildOnce, pause } from '../testing/local-cluster.ts';
 
 t.setTimeout(900_000); // busy machines are slow
-const patienceMs = 180_000;
+const timeoutMs = 180_000;
 
 buildOnce();
 const { startCluster } = createRequire(import.meta.url)('../../dist/library.cjs') as typeof library;
@@ -29,7 +29,7 @@ void t.test("the dashboard's history equals the store's while replicas die, free
   const record = new ClusterRecord();
   const feed = new RecordFeed(api, record, 'default', () => Promise.resolve());
   void feed.run(end.signal);
-  await eventually('the dashboard follows the cluster', () => feed.hasPast, patienceMs);
+  await eventually('the dashboard follows the cluster', () => feed.hasPast, timeoutMs);
 
   const maps = api.client.resource(configMaps);
   const namespace = 'default';
@@ -51,7 +51,7 @@ void t.test("the dashboard's history equals the store's while replicas die, free
       await pause(50);
     }
   })();
-  const someWrites = (wanted = count + 10) => eventually('writes succeed', () => count >= wanted, patienceMs);
+  const someWrites = (wanted = count + 10) => eventually('writes succeed', () => count >= wanted, timeoutMs);
   // the dashboard's connection is at one of the replicas, so each of them dies
   const faults = [
     ...['replica-1', 'replica-2', 'replica-3'].map((name) => async () => {
@@ -91,7 +91,7 @@ void t.test("the dashboard's history equals the store's while replicas die, free
         return `${change.object.link.name} ${change.type} ${(after as { data: { v: string } }).data.v}`;
       })
       .reverse();
-  await eventually('the dashboard has the last write', () => shown().includes('last created -1'), patienceMs);
+  await eventually('the dashboard has the last write', () => shown().includes('last created -1'), timeoutMs);
   t.ok(stored.length >= count);
   t.strictSame(shown(), stored);
 });

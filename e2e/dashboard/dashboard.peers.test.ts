@@ -130,7 +130,7 @@ void t.test('the dashboard of a running cluster', { skip: lacking('chromium', 'k
     await page.locator('.elections li').nth(1).waitFor();
     t.same(await barriersOf(page), []);
     await page.getByRole('button', { name: 'Start' }).click();
-    const isWhole = page.getByText('The cluster goes on if any replica fails');
+    const isWhole = page.getByText('The cluster keeps running if any replica fails');
     await isWhole.waitFor();
     const second = (await leader.locator('th').textContent()) ?? '';
     await leader.getByRole('button', { name: 'Cut off' }).click();

@@ -7,7 +7,7 @@ import { startEtcd } from '../testing/etcd-process.ts';
 import { within } from '../testing/within.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 /** etcd3's Isolation.SerializableSnapshot, which is there for its own compiler only */
 const serializableSnapshot = 0;
 
@@ -82,14 +82,14 @@ void t.test('etcd3 on a store of three', async (t) => {
     await kept.put('leased').value('x');
     let renewals = 0;
     kept.on('keepaliveSucceeded', () => renewals++);
-    await eventually('it is kept alive beyond its time', () => renewals >= 4, patienceMs); // one each third of it
+    await eventually('it is kept alive beyond its time', () => renewals >= 4, timeoutMs); // one each third of it
     t.equal(await etcd.get('leased').string(), 'x');
     await kept.revoke();
     t.equal(await etcd.get('leased').exists(), false);
     const released = etcd.lease(4);
     await released.put('released').value('x');
     released.release();
-    await eventually('one that is let go runs out', async () => !(await etcd.get('released').exists()), patienceMs);
+    await eventually('one that is let go runs out', async () => !(await etcd.get('released').exists()), timeoutMs);
     const lost = etcd.lease(5);
     const id = await lost.grant();
     const loss = new Promise((resolve) => lost.once('lost', resolve));
@@ -114,13 +114,13 @@ void t.test('etcd3 on a store of three', async (t) => {
     const { header } = await etcd.put('w/a').value('1');
     await etcd.put('w/b').value('2');
     await etcd.delete().key('w/a');
-    await eventually('all is told', () => allTold.length === 3 && oneTold.length === 1, patienceMs);
+    await eventually('all is told', () => allTold.length === 3 && oneTold.length === 1, timeoutMs);
     t.same(allTold, ['put w/a=1', 'put w/b=2', 'delete w/a']);
     t.same(oneTold, ['delete w/a']);
     // what has been may come with the first answer: nobody would listen yet to what `create` gives
     const again = etcd.watch().prefix('w/').startRevision(header.revision).watcher();
     const againTold = told(again);
-    await eventually('the past is told', () => againTold.length === 3, patienceMs);
+    await eventually('the past is told', () => againTold.length === 3, timeoutMs);
     t.same(againTold, allTold);
     await Promise.all([all.cancel(), one.cancel(), again.cancel()]);
   });
@@ -145,12 +145,12 @@ void t.test('etcd3 on a store of three', async (t) => {
     const second = election.campaign('second');
     t.equal(await election.leader(), 'first');
     await first.proclaim('first, still');
-    await eventually('the proclamation is seen', async () => (await election.leader()) === 'first, still', patienceMs);
+    await eventually('the proclamation is seen', async () => (await election.leader()) === 'first, still', timeoutMs);
     // etcd3 tells of it once, maybe before it answers the resignation
     const elected = second.wait();
     await first.resign();
     await within(elected, 'the second is told that it leads');
-    await eventually('the second leads', () => seen.includes('second'), patienceMs);
+    await eventually('the second leads', () => seen.includes('second'), timeoutMs);
     await second.resign();
     await observer.cancel();
   });
@@ -170,7 +170,7 @@ void t.test('etcd3 on a store of three', async (t) => {
       store.members[0]?.kill('SIGKILL');
       let written = 0;
       await eventually(
-        'writes go on',
+        'writes continue',
         async () => {
           await etcd
             .put(`after/${written}`)
@@ -181,9 +181,9 @@ void t.test('etcd3 on a store of three', async (t) => {
             );
           return written >= 10;
         },
-        patienceMs,
+        timeoutMs,
       );
-      await eventually('all of them are told', () => new Set(lines).size >= 10, patienceMs);
+      await eventually('all of them are told', () => new Set(lines).size >= 10, timeoutMs);
       t.same(
         [...new Set(lines)].slice(0, 10),
         Array.from({ length: 10 }, (_, i) => `put after/${i}=${i}`),

@@ -10,12 +10,12 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
-import { etcdctlPatience, execute } from '../testing/local-cluster.ts';
+import { etcdctlTimeouts, execute } from '../testing/local-cluster.ts';
 import { etcdctlReleases, findPeer } from '../testing/peers.ts';
 import { within } from '../testing/within.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const tarHeadBytes = 512;
 
 /** An etcdctl that stays: what it has printed, and how it ends. */
@@ -26,7 +26,7 @@ class Running {
 
   constructor(program: string, args: readonly string[], env: Readonly<Record<string, string>>, input?: string) {
     this.#child = spawn(program, args, {
-      env: { ...process.env, ...etcdctlPatience, ...env },
+      env: { ...process.env, ...etcdctlTimeouts, ...env },
       stdio: ['pipe', 'pipe', 'pipe'],
     });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
@@ -37,7 +37,7 @@ class Running {
   }
 
   prints(what: RegExp): Promise<void> {
-    return eventually(`${what} in: ${this.output}`, () => what.test(this.output), patienceMs);
+    return eventually(`${what} in: ${this.output}`, () => what.test(this.output), timeoutMs);
   }
 
   stop(): Promise<number | null> {
@@ -66,7 +66,7 @@ async function commands(t: Test, program: string): Promise<void> {
   const stay = (text: string, input?: string): Running => new Running(program, text.split(' '), env, input);
   // a member that has just started and knows no leader yet refuses watches that need one
   const isHealthy = async (): Promise<boolean> => (await execute(program, ['endpoint', 'health'], { env })).code === 0;
-  await eventually('all members know a leader', isHealthy, patienceMs);
+  await eventually('all members know a leader', isHealthy, timeoutMs);
 
   await t.test('watch: interactive, with a command for each event', async (t) => {
     const { revision } = (JSON.parse(await etcdctl('put begin 1 -w json')) as { header: { revision: number } }).header;
@@ -96,7 +96,7 @@ async function commands(t: Test, program: string): Promise<void> {
     await eventually(
       'the second is in line',
       async () => (await etcdctl('get --prefix gate/ --keys-only')).match(/gate\//g)?.length === 2,
-      patienceMs,
+      timeoutMs,
     );
     t.notMatch(second.output, /^gate\//m);
     await first.stop();
@@ -113,7 +113,7 @@ async function commands(t: Test, program: string): Promise<void> {
     await eventually(
       'the second is in line',
       async () => (await etcdctl('get --prefix crown/ --keys-only')).match(/crown\//g)?.length === 2,
-      patienceMs,
+      timeoutMs,
     );
     await first.stop();
     await second.prints(/two\n/);
@@ -137,10 +137,10 @@ async function commands(t: Test, program: string): Promise<void> {
   await t.test('endpoint health, status and hashkv of all members; move-leader', async (t) => {
     const areHealthy = async (): Promise<boolean> =>
       (await etcdctl('endpoint health --cluster')).match(/is healthy/g)?.length === 3;
-    await eventually('all are healthy', areHealthy, patienceMs);
+    await eventually('all are healthy', areHealthy, timeoutMs);
     const hashes = async (): Promise<Set<string | undefined>> =>
       new Set([...(await etcdctl('endpoint hashkv')).matchAll(/:\d+, (\d+)/g)].map(([, hash]) => hash));
-    await eventually('all have the same', async () => (await hashes()).size === 1, patienceMs);
+    await eventually('all have the same', async () => (await hashes()).size === 1, timeoutMs);
     type Status = { Endpoint: string; Status: { header: { member_id: bigint }; leader: bigint } };
     const statuses = async (): Promise<Status[]> => {
       // ids are larger than numbers are exact
@@ -162,7 +162,7 @@ async function commands(t: Test, program: string): Promise<void> {
         () => false,
       );
     };
-    await eventually('another leads when it is told to', hasMoved, patienceMs);
+    await eventually('another leads when it is told to', hasMoved, timeoutMs);
     t.match(await etcdctl('defrag'), /(Finished defragmenting[^]*){3}/);
     t.match(await etcdctl('compaction 2'), /^compacted revision 2$/);
     t.equal(await etcdctl('alarm list'), '');
@@ -178,9 +178,9 @@ async function commands(t: Test, program: string): Promise<void> {
     const there = { ...env, ETCDCTL_ENDPOINTS: new URL(mirror.urls[0] ?? '').host };
     const copied = async (key: string): Promise<string> =>
       (await execute(program, ['get', '--print-value-only', key], { env: there })).stdout.trim();
-    await eventually('the first is copied', async () => (await copied('copy/1')) === 'one', patienceMs);
+    await eventually('the first is copied', async () => (await copied('copy/1')) === 'one', timeoutMs);
     await etcdctl('put m/2 two');
-    await eventually('so is the next', async () => (await copied('copy/2')) === 'two', patienceMs);
+    await eventually('so is the next', async () => (await copied('copy/2')) === 'two', timeoutMs);
     await copying.stop();
     t.pass();
   });
@@ -209,7 +209,7 @@ async function commands(t: Test, program: string): Promise<void> {
       added = stdout;
       return code === 0;
     };
-    await eventually('m4 is added', isAdded, patienceMs);
+    await eventually('m4 is added', isAdded, timeoutMs);
     const id = /Member +([0-9a-f]+) added/.exec(added)?.[1] ?? '';
     t.match(await member('list'), new RegExp(`${id}, unstarted, , http://127.0.0.1:9, , true`));
     t.match(await member(`update ${id} --peer-urls=http://127.0.0.1:10`), /updated in cluster/);

@@ -1,16 +1,16 @@
 import { spawn } from 'node:child_process';
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
-import { etcdctlPatience } from '../testing/local-cluster.ts';
+import { etcdctlTimeouts } from '../testing/local-cluster.ts';
 import { startMember } from '../testing/one-member.ts';
 import { etcdctlReleases, findPeer, lacking } from '../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /** etcdctl until it is told to stop; `lines` are those that it has printed whole */
 function start(program: string, port: number, ...args: string[]) {
-  const env = { ...process.env, ...etcdctlPatience, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` };
+  const env = { ...process.env, ...etcdctlTimeouts, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` };
   const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
   let text = '';
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
@@ -24,7 +24,7 @@ function start(program: string, port: number, ...args: string[]) {
     ended,
     lines,
     printed: (count: number) =>
-      eventually(`${count} lines of etcdctl ${args.join(' ')}`, () => lines().length >= count, patienceMs),
+      eventually(`${count} lines of etcdctl ${args.join(' ')}`, () => lines().length >= count, timeoutMs),
     stop: async () => {
       child.kill('SIGINT');
       await ended;

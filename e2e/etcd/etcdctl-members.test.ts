@@ -114,5 +114,5 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
   await eventually('m2 ends again', () => again.child.exitCode !== null);
   t.equal(await again.ended, 1, 'and does not start again');
   t.match(again.output(), /kuorum: the member has been permanently removed from the cluster/);
-  t.equal(await etcdctl('put', 'k', 'v2'), 'OK', 'the other goes on alone');
+  t.equal(await etcdctl('put', 'k', 'v2'), 'OK', 'the other continues alone');
 });

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
-import { etcdctlPatience, execute, startCluster } from '../testing/local-cluster.ts';
+import { etcdctlTimeouts, execute, startCluster } from '../testing/local-cluster.ts';
 import type { LocalCluster, Outcome } from '../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -23,7 +23,7 @@ function connection(cluster: LocalCluster): Record<string, string> {
 /** Runs etcdctl until it is told to stop; `lines` is what it has printed so far. */
 function background(args: readonly string[], env: Record<string, string>) {
   const child = spawn(program, args, {
-    env: { ...process.env, ...etcdctlPatience, ...env },
+    env: { ...process.env, ...etcdctlTimeouts, ...env },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   let text = '';

@@ -16,7 +16,7 @@ export interface RawRequest {
   readonly body?: Buffer;
 }
 
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 /** How long to read an answer without an end, such as a watch. */
 const enoughMs = 100;
 
@@ -34,7 +34,7 @@ export class RawClient {
     const { method, path, headers = {}, body } = raw;
     return new Promise((resolve, reject) => {
       const sent = request(
-        { host: '127.0.0.1', port: this.#port, agent: this.#agent, method, path, headers, timeout: patienceMs },
+        { host: '127.0.0.1', port: this.#port, agent: this.#agent, method, path, headers, timeout: timeoutMs },
         (answer) => {
           const chunks: Buffer[] = [];
           const done = (): void =>
@@ -51,7 +51,7 @@ export class RawClient {
           answer.once('end', () => clearTimeout(timer));
         },
       );
-      sent.once('timeout', () => sent.destroy(new Error(`no answer in ${patienceMs} ms`)));
+      sent.once('timeout', () => sent.destroy(new Error(`no answer in ${timeoutMs} ms`)));
       sent.on('error', (error) => {
         // the server closed the connection after the previous answer
         if (sent.reusedSocket && (error as NodeJS.ErrnoException).code === 'ECONNRESET') resolve(this.send(raw));

@@ -14,7 +14,7 @@ export interface Failure {
   readonly request: FuzzRequest;
 }
 
-/** The most processor time of one request for client and server. On a slow processor, the limit grows with the time of the start. */
+/** The most CPU time of one request for client and server. On a slow CPU, the limit grows with the time of the start. */
 const cpuMsMax = 1_500;
 const shareOfStartMax = 0.5;
 const cpuMsSince = (before?: NodeJS.CpuUsage): number => {

@@ -118,7 +118,7 @@ for (const replicas of [1, 3] as const) {
       );
       return items.filter(({ status }) => status?.phase === 'Running').length === 6;
     });
-    await eventually('Services lead to all API servers', async () => {
+    await eventually('Services route to all API servers', async () => {
       const path = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
       const selector = 'labelSelector=kubernetes.io/service-name%3Dkubernetes';
       const { items } = await client.request<KubeList<KubeObject>>('GET', `${path}?${selector}`);

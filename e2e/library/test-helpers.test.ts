@@ -28,18 +28,18 @@ const deploymentOf = (name: string, more: object = {}): object => ({
   },
 });
 const inShop = { namespace: 'shop' };
-const patience = { timeoutMs: 120_000 };
+const longWait = { timeoutMs: 120_000 };
 
 void t.test('tests read, change and wait for objects', async (t) => {
   const cluster = await startCluster();
   t.teardown(() => cluster.stop());
   const web = deploymentOf('web');
   await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } }, web);
-  const ready = await cluster.waitFor(web, 'Available', patience);
+  const ready = await cluster.waitFor(web, 'Available', longWait);
   t.equal(ready.kind, 'Deployment');
 
   await cluster.patch('deployment/web', { spec: { replicas: 3 } }, inShop);
-  await cluster.waitFor('deploy/web', { status: { readyReplicas: 3 } }, { ...inShop, ...patience });
+  await cluster.waitFor('deploy/web', { status: { readyReplicas: 3 } }, { ...inShop, ...longWait });
   const pods = await cluster.list('pods', { ...inShop, labelSelector: 'app=web' });
   t.equal(pods.length, 3);
   t.match(await cluster.get(`pod/${pods[0]?.metadata.name}`, inShop), { kind: 'Pod', status: { phase: 'Running' } });
@@ -50,9 +50,9 @@ void t.test('tests read, change and wait for objects', async (t) => {
 
   await cluster.delete(web);
   await cluster.delete(web);
-  await cluster.waitUntilGone(web, patience);
+  await cluster.waitUntilGone(web, longWait);
   const noPods = async (): Promise<boolean> => (await cluster.list('pods', inShop)).length === 0;
-  t.equal(await cluster.waitUntil(noPods, patience), true);
+  t.equal(await cluster.waitUntil(noPods, longWait), true);
 
   await t.test('a timeout names the problem', async (t) => {
     const stuck = deploymentOf('stuck', { nodeSelector: { disk: 'ssd' } });

@@ -3,7 +3,7 @@
 # Leaves disk.img, kernel and initrd in FOLDER.
 set -euo pipefail
 system=$1 folder=$2 checkout=$3
-# jobs of the system that only take processor time
+# jobs of the system that only take CPU time
 idle_units=(apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service fstrim.timer
   systemd-tmpfiles-clean.timer getty@tty1.service)
 

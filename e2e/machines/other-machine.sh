@@ -67,6 +67,6 @@ for each; do
     *) echo "unknown difference: $each" >&2 && exit 2 ;;
   esac
 done
-# this shell stays, because the first process must collect those that have ended
+# this shell stays, because the init process must collect those that have ended
 setpriv --reuid $id --regid $id --clear-groups env -i HOME=$home USER=newcomer PATH=$home/bin:/usr/local/bin:/usr/bin:/bin \
   bash -c "$habits; bash ../flow.sh $home/.checkout" && exit

@@ -19,7 +19,7 @@ const program = fileURLToPath(new URL('../../bin/kuorum.mjs', import.meta.url));
 const nobody = 65_534;
 
 void t.test(
-  'an ordinary user runs containers with kuorum cri, which go on without it',
+  'an ordinary user runs containers with kuorum cri, which keep running without it',
   { skip, timeout: 300_000 },
   async (t) => {
     const home = await mkdtemp(join(tmpdir(), 'kuorum-user-'));

@@ -165,7 +165,7 @@ else {
       t.same(
         await answersOf('datagrams'),
         outside.map((host) => `${host} hello`),
-        'UDP reaches the world',
+        'UDP reaches outside networks',
       );
     }
 

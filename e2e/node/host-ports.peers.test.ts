@@ -115,7 +115,7 @@ else {
     await cluster.run('kill', 'front');
     t.notOk(await answers(nodePort));
     await cluster.run('start', 'front');
-    await eventually('the next front opens the ports again', () => answers(nodePort));
+    await eventually('the next balancer opens the ports again', () => answers(nodePort));
 
     await eventually('and those of load balancers', () => answers(port, second));
 

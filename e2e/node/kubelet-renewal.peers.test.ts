@@ -11,7 +11,7 @@ import { startOneNode } from '../testing/one-node.ts';
 t.setTimeout(600_000); // for a file that hangs; busy machines are slow
 
 const lifeSeconds = 120;
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 
 void t.test('a kubelet renews both of its certificates before they end', async (t) => {
   const cluster = await startOneNode(t);
@@ -33,7 +33,7 @@ void t.test('a kubelet renews both of its certificates before they end', async (
     await approveAll();
     return systemClock.nowMs() > endsMs + 2000;
   };
-  await eventually('the first certificates have ended', isOver, patienceMs);
+  await eventually('the first certificates have ended', isOver, timeoutMs);
   t.not((await ofClient()).serialNumber, first.client.serialNumber);
   t.ok(Date.parse((await certificateAt(port)).valid_to) > systemClock.nowMs(), 'its port shows one that is valid');
   const renewTime = (): Promise<string> =>
@@ -42,7 +42,7 @@ void t.test('a kubelet renews both of its certificates before they end', async (
       .get('n2', 'kube-node-lease')
       .then(({ spec }) => spec?.renewTime ?? '');
   const before = await renewTime();
-  await eventually('the API server goes on to hear from the node', async () => (await renewTime()) !== before);
+  await eventually('the API server continues to hear from the node', async () => (await renewTime()) !== before);
   const requests = (await cluster.admin.resource(certificateSigningRequests).list()).items.length;
   t.ok(requests < 12, `it asks once for each certificate: ${requests} requests`);
 });

@@ -130,7 +130,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
     (JSON.parse(await kuorum('status', '-o', 'json', ...at)) as ClusterStatus).boundary;
   const before = (await boundary())?.pid ?? 0;
   process.kill(before, 'SIGKILL');
-  await eventually('the boundary comes back when it dies', async () => {
+  await eventually('the router comes back when it dies', async () => {
     const now = await boundary();
     return now?.state === 'running' && now.pid !== before;
   });
@@ -138,7 +138,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   t.match(await boundary(), { state: 'stopped', stopReason: /kuorum kill/ }, 'unless it was killed by a command');
   await kuorum('start', 'boundary', ...at);
   t.match(await boundary(), { state: 'running' });
-  t.equal(one()?.pid, pid, 'containers go on meanwhile');
+  t.equal(one()?.pid, pid, 'containers keep running meanwhile');
 
   await kuorum('kill', 'node-1', ...at);
   t.same(sleeper(), [], 'a power cut ends containers');

@@ -132,7 +132,7 @@ else {
     });
 
     const ingressPort = await portOf('ingress');
-    await eventually('the Ingress leads to its Service', async () =>
+    await eventually('the Ingress routes to its Service', async () =>
       (await greeting(ingressPort, 'shop.example')).startsWith('Hello from pod web-'),
     );
     t.equal(await kubectl('get ingress web -o jsonpath={.status.loadBalancer.ingress[0].ip}'), '127.0.0.1');

@@ -6,7 +6,7 @@ import type { Fields } from '../../store/etcd/testing/etcd-calls.ts';
 import { within } from '../testing/within.ts';
 
 /** Long enough for a busy machine, because no case depends on this time. */
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 const answerBytesMax = 64 * 1024 * 1024;
 
 /** The end of a call, with grpc's code and text. */
@@ -64,7 +64,7 @@ export class WireClient {
   /** Makes a call, such as `call('KV/Put', {...})`. */
   async call(method: string, request: object, metadata: Fields = {}): Promise<Answer> {
     try {
-      return { message: await this.#calls.start<object>(method, request, patienceMs, metadata).answer };
+      return { message: await this.#calls.start<object>(method, request, timeoutMs, metadata).answer };
     } catch (error) {
       const { code, details } = error as grpc.ServiceError;
       return { end: { code, details } };

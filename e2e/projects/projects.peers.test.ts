@@ -158,7 +158,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     await eventually('the Ingress has its address, which ingress-nginx writes once a minute', isTold, 120_000);
     const { port } = new URL(await urlOf('hello'));
     const named = `http://secure.example.localhost:${port}/app/x`;
-    await eventually('the front knows the address', () => answers(named));
+    await eventually('the balancer knows the address', () => answers(named));
     t.match((await fetchText(named)).text, /^Hello from pod hello-/);
   });
 });

@@ -92,7 +92,7 @@ void t.test('a running cluster renews its certificates without a restart', async
   t.equal(log.status, 200, log.text);
   t.equal((await cluster.status()).replicas[0]?.pid, before, 'nothing was started anew');
 
-  await t.test('the front renews them by itself', async (t) => {
+  await t.test('the balancer renews them by itself', async (t) => {
     await shorten(layout);
     const renewal = certificateRenewal(layout, silentLog, 100);
     t.teardown(() => renewal.stop());

@@ -14,12 +14,12 @@ export interface Comparison {
 const lookMs = 500;
 /** the same state for so long counts as settled; Jobs and controllers with a delay of a second are done by then */
 const quietMs = 3_000;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /** Waits until both clusters are settled and equal, but for `known` differences. Returns those that stay. */
 async function settle(clusters: readonly [MixedCluster, MixedCluster], known: readonly string[]): Promise<string[]> {
   const read = (): Promise<State[]> => Promise.all(clusters.map(({ admin }) => settledState(admin, namespace)));
-  const endMs = systemClock.monotonicMs() + patienceMs;
+  const endMs = systemClock.monotonicMs() + timeoutMs;
   let before = '';
   let sinceMs = systemClock.monotonicMs();
   for (;;) {
@@ -30,7 +30,7 @@ async function settle(clusters: readonly [MixedCluster, MixedCluster], known: re
     if (now !== before) [before, sinceMs] = [now, nowMs];
     const isAsKnown = found.every((line) => known.includes(line));
     if (nowMs - sinceMs >= quietMs && (isAsKnown || nowMs >= endMs)) return found;
-    if (nowMs >= endMs + patienceMs) return ['they do not settle', ...found];
+    if (nowMs >= endMs + timeoutMs) return ['they do not settle', ...found];
     await sleep(lookMs);
   }
 }

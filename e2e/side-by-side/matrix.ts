@@ -23,11 +23,11 @@ const { values } = parseArgs({
 });
 const nodeCount = 2;
 const quietMs = 3_000;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /** Returns the state once it is as wanted, or, after some time, as it is then. */
 async function stateOf(read: () => Promise<State>, isWanted: (state: State) => boolean): Promise<State> {
-  const endMs = systemClock.monotonicMs() + patienceMs;
+  const endMs = systemClock.monotonicMs() + timeoutMs;
   let [before, sinceMs] = ['', 0];
   for (;;) {
     const state = await read();

@@ -33,7 +33,7 @@ export interface MixedCluster {
   stop(): Promise<void>;
 }
 
-const patienceMs = 240_000;
+const timeoutMs = 240_000;
 const realEtcd = (): string | undefined =>
   ['etcd-3.7', 'etcd-3.6', 'etcd'].map(findPeer).find((path) => path !== undefined);
 
@@ -113,7 +113,7 @@ export async function startMixedCluster(parts: Parts, nodeCount: number): Promis
         accounts.items.length > 0 && items.length === nodeCount && items.every(({ spec }) => !spec?.taints?.length)
       );
     };
-    await eventually('the controllers work, and the nodes are ready', isUsable, patienceMs);
+    await eventually('the controllers work, and the nodes are ready', isUsable, timeoutMs);
     return { admin, kubeconfig, folder, stop };
   } catch (error) {
     await stop();

@@ -8,7 +8,7 @@ import { kubectlBinaries } from '../testing/local-cluster.ts';
 import { ShellSession } from '../testing/shell-session.ts';
 import type { Maker } from '../testing/maker.ts';
 
-const patienceMs = 180_000;
+const timeoutMs = 180_000;
 
 const web = {
   apiVersion: 'apps/v1',
@@ -63,7 +63,7 @@ async function playSession(session: ShellSession): Promise<void> {
         const [names, found] = [await podNames(), await answering()];
         return names.length === 2 && names.join() === found.join();
       },
-      patienceMs,
+      timeoutMs,
     );
   await session.ok('kubectl create -f -', JSON.stringify(web));
   await session.ok('kubectl expose deployment web --port=80 --target-port=8080');
@@ -79,7 +79,7 @@ async function playSession(session: ShellSession): Promise<void> {
   await session.ok('kubectl rollout status deployment/web --timeout=170s');
   await allAnswer();
   await session.ok('kubectl delete service,deployment web --cascade=foreground --timeout=170s');
-  await eventually('all pods are gone', async () => (await podNames()).length === 0, patienceMs);
+  await eventually('all pods are gone', async () => (await podNames()).length === 0, timeoutMs);
 }
 
 const [kubelet, proxy] = process.argv.slice(2) as [Maker, Maker];

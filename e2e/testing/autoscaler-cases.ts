@@ -101,7 +101,7 @@ export class AutoscalerCases {
     return { ...before, pods };
   }
 
-  /** Prepares what the metrics APIs answer for the case. The values of custom metrics are those of the processor. */
+  /** Prepares what the metrics APIs answer for the case. The values of custom metrics are those of the CPU. */
   prepare(answers: PreparedAnswers, { name, pods }: AutoscalerCase): void {
     const timestamp = rfc3339(Date.parse('2100-01-01T00:00:00Z')); // newer than every change of readiness
     const measured = pods.flatMap(({ use }, i) =>

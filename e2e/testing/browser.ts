@@ -10,7 +10,7 @@ import type { Dashboard, DashboardSettings } from '../../dashboard/proxy/dashboa
 import { buildOnce } from './local-cluster.ts';
 import { findPeer } from './peers.ts';
 
-/** A name that leads to this machine, as an attacker's nameserver could make it. */
+/** A name that resolves to this machine, as an attacker's nameserver could make it. */
 export const reboundName = 'rebound.example';
 const pageFolder = join(fileURLToPath(new URL('../..', import.meta.url)), 'dist', 'dashboard');
 

@@ -41,7 +41,7 @@ export function patternOf(lines: readonly string[]): RegExp {
 /** Commands that change nothing. */
 const looks =
   /^(export [^;]*; *)?(kubectl (.* )?(get|wait|auth can-i)|(npx )?kuorum (status|why|member list)|curl|grep|etcdctl .*get) /;
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 /**
  * Runs the commands in order, and compares their output with the page. It repeats commands that change nothing for a
@@ -60,7 +60,7 @@ export async function playSession(
     };
     let found = await attempt();
     const isRight = (): boolean => found.code === 0 && pattern.test(found.printed);
-    const deadline = performance.now() + (looks.test(`${command} `) ? patienceMs : 0);
+    const deadline = performance.now() + (looks.test(`${command} `) ? timeoutMs : 0);
     for (; !isRight() && performance.now() < deadline; await pause(200)) found = await attempt();
     t.equal(found.code, 0, `${command} exits with 0 ${found.stderr}`);
     t.match(found.printed, pattern, command);

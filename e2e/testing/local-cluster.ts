@@ -23,10 +23,10 @@ export interface Outcome {
 }
 
 /** Longer limits for etcdctl. Its own, 2 s to connect and 5 s to answer, are too short for a busy machine. */
-export const etcdctlPatience = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
+export const etcdctlTimeouts = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
 /** Returns the limits unless the flags set them, because etcdctl refuses both at once. */
-const patienceBeside = (args: readonly string[]): Record<string, string> =>
-  args.some((arg) => /--(dial|command)-timeout/.test(arg)) ? {} : etcdctlPatience;
+const timeoutsBeside = (args: readonly string[]): Record<string, string> =>
+  args.some((arg) => /--(dial|command)-timeout/.test(arg)) ? {} : etcdctlTimeouts;
 
 /** Runs a command. Never throws because of its exit code. */
 export async function execute(
@@ -35,7 +35,7 @@ export async function execute(
   options: { env?: Record<string, string>; input?: string; timeoutMs?: number; cwd?: string } = {},
 ): Promise<Outcome> {
   const promise = run(file, args, {
-    env: { ...process.env, ...patienceBeside(args), ...options.env },
+    env: { ...process.env, ...timeoutsBeside(args), ...options.env },
     timeout: options.timeoutMs ?? 240_000,
     maxBuffer: 64 * 1024 * 1024,
     cwd: options.cwd ?? root,

@@ -13,7 +13,7 @@ import { ShellSession, untilPrints } from './shell-session.ts';
 import type { Step } from './shell-session.ts';
 
 export const realControllersMissing = lacking('kubectl', 'kube-controller-manager', 'kube-scheduler');
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const commentLengthMax = 500;
 /** The release of the served API, which newer components must emulate. */
 const release = '1.37';
@@ -147,15 +147,15 @@ export async function playRealControllers(t: Test, types: ContentTypes): Promise
     session,
     'kubectl get serviceaccount,configmap -o name',
     /kube-root-ca.crt[^]*default|default[^]*kube-root-ca.crt/,
-    3 * patienceMs,
+    3 * timeoutMs,
   );
-  await untilPrints(session, 'kubectl get leases -n kube-system -o name', /kube-scheduler/, 3 * patienceMs);
+  await untilPrints(session, 'kubectl get leases -n kube-system -o name', /kube-scheduler/, 3 * timeoutMs);
   await session.play(t, deploymentSteps);
   await session.play(t, workloadSteps);
-  for (const [line, prints] of outcomes) await untilPrints(session, line, prints, patienceMs);
+  for (const [line, prints] of outcomes) await untilPrints(session, line, prints, timeoutMs);
   await session.ok('kubectl delete namespace shop --wait=false');
   // the namespace controller waits for half of its pods' grace periods, and longer after each try
-  await untilPrints(session, 'kubectl get namespace shop --ignore-not-found -o name | wc -l', /^0$/m, 3 * patienceMs);
+  await untilPrints(session, 'kubectl get namespace shop --ignore-not-found -o name | wc -l', /^0$/m, 3 * timeoutMs);
   for (const component of components) {
     t.ok(component.isAlive(), 'the component runs');
     const complaints = [...new Set(component.complaints())];

@@ -4,7 +4,7 @@ import { connectUnix } from '../../base/unix-socket.ts';
 import { failureOf, framed, idOf, messageReader, withId } from './dns-message.ts';
 
 /** Clients repeat their query after 5 s. */
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 /** Query ids have 16 bits. */
 const queriesMax = 10_000;
 
@@ -30,7 +30,7 @@ export class ResolverConnection {
     const atMs = systemClock.monotonicMs();
     // the oldest queries come first
     for (const [id, { atMs: askedMs }] of this.#pending) {
-      if (atMs - askedMs < patienceMs) break;
+      if (atMs - askedMs < timeoutMs) break;
       this.#fail(id);
     }
     if (this.#pending.size >= queriesMax) return Promise.resolve(failureOf(query));

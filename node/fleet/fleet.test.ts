@@ -49,7 +49,7 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
   fleet.look();
   create('late', 'node-3');
   create('other', 'node-4');
-  await eventually('another node goes on', () => get('other')?.status?.phase === 'Running');
+  await eventually('another node continues', () => get('other')?.status?.phase === 'Running');
   t.equal(get('late')?.status?.phase, undefined, 'nobody runs it');
   halted.clear();
   fleet.look();

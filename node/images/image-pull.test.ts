@@ -109,7 +109,7 @@ void t.test('a download continues after a broken connection', async (t) => {
     offsets,
     offsets.toSorted((a, b) => a - b),
   );
-  t.ok((offsets.at(-1) ?? 0) > 0, `went on at ${offsets.join()}`);
+  t.ok((offsets.at(-1) ?? 0) > 0, `continued at ${offsets.join()}`);
   t.equal((await loadedIn(store)).length, 1);
 });
 

@@ -172,12 +172,12 @@ class NodeKubelet implements Kubelet {
   }
 
   #set(pod: Pod): void {
-    if (isMirror(pod)) this.#services.staticPods.lookAgain();
+    if (isMirror(pod)) this.#services.staticPods.recheck();
     else this.#workers.set(pod);
   }
 
   #gone(pod: Pod): void {
-    if (isMirror(pod)) this.#services.staticPods.lookAgain();
+    if (isMirror(pod)) this.#services.staticPods.recheck();
     else this.#workers.gone(pod.metadata?.uid ?? '');
   }
 
@@ -214,7 +214,7 @@ class NodeKubelet implements Kubelet {
     const { node } = this.#agent;
     if (node === undefined) return; // the kubelet was stopped before
     this.#setRegistered();
-    this.#services.staticPods.lookAgain();
+    this.#services.staticPods.recheck();
     this.#recorder.event(nodes, node, 'Normal', 'Starting', 'Starting kubelet.');
   }
 
@@ -380,7 +380,7 @@ class NodeKubelet implements Kubelet {
       runtimeNameFor: runtime.nameFor,
       lookAtNode: async (pod) => {
         const { node } = this.#agent;
-        if (node !== undefined && nodeFailure(pod, node)) await this.#agent.lookAgain();
+        if (node !== undefined && nodeFailure(pod, node)) await this.#agent.recheck();
       },
       admit: (pod, others) =>
         this.#services.housekeeping?.refusal ??

@@ -21,7 +21,7 @@ export interface MissingImagesOptions {
 }
 
 /** A time limit, because a firewall may drop packets silently. */
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 const retryMs = 10_000;
 const answerPollMs = 100;
 /** How long a failure counts for other pods with the same image. */
@@ -132,7 +132,7 @@ export class MissingImages {
       event: () => {},
       isOffline: true,
     };
-    let message: string | undefined = `no answer within ${patienceMs / 1000} s`;
+    let message: string | undefined = `no answer within ${timeoutMs / 1000} s`;
     const pulling = ensureImage(context).then(
       () => (message = undefined),
       // the pod's status reports other errors
@@ -145,7 +145,7 @@ export class MissingImages {
     let answered = (): void => {};
     const answer = new Promise<void>((done) => (answered = done));
     const cancel = clock.every(answerPollMs, () => this.isOffline || answered());
-    await atMost(patienceMs, Promise.race([pulling, answer]), clock, this.#closing.signal).finally(cancel);
+    await atMost(timeoutMs, Promise.race([pulling, answer]), clock, this.#closing.signal).finally(cancel);
     if (message === undefined) this.#failures.delete(image);
     else this.#failures.set(image, { atMs: clock.monotonicMs(), message });
     return message;

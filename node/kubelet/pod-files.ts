@@ -15,7 +15,7 @@ import { readLog } from './server/log-reader.ts';
 const terminationMessageBytesMax = 4096;
 const podMessageBytesMax = 12 * 1024;
 const lastLines = 80;
-const lastWordsBytesMax = 2048;
+const exitMessageBytesMax = 2048;
 
 /** Manages the files that the kubelet keeps for pods in its data folder. */
 export class PodFiles {
@@ -94,7 +94,7 @@ export class PodFiles {
       const written = await this.terminationMessage(pod.metadata?.uid ?? '', name, attempt);
       const policy = all.find((each) => each.name === name)?.terminationMessagePolicy;
       const usesLog = written === '' && exitCode !== 0 && policy === 'FallbackToLogsOnError';
-      const text = usesLog ? await this.lastWords(pod, name, attempt) : written;
+      const text = usesLog ? await this.exitMessage(pod, name, attempt) : written;
       messages.set(id, Buffer.from(text).toString('utf8', 0, Math.floor(podMessageBytesMax / all.length)));
     }
     return messages;
@@ -117,7 +117,7 @@ export class PodFiles {
   }
 
   /** Returns the end of a container's log, which replaces a missing termination message. */
-  async lastWords(pod: Pod, container: string, attempt: number): Promise<string> {
+  async exitMessage(pod: Pod, container: string, attempt: number): Promise<string> {
     const path = join(this.logDir(pod), logPathOf(container, attempt));
     const source = { path, clock: systemClock, signal: new AbortController().signal, isRunning: async () => false };
     const lines: Buffer[] = [];
@@ -127,7 +127,7 @@ export class PodFiles {
     } catch {
       return ''; // the log is empty or gone
     }
-    return Buffer.concat(lines).subarray(-lastWordsBytesMax).toString();
+    return Buffer.concat(lines).subarray(-exitMessageBytesMax).toString();
   }
 
   /** Removes the emptyDir volumes of a pod that has ended, so that they do not fill the disk until it is deleted. */

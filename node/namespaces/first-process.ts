@@ -9,7 +9,7 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import type { Launched } from './launchers.ts';
 import { childOf } from './process-numbers.ts';
 
-/** The start of the script of the outermost first process. All processes in the namespaces inherit its mask and variables. */
+/** The start of the script of the outermost init process. All processes in the namespaces inherit its mask and variables. */
 export const begin = (): string => `
 set -e
 umask 022
@@ -20,7 +20,7 @@ mount -t proc proc /proc
 ip link set lo up`;
 
 /**
- * The script of the first process in a set of namespaces. It runs the programs whose names it reads from `commands`. The kernel
+ * The script of the init process in a set of namespaces. It runs the programs whose names it reads from `commands`. The kernel
  * ends their remaining processes. After SIGTERM, it ends together with all processes of the namespaces.
  */
 export const serve = `
@@ -43,7 +43,7 @@ interface Known {
 
 const pollMs = 5;
 
-/** The first process of a set of namespaces, identified by its folder. */
+/** The init process of a set of namespaces, identified by its folder. */
 export class FirstProcess {
   readonly folder: string;
 
@@ -61,7 +61,7 @@ export class FirstProcess {
     }
   }
 
-  /** Prepares the folder with the shell program of the first process. A function that returns the program may add files to the folder. */
+  /** Prepares the folder with the shell program of the init process. A function that returns the program may add files to the folder. */
   prepare(program: string | (() => string)): void {
     rmSync(this.folder, { recursive: true, force: true });
     makeFolderSync(this.folder, 0o700);
@@ -72,11 +72,11 @@ export class FirstProcess {
   /** Resolves when the process accepts commands. */
   async begun({ watcher, pid: find }: Launched): Promise<void> {
     while (!existsSync(join(this.folder, 'ready'))) {
-      if (processStateOf(watcher) === 'gone') throw new Error('its first process ended at once');
+      if (processStateOf(watcher) === 'gone') throw new Error('its init process ended at once');
       await sleep(pollMs);
     }
     const pid = find();
-    if (pid === undefined) throw new Error('its first process ended at once');
+    if (pid === undefined) throw new Error('its init process ended at once');
     writeFileSync(this.#knownFile, JSON.stringify({ pid, started: processStartOf(pid) }));
   }
 
@@ -90,7 +90,7 @@ export class FirstProcess {
   /** Starts a shell program as a child, and resolves with its process number in our namespace. Undefined if it has already ended. */
   async run(name: string, program: string): Promise<number | undefined> {
     const { pid } = this;
-    if (pid === undefined) throw new Error('the first process has ended');
+    if (pid === undefined) throw new Error('the init process has ended');
     const path = join(this.folder, name);
     rmSync(`${path}.pid`, { force: true });
     // the program may contain secrets, so it deletes its own file first
@@ -101,7 +101,7 @@ export class FirstProcess {
     for (;;) {
       const answer = existsSync(`${path}.pid`) ? readFileSync(`${path}.pid`, 'utf8') : '';
       if (answer.endsWith('\n')) return childOf(pid, Number(answer));
-      if (this.pid === undefined) throw new Error('the first process has ended');
+      if (this.pid === undefined) throw new Error('the init process has ended');
       await sleep(pollMs);
     }
   }

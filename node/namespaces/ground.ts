@@ -15,7 +15,7 @@ import { outerScript } from './outer-script.ts';
 import { childOf } from './process-numbers.ts';
 
 export interface GroundOptions {
-  /** for the files of the first processes */
+  /** for the files of the init processes */
   readonly folder: string;
   /** the nodes end when this file is deleted */
   readonly stateFile: string;
@@ -47,12 +47,12 @@ export interface GroundNode {
 
 const outerName = 'outer';
 const logLinesMax = 3;
-/** The namespaces that are starting, by the folder of their first process. Nodes that start at the same time share them. */
+/** The namespaces that are starting, by the folder of their init process. Nodes that start at the same time share them. */
 const beginning = new Map<string, Promise<FirstProcess>>();
 
 /**
  * The namespaces of a cluster's real nodes: one set around all nodes, and in it one for each node. No other process has to
- * manage them, and they end with their first process.
+ * manage them, and they end with their init process.
  */
 export class Ground {
   readonly #options: GroundOptions;

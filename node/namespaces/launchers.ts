@@ -22,7 +22,7 @@ import type { MachineEntry } from './container-of-machine.ts';
 import { childOf } from './process-numbers.ts';
 import { mapIds, ownIds } from './subordinate-ids.ts';
 
-/** Starts `sh ./first.sh` in its folder as the first process of new namespaces. */
+/** Starts `sh ./first.sh` in its folder as the init process of new namespaces. */
 export interface Launcher {
   readonly name: string;
   /** true if each of the machine's folders is a separate mount there */
@@ -31,9 +31,9 @@ export interface Launcher {
 }
 
 export interface Launched {
-  /** a process that ends if the first process cannot start, or after it */
+  /** a process that ends if the init process cannot start, or after it */
   readonly watcher: number;
-  /** returns the first process when it exists */
+  /** returns the init process when it exists */
   readonly pid: () => number | undefined;
 }
 

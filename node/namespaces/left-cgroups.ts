@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, readlinkSync, rmdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** Returns the cgroups' name for the cluster whose first processes have their folders in `folder`. */
+/** Returns the cgroups' name for the cluster whose init processes have their folders in `folder`. */
 export const clusterCgroup = (folder: string): string =>
   `kuorum-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`;
 
@@ -66,7 +66,7 @@ function removeEmpty(path: string): void {
 export function removeLeftCgroups(root = machineCgroups): string[] {
   try {
     if (readlinkSync('/proc/self/ns/pid') !== machineProcesses) return [];
-    // a new cluster has a first process before it has cgroups, so read the processes last
+    // a new cluster has an init process before it has cgroups, so read the processes last
     const paths = ownCgroups(root);
     const inUse = paths.length === 0 ? new Set<string>() : cgroupsInUse();
     const left = paths.filter((path) => !inUse.has(path.slice(path.lastIndexOf('/') + 1)));

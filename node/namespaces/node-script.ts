@@ -9,7 +9,7 @@ export interface NodeNamespaces {
   readonly name: string;
   /** the name of the cluster's cgroups */
   readonly cgroup: string;
-  /** the folder of the first process */
+  /** the folder of the init process */
   readonly folder: string;
   /** the folder for the node's own folders */
   readonly files: string;
@@ -117,7 +117,7 @@ export function nodeScript(node: NodeNamespaces): string {
   ].join('\n');
 }
 
-/** Returns the script of a node's first process. */
+/** Returns the script of a node's init process. */
 export function nodeFirstScript({ name, cgroup, folder, files, kept, nameserver }: NodeNamespaces): string {
   const resolver = resolverText(nameserver, files);
   const covers = Object.entries(ownFolders).flatMap(([path, own]) => {

@@ -7,7 +7,7 @@ import type { MachineMount } from './machine-mounts.ts';
 import { tellUnreachable } from './node-script.ts';
 
 export interface OuterNamespaces {
-  /** the folder of the first process */
+  /** the folder of the init process */
   readonly folder: string;
   /** the cluster and its nodes end when this file is deleted. The path is relative to `folder`, because a new cluster may use the same folder */
   readonly stateFile: string;
@@ -27,7 +27,7 @@ export interface OuterNamespaces {
 const checkSeconds = 5;
 
 /**
- * Returns the script of the first process in the outer namespaces. This machine's files are read-only there, except for the folders in `writable`.
+ * Returns the script of the init process in the outer namespaces. This machine's files are read-only there, except for the folders in `writable`.
  */
 export function outerScript(options: OuterNamespaces): string {
   const { folder, stateFile, cgroup, writable, addMissing, toProtect, apiAddresses, secondsMax } = options;

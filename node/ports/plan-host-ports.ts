@@ -1,5 +1,5 @@
 /**
- * Decides which ports of this machine lead to NodePorts, and which Services get a warning.
+ * Decides which ports of this machine route to NodePorts, and which Services get a warning.
  *
  *     NodePort 30080                      →  listen on 127.0.0.1:30080
  *     node-1 with ExternalIP 127.25.43.1  →  and on 127.25.43.1:30080
@@ -63,7 +63,7 @@ export interface HostPortsPlan {
   readonly warnings: readonly PortWarning[];
 }
 
-/** Why a port does not lead to its Service or pod. */
+/** Why a port does not route to its Service or pod. */
 interface Problem {
   readonly reason: string;
   readonly text: string;
@@ -111,7 +111,7 @@ export function portWarning(
   return [{ object, reason: problem.reason, message: `${what} does not answer at ${place}: ${problem.text}` }];
 }
 
-/** Returns the same ports at the nodes' addresses. Each leads to its own node. */
+/** Returns the same ports at the nodes' addresses. Each routes to its own node. */
 export const portsOfNodes = (listen: readonly HostPort[], entrances: readonly NodeEntrance[]): HostPort[] =>
   entrances.flatMap(({ address, node }) =>
     listen.flatMap((port) => {

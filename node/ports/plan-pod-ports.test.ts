@@ -16,7 +16,7 @@ const pod = (name: string, hostIP: string, port: Partial<ContainerPort>, ready =
 const web = { hostPort: 8080 };
 
 const cases: Readonly<Record<string, readonly [Pod[], string[]]>> = {
-  'each node’s address leads to its pod, and localhost to the first': [
+  'each node’s address routes to its pod, and localhost to the first': [
     [pod('b', '10.95.0.3', web), pod('a', '10.95.0.2', web)],
     ['localhost:8080 10.95.0.2', '127.25.43.1:8080 10.95.0.2', '127.25.43.2:8080 10.95.0.3'],
   ],

@@ -1,5 +1,5 @@
 /**
- * Decides which ports of this machine lead to the host ports of pods.
+ * Decides which ports of this machine route to the host ports of pods.
  *
  *     hostPort 8080 on node-1 and node-2  →  listen on 127.25.43.1:8080 and 127.25.43.2:8080
  *                                         →  and on 127.0.0.1:8080 for the oldest pod that is ready

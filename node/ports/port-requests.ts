@@ -21,7 +21,7 @@ export interface PortAnswer {
 /** Requests ports of this machine through a unix socket, one request at a time. */
 export class PortRequests {
   readonly #path: string;
-  /** called when the front has ended, which closes all ports */
+  /** called when the balancer has ended, which closes all ports */
   readonly #onLost: () => void;
   #socket: Socket | undefined;
   #last: Promise<unknown> = Promise.resolve();
@@ -67,7 +67,7 @@ export class PortRequests {
       socket.destroy();
     }
     this.#socket = undefined;
-    this.#settle?.(new Error('the front is not running'));
+    this.#settle?.(new Error('the balancer is not running'));
     this.#onLost();
   }
 }

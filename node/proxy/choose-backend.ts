@@ -9,7 +9,7 @@ import {
   removeNftRules,
   type KernelServicesOptions,
   type ServiceBackend,
-  type ServiceWorld,
+  type ServiceState,
 } from './kernel-services.ts';
 import { policiesFrame } from './policy-iptables.ts';
 import { hasIptables, hasNft, runNft, type RunNft } from './nft.ts';
@@ -35,16 +35,16 @@ class CheckedBackend implements ServiceBackend {
     [this.#attempt, this.#backend, this.#log] = [attempt, attempt.backend, log];
   }
 
-  async write(changed: readonly string[], world: ServiceWorld): Promise<void> {
+  async write(changed: readonly string[], state: ServiceState): Promise<void> {
     const { fallback, cleanUp } = this.#attempt;
     try {
-      await this.#backend.write(changed, world);
+      await this.#backend.write(changed, state);
     } catch (error) {
       if (this.#works || fallback === undefined) throw error;
       const why = 'iptables does not work here, so this process forwards connections to Services itself';
       this.#log.warn({ error: messageOf(error) }, why);
       this.#backend = fallback();
-      await this.#backend.write(changed, world);
+      await this.#backend.write(changed, state);
     }
     if (!this.#works)
       await cleanUp().catch((error: unknown) => this.#log.warn({ error: messageOf(error) }, 'old rules remain'));

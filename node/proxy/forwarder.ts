@@ -7,7 +7,7 @@ import { searchPath } from '../../base/programs.ts';
 import { systemRandom } from '../../base/random.ts';
 import { hashOf } from './flow-slots.ts';
 import { forwardedPorts, type ForwardedPort, type Target } from './forwarded-ports.ts';
-import type { ServiceBackend, ServiceWorld } from './kernel-services.ts';
+import type { ServiceBackend, ServiceState } from './kernel-services.ts';
 import type { Family } from './endpoint-places.ts';
 
 /** The number that marks our routes. */
@@ -141,9 +141,9 @@ export class Forwarder implements ServiceBackend {
     this.#log = log;
   }
 
-  async write(_changed: readonly string[], world: ServiceWorld): Promise<void> {
+  async write(_changed: readonly string[], state: ServiceState): Promise<void> {
     const ofFamily = (family: Family): ForwardedPort[] =>
-      world.services.flatMap((service) => forwardedPorts(service, world.slicesOf(service), family, world.view));
+      state.services.flatMap((service) => forwardedPorts(service, state.slicesOf(service), family, state.view));
     await this.#set(this.#families.flatMap(ofFamily));
   }
 

@@ -13,7 +13,7 @@ const rulesOf = (...names: readonly string[]): IptablesRules =>
     { family: 'IPv4', view },
   );
 
-/** Applies a script as iptables-restore does. Throws if a rule leads to a chain that does not exist. */
+/** Applies a script as iptables-restore does. Throws if a rule points to a chain that does not exist. */
 function apply(script: string, chains: Map<string, string[]>): void {
   let table = '';
   for (const line of script.split('\n')) {
@@ -29,7 +29,7 @@ function apply(script: string, chains: Map<string, string[]>): void {
   }
 }
 
-void t.test('restoreScript writes the difference, in which no rule leads to a missing chain', (t) => {
+void t.test('restoreScript writes the difference, in which no rule points to a missing chain', (t) => {
   for (const bytesMax of [200, 100_000]) {
     const chains = new Map<string, string[]>();
     const [first, second] = [rulesOf('a', 'b', 'c'), rulesOf('a', 'd')];

@@ -2,7 +2,7 @@ import type { Log } from '../../base/log.ts';
 import type { Family } from './endpoint-places.ts';
 import { iptablesRules, servicesFrame } from './iptables-rules.ts';
 import { IptablesTables } from './iptables-tables.ts';
-import type { ServiceBackend, ServiceWorld } from './kernel-services.ts';
+import type { ServiceBackend, ServiceState } from './kernel-services.ts';
 
 export interface IptablesServicesOptions {
   readonly families: readonly Family[];
@@ -22,11 +22,11 @@ export class IptablesServices implements ServiceBackend {
     this.#tables = new Map(families.map((family) => [family, new IptablesTables(servicesFrame, family, log)]));
   }
 
-  async write(_changed: readonly string[], world: ServiceWorld): Promise<void> {
+  async write(_changed: readonly string[], state: ServiceState): Promise<void> {
     const { nodePortAddresses = [], masqueradesAll } = this.#options;
     for (const [family, tables] of this.#tables) {
-      const options = { family, view: world.view, nodePortAddresses, masqueradesAll };
-      await tables.apply(iptablesRules(world.services, (service) => world.slicesOf(service), options));
+      const options = { family, view: state.view, nodePortAddresses, masqueradesAll };
+      await tables.apply(iptablesRules(state.services, (service) => state.slicesOf(service), options));
     }
   }
 

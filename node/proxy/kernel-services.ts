@@ -12,7 +12,7 @@ import { RuleTable } from './rule-table.ts';
 import { serviceRules, type ProxyView } from './service-rules.ts';
 
 /** The current objects of the API. */
-export interface ServiceWorld {
+export interface ServiceState {
   readonly services: readonly Service[];
   /** finds a Service by `namespace/name` */
   service(key: string): Service | undefined;
@@ -23,7 +23,7 @@ export interface ServiceWorld {
 /** Makes Services answer. */
 export interface ServiceBackend {
   /** `changed` are the keys of Services that may have changed since the last call */
-  write(changed: readonly string[], world: ServiceWorld): Promise<void>;
+  write(changed: readonly string[], state: ServiceState): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -61,16 +61,16 @@ export class KernelServices implements ServiceBackend {
     );
   }
 
-  async write(changed: readonly string[], world: ServiceWorld): Promise<void> {
+  async write(changed: readonly string[], state: ServiceState): Promise<void> {
     const hasHashes = (this.#hasHashes ??= await this.#probeHashes());
-    const view = { ...world.view, hasHashes };
+    const view = { ...state.view, hasHashes };
     for (const [family, table] of this.#tables) {
-      const partOf = (service: Service): RulePart => serviceRules(service, world.slicesOf(service), family, view);
+      const partOf = (service: Service): RulePart => serviceRules(service, state.slicesOf(service), family, view);
       const parts = changed.map((key) => {
-        const service = world.service(key);
+        const service = state.service(key);
         return [key, service && partOf(service)] as const;
       });
-      await table.apply(new Map(parts), () => new Map(world.services.map((each) => [keyOf(each), partOf(each)])));
+      await table.apply(new Map(parts), () => new Map(state.services.map((each) => [keyOf(each), partOf(each)])));
     }
   }
 

@@ -74,7 +74,7 @@ void t.test('after random changes, the rules equal new ones, and each step is co
 });
 
 /** Policies that select some pods, and pods that come, go and change their labels. */
-function anyWorld(random: Random): Map<string, RulePart> {
+function anyRules(random: Random): Map<string, RulePart> {
   const one = <T>(...all: readonly T[]): T => all[random.below(all.length)] as T;
   const pods = ['1', '2', '3', '4'].flatMap((name): Pod[] => {
     if (random.below(4) === 0) return [];
@@ -108,7 +108,7 @@ void t.test('the same for NetworkPolicies', (t) => {
     let parts = new Map<string, RulePart>();
     for (let change = 0; change < 30; change++) {
       const before = parts;
-      parts = anyWorld(random);
+      parts = anyRules(random);
       for (const step of book.change(withGone(before, parts))) kernel.apply(step);
     }
     const fresh = new NftModel();

@@ -20,7 +20,7 @@ export const withGone = (
 
 /**
  * Knows the rules of all Services, and computes the steps from one state to the next. Between two steps,
- * packets never reach an incomplete rule: a new chain is written before any rule leads to it, and an old one is removed after the last rule to it.
+ * packets never reach an incomplete rule: a new chain is written before any rule points to it, and an old one is removed after the last rule to it.
  */
 export class RuleBook {
   /** `ip kuorum-proxy-a` */

@@ -10,7 +10,7 @@ import { localAddresses, type Family } from './endpoint-places.ts';
 import { HealthServers, healthPortOf, type ServiceHealth } from './health-servers.ts';
 import { isSimulatedOn, nodeFacts, zoneOf } from './known-nodes.ts';
 import { chooseBackend, type ProxyMode } from './choose-backend.ts';
-import type { ServiceBackend, ServiceWorld } from './kernel-services.ts';
+import type { ServiceBackend, ServiceState } from './kernel-services.ts';
 import type { RunNft } from './nft.ts';
 import type { ProxyMetrics } from './proxy-metrics.ts';
 import { SyncLoop } from './sync-loop.ts';
@@ -24,7 +24,7 @@ export interface ServiceProxyOptions {
   /** both by default */
   readonly families?: readonly Family[];
   readonly nodePortAddresses?: readonly string[];
-  /** addresses of the machine around this node that lead to Services, also for pods; only rules in the kernel can do that */
+  /** addresses of the machine around this node that route to Services, also for pods; only rules in the kernel can do that */
   readonly machineRange?: string;
   /** see `ProxyView` */
   readonly answeredElsewhere?: readonly string[];
@@ -138,7 +138,7 @@ class Proxy implements ServiceProxy {
     this.#isWriting = true;
     const beginMs = systemClock.monotonicMs();
     try {
-      await this.#backend.write(keys, this.#world(view));
+      await this.#backend.write(keys, this.#state(view));
       this.#hasSynced = true;
       this.#options.metrics?.synced(systemClock.monotonicMs() - beginMs, systemClock.nowMs());
     } catch (error) {
@@ -149,7 +149,7 @@ class Proxy implements ServiceProxy {
     }
   }
 
-  #world(view: ProxyView): ServiceWorld {
+  #state(view: ProxyView): ServiceState {
     return {
       view,
       services: this.#services.lister.list(),

@@ -11,7 +11,7 @@ import { familyWords, markForMasquerade, type RulePart } from './rule-part.ts';
 export interface ProxyView extends NodeView {
   /** the ranges of pods. Clients with other addresses are outside the cluster */
   readonly podCidrs: readonly string[];
-  /** addresses of the machine around this node that lead to Services: `127.25.43.0/24`; absent: none */
+  /** addresses of the machine around this node that route to Services: `127.25.43.0/24`; absent: none */
   readonly machineRange?: string;
   /** cluster addresses at which something else answers while their Service has no endpoints, such as that of the built-in nameserver */
   readonly answeredElsewhere?: readonly string[];

@@ -50,7 +50,7 @@ export async function startClusterBoundary(options: ClusterBoundaryOptions): Pro
   const resolver = new ResolverConnection(socketIn(runDir, 'resolver'));
   const families = apiAddresses.map(familyOf);
   const listeners = firewallListeners(families);
-  // the other ports already lead to this machine
+  // the other ports already route to this machine
   const ownPorts = sharedPorts.filter((port) => port !== apiPort && !listeners.some((each) => each.port === port));
   const startOutward = async (): Promise<Boundary> => {
     for (const family of families) {

@@ -26,8 +26,8 @@ void t.test('a pod reaches addresses outside, and an API server reaches the pod'
   });
   t.equal(stderr, '');
   t.match(JSON.parse(stdout), {
-    world: ['203.0.113.7:80', '203.0.113.7:443', '203.0.113.7:61441', '203.0.113.7:65535', 'ECONNRESET'],
-    worldV6: ['fd77::7:80', 'fd77::7:443', 'fd77::7:61441', 'fd77::7:65535', 'ECONNRESET'],
+    outside: ['203.0.113.7:80', '203.0.113.7:443', '203.0.113.7:61441', '203.0.113.7:65535', 'ECONNRESET'],
+    outsideV6: ['fd77::7:80', 'fd77::7:443', 'fd77::7:61441', 'fd77::7:65535', 'ECONNRESET'],
     refused: [/UNREACH/, /UNREACH/, /UNREACH/, /UNREACH/, /UNREACH/],
     listener: 'ECONNRESET',
     name: ['203.0.113.7'],

@@ -122,7 +122,7 @@ export function iptablesRules(family: IpFamily, inside: readonly string[]): stri
 }
 
 /**
- * For `ip -4 -batch` or `ip -6 -batch`. TCP connections to the world stay in the node. The kernel answers only from addresses in the table `local`, so their route has to
+ * For `ip -4 -batch` or `ip -6 -batch`. TCP connections to outside networks stay in the node. The kernel answers only from addresses in the table `local`, so their route has to
  * be there. The node's routes to pods come first, and those to other nodes (the default route) are left to the table `main`.
  */
 export const routesToListener = (inside: readonly string[]): string[] => [

@@ -38,7 +38,7 @@ export async function startOutwardRelay(proxySocket: string, places: readonly Ta
     open.add(client);
     client.once('close', () => open.delete(client));
     try {
-      joinSockets(client, await dialThrough(proxySocket, target, 'the front is not running'));
+      joinSockets(client, await dialThrough(proxySocket, target, 'the balancer is not running'));
     } catch {
       abort(client); // the client sees an address that does not answer, and tries again or gives up
     }

@@ -9,7 +9,7 @@ import { StreamingServer } from './streaming/streaming-server.ts';
 
 export interface OciRuntimeServer {
   readonly runtime: OciContainerRuntime;
-  /** Pods and containers go on when it is started again with the same folder. */
+  /** Pods and containers keep running when it is started again with the same folder. */
   close(): Promise<void>;
 }
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { processorMs } from '../../base/testing/processor-ms.ts';
+import { cpuMs } from '../../base/testing/cpu-ms.ts';
 import { parseDurationMs, simulationOf } from '../../api/pods/simulation.ts';
 import { ownCommandOf, simulatedProcess } from './simulated-process.ts';
 
@@ -56,7 +56,7 @@ for (const [name, argv, exit] of completing) {
 
 void t.test('simulatedProcess reads long scripts quickly', (t) => {
   for (const piece of [' ', '>', '> ', '"', '""', `"'`, '| ', '& ', '1', '\r', 'a ', '$', ';', `'\r"`]) {
-    const tookMs = processorMs(() => simulatedProcess(['sh', '-c', `echo a${piece.repeat(100_000)}b`]));
+    const tookMs = cpuMs(() => simulatedProcess(['sh', '-c', `echo a${piece.repeat(100_000)}b`]));
     t.ok(tookMs < 1000, `${JSON.stringify(piece)}: ${Math.round(tookMs)} ms`);
   }
   t.end();

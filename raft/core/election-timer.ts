@@ -21,7 +21,7 @@ const backoffMax = 4;
 export class ElectionTimer {
   elapsed = 0;
   readonly #electionTicks: number;
-  readonly #patience: number;
+  readonly #graceTicks: number;
   readonly #random: RandomBelow;
   readonly #rank: () => number;
   #timeoutTicks: number;
@@ -30,11 +30,11 @@ export class ElectionTimer {
   #attemptsLeft = 0;
   #reason: CampaignReason = 'peer connection closed';
   /** remaining ticks before we disturb a round of pre-votes that is under way */
-  #patienceTicks = 0;
+  #graceTicksLeft = 0;
 
   constructor(electionTicks: number, heartbeatTicks: number, random: RandomBelow, rank: () => number) {
     this.#electionTicks = electionTicks;
-    this.#patience = 2 * heartbeatTicks;
+    this.#graceTicks = 2 * heartbeatTicks;
     this.#random = random;
     this.#rank = rank;
     this.#timeoutTicks = this.#draw();
@@ -54,7 +54,7 @@ export class ElectionTimer {
 
   /** True while an early campaign is planned. */
   get isEarly(): boolean {
-    return this.#earlySteps > 0 && this.#patienceTicks === 0;
+    return this.#earlySteps > 0 && this.#graceTicksLeft === 0;
   }
 
   startEarly(): void {
@@ -65,36 +65,36 @@ export class ElectionTimer {
   /** Allows quick retries of the campaign that the election timeout starts. */
   allowRetries(): void {
     this.#begin('election timeout', retriesAfterTimeout);
-    this.#planAfterPatience();
+    this.#planAfterGrace();
   }
 
   /** Plans the next early campaign after a failed one, up to the limit. */
   retryEarly(): void {
-    this.#patienceTicks = 0;
+    this.#graceTicksLeft = 0;
     this.#earlySteps = this.#steps * 2 ** Math.min(backoffMax, Math.max(0, this.#attempts - 1));
   }
 
   /** Postpones a planned early campaign, because another member asks for pre-votes. */
   yieldEarly(): void {
-    if (this.#earlySteps > 0) this.#planAfterPatience();
+    if (this.#earlySteps > 0) this.#planAfterGrace();
   }
 
   /** Gives an election a whole timeout, because votes wait for disks. Only `retryEarly` ends the wait sooner. */
   awaitElection(): void {
     this.elapsed = 0;
     this.#earlySteps = 0;
-    this.#patienceTicks = 0;
+    this.#graceTicksLeft = 0;
   }
 
   cancelEarly(): void {
     this.#earlySteps = 0;
     this.#attemptsLeft = 0;
-    this.#patienceTicks = 0;
+    this.#graceTicksLeft = 0;
   }
 
   /** the number of ticks until the next one that can start a campaign */
   get ticksAtRest(): number {
-    if (this.#patienceTicks > 0 || this.#earlySteps > 0) return 1;
+    if (this.#graceTicksLeft > 0 || this.#earlySteps > 0) return 1;
     return Math.max(1, this.#timeoutTicks - this.elapsed);
   }
 
@@ -106,16 +106,16 @@ export class ElectionTimer {
       this.cancelEarly();
       return true;
     }
-    if (this.#patienceTicks > 0) this.#patienceTicks--;
+    if (this.#graceTicksLeft > 0) this.#graceTicksLeft--;
     return false;
   }
 
   /** One step of the early countdown. Returns a reason if the member must campaign now. */
   tickEarly(): CampaignReason | undefined {
-    if (this.#patienceTicks > 0 || this.#earlySteps === 0 || --this.#earlySteps > 0) return undefined;
+    if (this.#graceTicksLeft > 0 || this.#earlySteps === 0 || --this.#earlySteps > 0) return undefined;
     this.#attempts++;
     this.#attemptsLeft--;
-    this.#planAfterPatience();
+    this.#planAfterGrace();
     return this.#reason;
   }
 
@@ -130,8 +130,8 @@ export class ElectionTimer {
     this.#attemptsLeft = attempts;
   }
 
-  #planAfterPatience(): void {
-    this.#patienceTicks = this.#patience;
+  #planAfterGrace(): void {
+    this.#graceTicksLeft = this.#graceTicks;
     this.#earlySteps = this.#steps;
   }
 

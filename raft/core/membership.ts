@@ -44,7 +44,7 @@ function adaptLeader(raft: Raft): void {
   if (raft.leadTransferee !== '' && !raft.tracker.isVoter(raft.leadTransferee)) abortTransfer(raft);
 }
 
-/** The state machine got this far: what waited for that may go on. A joint configuration with auto-leave is left now. */
+/** The state machine got this far: what waited for that may continue. A joint configuration with auto-leave is left now. */
 export function appliedTo(raft: Raft, index: number): void {
   raft.log.appliedTo(index);
   if (raft.campaignOnceApplied) handleTimeoutNow(raft);

@@ -103,7 +103,7 @@ export interface NodeStatus extends RaftStatus {
   readonly leaderChangesByReason: ReadonlyMap<string, number>;
   /** the longest time between two heartbeats of one leader that this member heard as a follower */
   readonly heartbeatGapMaxMs: number;
-  /** the greatest delay of this process' timer, because of a long turn of the event loop or a busy processor */
+  /** the greatest delay of this process' timer, because of a long turn of the event loop or a busy CPU */
   readonly tickLateMaxMs: number;
   /** the duration of the last fdatasync; `fsyncMaxMs` is the longest since the start */
   readonly fsyncLastMs: number;

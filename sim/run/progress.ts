@@ -30,7 +30,7 @@ export class Progress {
     this.#next = options.from;
   }
 
-  /** `elsewhereCpuUs` is the processor time that another process used for it. */
+  /** `elsewhereCpuUs` is the CPU time that another process used for it. */
   add(result: RunResult, elsewhereCpuUs: number): void {
     this.#seeds++;
     this.#simMs += result.simMs;
@@ -51,10 +51,10 @@ export class Progress {
     );
   }
 
-  /** Returns a line with the processor time, which other processes hardly affect. */
+  /** Returns a line with the CPU time, which other processes hardly affect. */
   cpuLine(): string {
     const cpuS = this.#cpuS();
-    return `${Math.round(this.#simMs / 1000 / cpuS)} simulated seconds a second of processor time (${cpuS.toFixed(1)} s)`;
+    return `${Math.round(this.#simMs / 1000 / cpuS)} simulated seconds a second of CPU time (${cpuS.toFixed(1)} s)`;
   }
 
   ended(): string {

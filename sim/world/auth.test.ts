@@ -150,7 +150,7 @@ for (let seed = 1; seed <= seeds; seed++) {
       void workload(world, told, () => world.nowMs > faultsForMs + 5000).then(() => (end.reached = true));
       t.ok(
         world.runUntil(() => end.reached, limitMs),
-        'it goes on after the faults',
+        'it continues after the faults',
       );
       t.same([told.problems, world.failures], [[], []]);
       t.ok(told.granted >= roundsMin && told.permitted > 0 && told.denied > 0, JSON.stringify(told));

@@ -58,6 +58,6 @@ void t.test('freed space is reused, and compact returns it, during reads and wri
     between++;
   }
   await compacting;
-  t.comment(`${between} writes and reads went on meanwhile`);
+  t.comment(`${between} writes and reads continued meanwhile`);
   t.ok((await backend.sizeBytes()) < 40 * mib, 'what is left is what is kept');
 });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { processorMs } from '../../base/testing/processor-ms.ts';
+import { cpuMs } from '../../base/testing/cpu-ms.ts';
 import { KeyIndex } from './key-index.ts';
 import { keyBytes } from './key-name.ts';
 import { noKey, KeyTable } from './key-table.ts';
@@ -62,7 +62,7 @@ void t.test('an old revision is found by jumps between segments', (t) => {
     const fields = { createRevision: 2, modRevision, version: modRevision - 1, lease: 0n, sub: 0, hash: 0 };
     index.append('hot', id, log.append({ key, value, ...fields }, before));
   }
-  const ms = processorMs(() => {
+  const ms = cpuMs(() => {
     for (let revision = 2; revision < 300_000; revision += 997) {
       const found = index.newestUpTo(index.find('hot'), revision);
       if (log.modRevision(found) !== revision) t.fail(`at ${revision} there is ${log.modRevision(found)}`);

@@ -14,8 +14,8 @@ const service = (name: string, ports: ServicePort[], ip?: string): Service => ({
   status: { loadBalancer: ip === undefined ? {} : { ingress: [{ ip }] } },
 });
 
-/** Plays the front: `taken` are ports of other programs. */
-function fakeFront(taken: readonly string[] = []) {
+/** Plays the balancer: `taken` are ports of other programs. */
+function fakeBalancer(taken: readonly string[] = []) {
   const open = new Map<string, readonly HostPort[]>();
   const refusals: Error[] = [];
   let lose = (): void => {};
@@ -45,7 +45,7 @@ function fakeFront(taken: readonly string[] = []) {
   return { openPorts, listening, restart };
 }
 
-function start(front: ReturnType<typeof fakeFront>, known: readonly Service[] = []) {
+function start(balancer: ReturnType<typeof fakeBalancer>, known: readonly Service[] = []) {
   const warnings: string[] = [];
   const provider = localProvider({
     clusterName: 'test',
@@ -53,7 +53,7 @@ function start(front: ReturnType<typeof fakeFront>, known: readonly Service[] = 
     apiPort: 6443,
     services: () => known,
     warn: (_service, reason, message) => warnings.push(`${reason}: ${message}`),
-    openPorts: front.openPorts,
+    openPorts: balancer.openPorts,
   });
   t.teardown(() => provider.stop?.());
   return { provider, balancers: provider.loadBalancers!, warnings };
@@ -93,10 +93,10 @@ void t.test('nodeAddress gives nodes of real containers an address of their own'
 });
 
 void t.test('a port that cannot be opened gets a higher one, and an event names it', async (t) => {
-  const front = fakeFront(['80', '8080']);
-  const { balancers, warnings } = start(front);
+  const balancer = fakeBalancer(['80', '8080']);
+  const { balancers, warnings } = start(balancer);
   const status = await balancers.ensure(service('web', [{ port: 80 }, { port: 53, protocol: 'UDP' }]), []);
-  t.same(front.listening(), ['127.25.43.51:9080', '127.25.43.51:53/udp', 'localhost:9080', 'localhost:53/udp']);
+  t.same(balancer.listening(), ['127.25.43.51:9080', '127.25.43.51:53/udp', 'localhost:9080', 'localhost:53/udp']);
   t.same(status.ingress?.[0]?.ports, [
     { port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-9080' },
     { port: 53, protocol: 'UDP' },
@@ -106,19 +106,19 @@ void t.test('a port that cannot be opened gets a higher one, and an event names 
   ]);
 });
 
-void t.test('a new front opens the ports again, and another implementation’s address stays', async (t) => {
-  const front = fakeFront();
-  const { balancers } = start(front);
+void t.test('a new balancer opens the ports again, and another implementation’s address stays', async (t) => {
+  const balancer = fakeBalancer();
+  const { balancers } = start(balancer);
   await balancers.ensure(service('web', [{ port: 80 }]), []);
-  front.restart(new Error('the front is not running'));
-  await eventually('the port is open again', () => front.listening().join() === '127.25.43.51:80,localhost:80');
+  balancer.restart(new Error('the balancer is not running'));
+  await eventually('the port is open again', () => balancer.listening().join() === '127.25.43.51:80,localhost:80');
   const foreign = service('foreign', [{ port: 80 }], '192.0.2.7');
   t.same(await balancers.ensure(foreign, []), foreign.status?.loadBalancer);
-  t.same(front.listening(), ['127.25.43.51:80', 'localhost:80']);
+  t.same(balancer.listening(), ['127.25.43.51:80', 'localhost:80']);
 });
 
 void t.test('the local provider conforms', async (t) => {
-  const { provider } = start(fakeFront());
+  const { provider } = start(fakeBalancer());
   const node = { metadata: { name: 'node-1' }, status: { addresses: [{ type: 'InternalIP', address: '10.95.0.2' }] } };
   for (const { title, run } of providerChecks(provider, { node })) await t.resolves(run(), title);
 });

@@ -10,7 +10,7 @@ import { balancerAddress, isForeign } from './addresses.ts';
 import { balancerStatus, nextPorts } from './open-ports.ts';
 import type { OpenPort } from './open-ports.ts';
 
-/** Asks the front, which listens on this machine for the nodes. */
+/** Asks the balancer, which listens on this machine for the nodes. */
 export interface PortOpener {
   /** Opens these ports for `owner` and closes its others; resolves with those that could not be opened. */
   ask(ports: readonly HostPort[], owner: string): Promise<RefusedPorts>;
@@ -20,7 +20,7 @@ export interface PortOpener {
 export interface LocalBalancersOptions extends ProviderContext {
   /** of the cluster's API; each cluster on this machine has another one */
   readonly apiPort: number;
-  /** undefined: the cluster has no real pods. `onLost`: the front has ended, and all ports are closed */
+  /** undefined: the cluster has no real pods. `onLost`: the balancer has ended, and all ports are closed */
   readonly openPorts?: (onLost: () => void) => PortOpener;
 }
 
@@ -69,7 +69,7 @@ export class LocalBalancers implements LoadBalancers {
     return balancerStatus(service, address, open);
   }
 
-  /** Each node leads to all pods. */
+  /** Each node routes to all pods. */
   update(): Promise<void> {
     return Promise.resolve();
   }
@@ -125,7 +125,7 @@ export class LocalBalancers implements LoadBalancers {
     return refused;
   }
 
-  /** A new front has no open ports, so ask it for all of them. */
+  /** A new balancer has no open ports, so ask it for all of them. */
   async #reopen(): Promise<void> {
     const { signal } = this.#abort;
     while (!signal.aborted) {

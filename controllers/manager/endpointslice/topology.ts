@@ -1,15 +1,15 @@
 /**
- * Spreads the endpoints of a Service over the zones in proportion to their processors, for the annotation
+ * Spreads the endpoints of a Service over the zones in proportion to their CPUs, for the annotation
  * `service.kubernetes.io/topology-mode: Auto`: https://kubernetes.io/docs/concepts/services-networking/topology-aware-routing/
  *
- *     zones a and b with 8 processors each, endpoints in zones a, a, a, b  →  hints for a, a, b, b
+ *     zones a and b with 8 CPUs each, endpoints in zones a, a, a, b  →  hints for a, a, b, b
  */
 import { isReady } from '../../../api/meta/conditions.ts';
 import { parseQuantity } from '../../../api/meta/quantity.ts';
 import type { Node, Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint } from '../../../api/types/discovery-v1.ts';
 
-/** zone → its part of all processors, from 0 to 1. Undefined if nodes in two zones at least do not tell theirs. */
+/** zone → its part of all CPUs, from 0 to 1. Undefined if nodes in two zones at least do not tell theirs. */
 export type ZoneShares = ReadonlyMap<string, number> | undefined;
 
 export const zoneLabel = 'topology.kubernetes.io/zone';

@@ -42,7 +42,7 @@ const cases: Record<string, readonly [expected: number, situation: Situation]> =
     4,
     { pods: times(2, { use: 100, isReady: false, changedSecondsAgo: 60 }) },
   ],
-  'kubernetes#72775: the processor time of a start is no load': [
+  'kubernetes#72775: the CPU time of a start is no load': [
     1,
     { wanted: 1, pods: [{ use: 50 }, { use: 900, startedSecondsAgo: 10, isReady: false }] },
   ],

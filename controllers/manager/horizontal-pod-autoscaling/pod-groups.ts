@@ -13,7 +13,7 @@ export interface Sample {
 export type Samples = ReadonlyMap<string, Sample>;
 
 export interface ReadinessSettings {
-  /** during this time after its start, a pod's use of the processor may belong to its start */
+  /** during this time after its start, a pod's use of the CPU may belong to its start */
   readonly cpuInitializationMs: number;
   /** a pod that became unready during this time after its start has never been ready */
   readonly initialReadinessMs: number;
@@ -34,7 +34,7 @@ const msOf = (time: string): number => parseTime(time).seconds * 1000;
 
 export const readyCondition = ({ status }: Pod) => status?.conditions?.find(({ type }) => type === 'Ready');
 
-/** True if the use of the processor says nothing about the pod's normal work. */
+/** True if the use of the CPU says nothing about the pod's normal work. */
 function isStarting(pod: Pod, sample: Sample, settings: ReadinessSettings, nowMs: number): boolean {
   const condition = readyCondition(pod);
   const startTime = pod.status?.startTime;
@@ -46,7 +46,7 @@ function isStarting(pod: Pod, sample: Sample, settings: ReadinessSettings, nowMs
   return isUnready && startedMs + settings.initialReadinessMs > changedMs;
 }
 
-/** Groups an autoscaler's pods by how their samples count. `isCpu` is true for the use of the processor. */
+/** Groups an autoscaler's pods by how their samples count. `isCpu` is true for the use of the CPU. */
 export function groupPods(
   pods: readonly Pod[],
   samples: Samples,

@@ -153,7 +153,7 @@ void t.test('verdictOf returns when and why a Job ends', (test) => {
   const perIndex = { ...indexed, backoffLimitPerIndex: 0 };
   const successPolicy = { rules: [{ succeededIndexes: '0,2', succeededCount: 1 }] };
   const cases: [string, JobView, string | undefined][] = [
-    ['it goes on', view(job(), [pod('a')]), undefined],
+    ['it continues', view(job(), [pod('a')]), undefined],
     ['as many failures as are allowed', view(job({ backoffLimit: 1 }), [failed('a')]), undefined],
     ['one more', view(job({ backoffLimit: 1 }, { failed: 1 }), [failed('a')]), 'Failed BackoffLimitExceeded'],
     [

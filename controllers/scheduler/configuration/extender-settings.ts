@@ -15,7 +15,7 @@ export interface ExtenderSettings {
   readonly timeoutMs: number;
   /** true if it knows the nodes, so that their names are enough */
   readonly nodeCacheCapable: boolean;
-  /** true if decisions go on without it while it fails */
+  /** true if decisions continue without it while it fails */
   readonly ignorable: boolean;
   /** It takes part only for pods that need one of these resources; without any, for all pods. */
   readonly managedResources: readonly string[];

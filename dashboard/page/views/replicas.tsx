@@ -110,7 +110,7 @@ function sentence(replicas: readonly ReplicaView[]): string {
   const left = failuresLeft(replicas);
   if (left < 0) return 'Too few replicas are there: the cluster cannot write.';
   if (left === 0) return 'The cluster works, but if one more replica fails, it cannot write.';
-  return `The cluster goes on if ${left === 1 ? 'any replica fails' : `any ${left} replicas fail`}.`;
+  return `The cluster keeps running if ${left === 1 ? 'any replica fails' : `any ${left} replicas fail`}.`;
 }
 
 /** The control plane: who leads, who is behind, and why leaders changed. */

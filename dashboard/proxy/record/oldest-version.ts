@@ -2,7 +2,7 @@ import { isExpired } from '../../../client/api-errors.ts';
 import type { KubeList, KubeObject } from '../../../client/types.ts';
 import type { ApiAccess } from '../api-access.ts';
 
-/** The store goes on forgetting while we read, so we leave out this part of its history. */
+/** The store keeps forgetting while we read, so we leave out this part of its history. */
 const spare = 0.15;
 const stepsMax = 40;
 

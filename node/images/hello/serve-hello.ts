@@ -22,7 +22,7 @@ export function serveHello(load: (name: string) => unknown, page: string): void 
     const { method, url, headers, socket } = request;
     const isProbe = headers['user-agent']?.startsWith('kube-probe/') ?? false;
     if (!isProbe) process.stdout.write(`${method} ${url} from ${socket.remoteAddress?.replace('::ffff:', '')}\n`);
-    // `/work?ms=50` keeps a processor busy, to try autoscaling
+    // `/work?ms=50` keeps a CPU busy, to try autoscaling
     const busyMs = Number(/^\/work\?ms=(\d{1,3})$/.exec(url ?? '')?.[1] ?? 0);
     const before = process.cpuUsage();
     while (process.cpuUsage(before).user < busyMs * 1000);
@@ -31,6 +31,6 @@ export function serveHello(load: (name: string) => unknown, page: string): void 
     response.end(isForBrowser ? html : text);
   });
   server.listen(port, () => void process.stdout.write(`${text}listening on port ${port}\n`));
-  // the first process of a container gets only signals for which it has a handler
+  // the init process of a container gets only signals for which it has a handler
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => process.exit(0));
 }

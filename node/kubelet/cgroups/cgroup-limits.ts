@@ -4,9 +4,9 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 
 /** The limits of a cgroup with all its content. Absent values mean no limit. */
 export interface CgroupLimits {
-  /** the share of busy processors; 1024 means one processor */
+  /** the share of busy CPUs; 1024 means one CPU */
   readonly cpuShares?: number;
-  /** thousandths of a processor */
+  /** thousandths of a CPU */
   readonly cpuMillis?: number;
   readonly memoryBytes?: number;
   readonly pids?: number;

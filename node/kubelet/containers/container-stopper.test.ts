@@ -35,7 +35,7 @@ function runtime() {
   const clock = new ManualClock();
   const calls: string[] = [];
   const ends = new Map<string, () => void>();
-  /** what goes on until it is ended by name */
+  /** what continues until it is ended by name */
   const call = (method: string, request: { containerId: string; timeout: number; cmd?: string[] }) => {
     const name = method === 'ExecSync' ? `hook ${request.containerId}` : request.containerId;
     calls.push(method === 'ExecSync' ? name : `${name} ${request.timeout} s`);
@@ -75,7 +75,7 @@ void t.test('containers get SIGTERM in order, within the shared grace period', a
   t.equal(clock.waiting, 0);
 });
 
-void t.test('a deleted pod gets SIGTERM when no Service leads to it, and other pods get it at once', async (t) => {
+void t.test('a deleted pod gets SIGTERM when no Service routes to it, and other pods get it at once', async (t) => {
   const { clock, calls, options, end } = runtime();
   let release = (): void => {};
   const untilUnused = (): Promise<void> => new Promise((resolve) => (release = resolve));

@@ -70,7 +70,7 @@ export class ContainerStopper {
     return end;
   }
 
-  /** Waits until no Service leads to a deleted pod. Otherwise its server would refuse the last clients. */
+  /** Waits until no Service routes to a deleted pod. Otherwise its server would refuse the last clients. */
   #unused({ pod }: StopInput): Promise<void> | undefined {
     return pod?.metadata?.deletionTimestamp === undefined ? undefined : this.#options.untilUnused?.(pod);
   }

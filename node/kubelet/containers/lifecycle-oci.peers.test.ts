@@ -6,7 +6,7 @@ import { hasOwnNetwork, inOwnNetwork } from '../testing/own-network.ts';
 
 const skip = ociMissing() ?? false;
 
-void t.test('an OCI runtime runs real containers, and ends them in order', { skip, timeout: 300_000 }, async (t) => {
+void t.test('an OCI runtime runs real containers, and ends them gracefully', { skip, timeout: 300_000 }, async (t) => {
   if (!hasOwnNetwork) {
     await inOwnNetwork(t);
     return;

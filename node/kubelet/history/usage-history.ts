@@ -26,7 +26,7 @@ export interface SeriesName {
 interface Series {
   readonly name: SeriesName;
   readonly rings: Readonly<Record<UsageRange, Readonly<Record<(typeof fields)[number], UsageRing>>>>;
-  /** the processor time at the last sample */
+  /** the CPU time at the last sample */
   cpu: { readonly seconds: number; readonly atMs: number } | undefined;
   /** the sum of the present five minutes, for their average */
   sums: { slot: number; cores: number; bytes: number; count: number };
@@ -141,7 +141,7 @@ export class UsageHistory {
     const before = series.cpu;
     series.cpu = { seconds: cpuSeconds, atMs: nowMs };
     series.lastMs = nowMs;
-    // after a restart, the container's processor time begins again
+    // after a restart, the container's CPU time begins again
     if (before === undefined || cpuSeconds < before.seconds || nowMs <= before.atMs) return;
     const cores = ((cpuSeconds - before.seconds) * 1000) / (nowMs - before.atMs);
     series.rings.hour.cpu.set(nowMs, cores);

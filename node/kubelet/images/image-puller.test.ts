@@ -1,5 +1,5 @@
 import t from 'tap';
-import { processorMs } from '../../../base/testing/processor-ms.ts';
+import { cpuMs } from '../../../base/testing/cpu-ms.ts';
 import { referencePattern } from './image-puller.ts';
 
 void t.test('references of images', (t) => {
@@ -16,7 +16,7 @@ void t.test('references of images', (t) => {
   for (const image of ['Nginx', 'a//b', 'a/', '/a', 'a:', 'a b', 'a@sha256:0', '-a', 'x/-a']) {
     t.notOk(referencePattern.test(image), image);
   }
-  const ms = processorMs(() => t.notOk(referencePattern.test(`ghcr.io/${'paymentbackend'.repeat(1000)}Server`)));
+  const ms = cpuMs(() => t.notOk(referencePattern.test(`ghcr.io/${'paymentbackend'.repeat(1000)}Server`)));
   t.ok(ms < 1000, 'a wrong letter at its end is found soon');
   t.end();
 });

@@ -49,7 +49,7 @@ export function resourceMetrics(summary: Summary | undefined): string {
     }),
   );
   const starts = containers.map(({ labels, startTime }): Sample => [labels, msOf(startTime) / 1000]);
-  const [cpu, memory, swap] = ['Cumulative processor time in core-seconds', 'Working set in bytes', 'Swap in bytes'];
+  const [cpu, memory, swap] = ['Cumulative CPU time in core-seconds', 'Working set in bytes', 'Swap in bytes'];
   return [
     metric('container_cpu_usage_seconds_total', 'counter', cpu, containers.flatMap(cpuOf)),
     metric('container_memory_working_set_bytes', 'gauge', memory, containers.flatMap(memoryOf)),

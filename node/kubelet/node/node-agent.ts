@@ -68,7 +68,7 @@ export class NodeAgent {
   }
 
   /** Reads the node again, because others may have changed it. Without an answer, the known state stays. */
-  async lookAgain(): Promise<void> {
+  async recheck(): Promise<void> {
     const { client, input } = this.#options;
     this.#node = await client
       .resource(nodes)

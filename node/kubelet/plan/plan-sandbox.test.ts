@@ -46,7 +46,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     true,
   ],
   [
-    'a container with a policy of its own goes on',
+    'a container with a policy of its own continues',
     { restartPolicy: 'Never', containers: [container('c'), container('d', { restartPolicy: 'OnFailure' })] },
     observed([found('c', exited), found('d', exited, { exitCode: 137 })], [lost('s0')]),
     ['sandbox 1'],

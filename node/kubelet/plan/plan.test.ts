@@ -27,7 +27,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     [],
     { started: false },
   ],
-  ['a sidecar lets the others go on', { initContainers: [side] }, observed([found('side', running)]), ['start c/0']],
+  ['a sidecar lets the others continue', { initContainers: [side] }, observed([found('side', running)]), ['start c/0']],
   [
     'a sidecar that ended runs again',
     { initContainers: [side] },

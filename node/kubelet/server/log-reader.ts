@@ -99,7 +99,7 @@ async function* linesOfFile(
   return wasReplaced;
 }
 
-/** Returns all lines of a log, also those that a rotation has set aside, and goes on after a rotation. */
+/** Returns all lines of a log, also those that a rotation has set aside, and continues after a rotation. */
 async function* linesOf(source: LogSource, options: LogOptions): AsyncGenerator<Buffer[], void, void> {
   const { tailLines, follow } = options;
   let log = await openLog(source);

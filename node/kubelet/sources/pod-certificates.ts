@@ -13,7 +13,7 @@ import type { PodCredentials } from './pod-sources.ts';
 /** More than the pods of a node mount. */
 const certificatesMax = 1_024;
 /** how long a mount waits for the signer, and how often it looks */
-const patienceMs = 8_000;
+const timeoutMs = 8_000;
 const pauseMs = 250;
 /** A request that is still missing then has been deleted. */
 const abandonedMs = 10 * 60_000;
@@ -89,7 +89,7 @@ export class PodCertificates {
     const open = asked ?? (await this.#ask(pod, source));
     this.#keep(id, { current, asked: open });
     // the pod has a certificate that still holds, so it need not wait for the next one
-    const request = await this.#answer(pod, open, current === undefined ? patienceMs : 0);
+    const request = await this.#answer(pod, open, current === undefined ? timeoutMs : 0);
     const outcome = request?.status?.conditions?.find(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type));
     if (outcome?.type === 'Issued') return this.#accept(id, open, request?.status ?? {});
     if (outcome !== undefined) {

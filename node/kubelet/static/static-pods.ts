@@ -80,7 +80,7 @@ export class StaticPods {
   }
 
   /** Call this when a mirror pod has changed, or when the API server becomes reachable. */
-  lookAgain(): void {
+  recheck(): void {
     if (this.#isAsked) return;
     this.#isAsked = true;
     void this.#rounds?.now();

@@ -9,11 +9,11 @@ const nsPerSecond = 1e9;
 const windowNsMin = 1e9;
 const forgottenAfterNs = 600e9;
 
-/** Converts the growing processor time to the number of processors in use between two readings. */
+/** Converts the growing CPU time to the number of CPUs in use between two readings. */
 export class UsageRates {
   readonly #last = new Map<string, Reading>();
 
-  /** Returns billionths of a processor. Undefined at the first reading. */
+  /** Returns billionths of a CPU. Undefined at the first reading. */
   nanoCores(id: string, atNs: number, nanoseconds: number): number | undefined {
     const before = this.#last.get(id);
     const passedNs = before === undefined ? 0 : atNs - before.atNs;

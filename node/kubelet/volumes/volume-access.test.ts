@@ -97,11 +97,11 @@ void t.test('/etc/hosts has the pod, its aliases, and Kubernetes’ comment', as
 void t.test('a container’s termination message can be the end of its log', async (t) => {
   const files = new PodFiles(await folderOf(t), 'cluster.local');
   const pod = podWith({});
-  t.equal(await files.lastWords(pod, 'c', 0), '', 'it printed nothing');
+  t.equal(await files.exitMessage(pod, 'c', 0), '', 'it printed nothing');
   await mkdir(join(files.logDir(pod), 'c'), { recursive: true });
   const lines = Array.from({ length: 100 }, (_, i) => `2026-01-01T00:00:00Z stderr F line ${i}\n`);
   await writeFile(join(files.logDir(pod), 'c', '0.log'), lines.join(''));
-  t.match(await files.lastWords(pod, 'c', 0), /^line 20\n[^]*line 99\n$/);
+  t.match(await files.exitMessage(pod, 'c', 0), /^line 20\n[^]*line 99\n$/);
 });
 
 void t.test('mounts inside a volume of objects get places, which survive an update', async (t) => {

@@ -13,7 +13,7 @@ const answersOf = (client: string, outside: string): Readonly<Record<string, str
   'ClientIP affinity keeps the endpoint': 'true',
   'also by a proxy that starts anew': 'true',
   'until it is gone': 'true',
-  'a node port leads to all nodes': 'a,r',
+  'a node port routes to all nodes': 'a,r',
   'and the answer comes back by this one': 'true',
   'externalTrafficPolicy: Local keeps the address': `a ${outside}`,
   'and drops what others could answer': 'silence',

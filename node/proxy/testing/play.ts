@@ -172,7 +172,7 @@ async function play(family: Family): Promise<Record<string, string>> {
 
   const nodePort = { type: 'NodePort', ports: [{ port: 80, nodePort: 30080 }] };
   await services.set(nodePort, ['a', 'r']);
-  seen['a node port leads to all nodes'] = await answersOf(() => places.tcp('x', at.node, 30080));
+  seen['a node port routes to all nodes'] = await answersOf(() => places.tcp('x', at.node, 30080));
   await services.set(nodePort, ['a']);
   seen['and the answer comes back by this one'] = String(!(await places.tcp('x', at.node, 30080)).includes(at.x));
   await services.set({ ...nodePort, externalTrafficPolicy: 'Local' }, ['a', 'r']);

@@ -23,7 +23,7 @@ const network = {
   serviceCidr: '10.96.0.0/16,fd00:10:96::/112',
   nodeCidr: '10.95.0.0/24,fd00:10:95::/112',
 };
-const [world, worldV6, pod] = ['203.0.113.7', 'fd77::7', '10.244.1.5'];
+const [outside, outsideV6, pod] = ['203.0.113.7', 'fd77::7', '10.244.1.5'];
 
 const untilThere = async (name: string): Promise<void> => {
   while (!existsSync(join(runDir, name))) await sleep(20);
@@ -48,7 +48,7 @@ const greet = (host: string, port: number): void => {
 
 const places: Readonly<Record<string, () => Promise<void>>> = {
   machine: async () => {
-    for (const host of [world, worldV6]) for (const port of [80, 443, 61_441, 65_535]) greet(host, port);
+    for (const host of [outside, outsideV6]) for (const port of [80, 443, 61_441, 65_535]) greet(host, port);
     greet('127.0.0.1', 80);
     startDnsServer('127.0.0.1');
     writeFileSync(join(runDir, 'resolv.conf'), 'nameserver 127.0.0.1\n');
@@ -82,8 +82,8 @@ const places: Readonly<Record<string, () => Promise<void>>> = {
     resolver.setServers(['10.95.0.1']);
     const texts = await resolver.resolveTxt('big.example').catch(messageOf);
     const seen = {
-      world: await Promise.all([80, 443, 61_441, 65_535, 81].map((port) => greetingOf({ host: world, port }))),
-      worldV6: await Promise.all([80, 443, 61_441, 65_535, 81].map((port) => greetingOf({ host: worldV6, port }))),
+      outside: await Promise.all([80, 443, 61_441, 65_535, 81].map((port) => greetingOf({ host: outside, port }))),
+      outsideV6: await Promise.all([80, 443, 61_441, 65_535, 81].map((port) => greetingOf({ host: outsideV6, port }))),
       refused: await Promise.all(
         ['169.254.7.7', '10.96.0.9', '10.244.9.9', 'fd00:10:96::9', 'fd00:10:244:9::9'].map((host) =>
           greetingOf({ host, port: 80 }),

@@ -65,7 +65,7 @@ const notStartedCode = 128;
 const hasLimits = ({ cpu = {}, memory = {} }: OciResources): boolean =>
   Object.keys(cpu).length + Object.keys(memory).length > 0;
 
-/** Others end with their first process by themselves. */
+/** Others end with their init process by themselves. */
 const ownsProcesses = ({ linux }: ContainerConfig): boolean =>
   (linux?.securityContext?.namespaceOptions?.pid ?? namespaceMode.container) === namespaceMode.container;
 
@@ -75,7 +75,7 @@ function nameFor(asked: string | undefined, { id, names }: StoredImage): string 
   return names.includes(full) ? full : (names[0] ?? id);
 }
 
-/** The containers of a runtime. They go on without it, and the next one takes them over. */
+/** The containers of a runtime. They keep running without it, and the next one takes them over. */
 export class Containers {
   readonly records = new Map<string, ContainerRecord>();
   readonly #options: ContainersOptions;
@@ -234,7 +234,7 @@ export class Containers {
     return running.process;
   }
 
-  /** Of the first process; undefined: the container does not run. */
+  /** Of the init process; undefined: the container does not run. */
   pidOf(id: string): number | undefined {
     return this.#running.get(id)?.process.pid;
   }
@@ -244,7 +244,7 @@ export class Containers {
     await this.processOf(record).reopenLog();
   }
 
-  /** As the container's first process was started. */
+  /** As the container's init process was started. */
   async processConfigOf(record: ContainerRecord): Promise<OciProcess> {
     const text = await readFile(join(this.folderOf(record.id), 'config.json'), 'utf8');
     return (JSON.parse(text) as { process: OciProcess }).process;
@@ -254,7 +254,7 @@ export class Containers {
     return join(this.#options.folder, id);
   }
 
-  /** All containers go on. */
+  /** All containers keep running. */
   async release(): Promise<void> {
     await Promise.all([...this.#running.values()].map(({ process }) => process.release()));
   }

@@ -16,7 +16,7 @@ export interface ExecRequest {
   readonly containerId: string;
   /** the container's own; for files of this process while it runs */
   readonly folder: string;
-  /** as the container's first process was started */
+  /** as the container's init process was started */
   readonly process: OciProcess;
   readonly args: readonly string[];
   readonly hasTerminal: boolean;

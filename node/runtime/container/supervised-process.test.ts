@@ -107,7 +107,7 @@ void t.test('the exit code and all output of a container are kept', { skip }, as
 });
 
 void t.test(
-  'a container goes on without a runtime, and the next one finds its output and its end',
+  'a container keeps running without a runtime, and the next one finds its output and its end',
   { skip },
   async (t) => {
     const { start, options, text, folder } = await container(

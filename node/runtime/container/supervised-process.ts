@@ -48,7 +48,7 @@ export interface SupervisedOptions {
   readonly log: ContainerLog;
   /** told of output that could not be written to the log, and is lost */
   readonly onLogError: (error: unknown) => void;
-  /** called when the first process has ended; what it leaves running holds up the end of its output */
+  /** called when the init process has ended; what it leaves running holds up the end of its output */
   readonly onExit?: () => Promise<void>;
 }
 
@@ -117,7 +117,7 @@ export class SupervisedProcess {
     await setTerminalSize(join(this.#options.folder, 'tty'), size);
   }
 
-  /** The container goes on; its output waits for the next runtime. */
+  /** The container keeps running; its output waits for the next runtime. */
   async release(): Promise<void> {
     this.#released.abort();
     for (const pipe of this.#pipes) pipe.pause();

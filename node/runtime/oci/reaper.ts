@@ -42,7 +42,7 @@ const headBytes = 64 + 56;
 export const hasReaperProgram = (architecture: string): boolean => architecture in programs;
 
 /**
- * The first process of pods whose containers see each other's processes: a static program of some 200 bytes. Another program would need
+ * The init process of pods whose containers see each other's processes: a static program of some 200 bytes. Another program would need
  * files of the machine, which containers could then read through /proc/1/root.
  */
 export function reaperProgram(architecture: string): Buffer {

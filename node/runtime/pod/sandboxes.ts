@@ -36,7 +36,7 @@ export interface SandboxRecord extends SandboxFacts {
   readonly ids?: PodIds;
   /** where the cgroups of its containers are */
   readonly cgroup: string;
-  /** of the first process, where its containers see each other's */
+  /** of the init process, where its containers see each other's */
   readonly reaperPid?: number;
 }
 
@@ -154,7 +154,7 @@ export class Sandboxes {
     return podFilesIn(join(this.#options.folder, id), own.includes('ipc'));
   }
 
-  /** A sandbox that lost its namespaces or its first process is not ready: the kubelet then makes another one. */
+  /** A sandbox that lost its namespaces or its init process is not ready: the kubelet then makes another one. */
   async #checkAlive(record: SandboxRecord): Promise<void> {
     const { id, own, reaperPid } = record;
     const isAlive =

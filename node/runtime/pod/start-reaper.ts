@@ -15,7 +15,7 @@ interface ReaperPlace {
   readonly users?: ReturnType<typeof inUserNamespace>;
 }
 
-/** Starts the first process of a pod whose containers share their processes. It ends when `id` is removed. */
+/** Starts the init process of a pod whose containers share their processes. It ends when `id` is removed. */
 export async function startReaper(
   commands: OciCommands,
   cgroups: Cgroups,

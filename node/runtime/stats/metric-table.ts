@@ -47,12 +47,12 @@ const ofReading = (name: string, help: string, quantity: Quantity): Row =>
   gauge(name, help, ({ reading }) => reading[quantity]);
 
 export const containerMetrics: readonly Row[] = [
-  counter('cpu_usage_seconds_total', 'processor time in seconds', 'cpuNs', seconds),
-  counter('cpu_user_seconds_total', 'processor time of programs in seconds', 'cpuUserNs', seconds),
-  counter('cpu_system_seconds_total', 'processor time of the kernel in seconds', 'cpuSystemNs', seconds),
+  counter('cpu_usage_seconds_total', 'CPU time in seconds', 'cpuNs', seconds),
+  counter('cpu_user_seconds_total', 'CPU time of programs in seconds', 'cpuUserNs', seconds),
+  counter('cpu_system_seconds_total', 'CPU time of the kernel in seconds', 'cpuSystemNs', seconds),
   counter('cpu_cfs_periods_total', 'periods in which the container could run', 'cpuPeriods'),
   counter('cpu_cfs_throttled_periods_total', 'periods in which its quota was used up', 'throttledPeriods'),
-  counter('cpu_cfs_throttled_seconds_total', 'time without a processor because of the quota', 'throttledNs', seconds),
+  counter('cpu_cfs_throttled_seconds_total', 'time without a CPU because of the quota', 'throttledNs', seconds),
   ofReading('memory_usage_bytes', 'memory, with pages of files', 'memoryBytes'),
   gauge('memory_working_set_bytes', 'memory that the kernel cannot drop at once', ({ reading }) =>
     Math.max(0, reading.memoryBytes - reading.droppableBytes),
@@ -98,13 +98,9 @@ export const containerMetrics: readonly Row[] = [
   ofReading('threads_max', 'threads that the container may have; 0 means no limit', 'threadsMax'),
   gauge('last_seen', 'time of this measurement', ({ nowMs }) => nowMs / 1000),
   gauge('start_time_seconds', 'time of the start', ({ startedAtMs }) => startedAtMs / 1000),
-  gauge(
-    'spec_cpu_period',
-    'period of the processor quota in microseconds',
-    ({ resources }) => resources.cpuPeriod ?? 0,
-  ),
-  gauge('spec_cpu_quota', 'processor time in each period, in microseconds', ({ resources }) => resources.cpuQuota ?? 0),
-  gauge('spec_cpu_shares', 'weight in the competition for processors', ({ resources }) => resources.cpuShares ?? 0),
+  gauge('spec_cpu_period', 'period of the CPU quota in microseconds', ({ resources }) => resources.cpuPeriod ?? 0),
+  gauge('spec_cpu_quota', 'CPU time in each period, in microseconds', ({ resources }) => resources.cpuQuota ?? 0),
+  gauge('spec_cpu_shares', 'weight in the competition for CPUs', ({ resources }) => resources.cpuShares ?? 0),
   gauge(
     'spec_memory_limit_bytes',
     'limit of memory; 0 means none',

@@ -17,7 +17,7 @@ export interface OpenFiles {
 
 const mountsOf = (pid: number): Promise<string> => readlink(`/proc/${pid}/ns/mnt`).catch(() => '');
 
-/** The resource usage of containers' processes, from /proc. Processes belong to a container if they share the mount namespace of its first process. */
+/** The resource usage of containers' processes, from /proc. Processes belong to a container if they share the mount namespace of its init process. */
 export class ProcessUsages {
   readonly #pids: ReadonlyMap<string, readonly number[]>;
 
@@ -31,7 +31,7 @@ export class ProcessUsages {
     return new ProcessUsages(pids);
   }
 
-  /** `first`: the number of the container's first process */
+  /** `first`: the number of the container's init process */
   async pidsOf(first: number): Promise<readonly number[]> {
     const mounts = await mountsOf(first);
     return mounts === '' ? [] : (this.#pids.get(mounts) ?? []);

@@ -211,7 +211,7 @@ void t.test('clients join processes and ports of containers', { skip, timeout: 2
     await eventually('it has ended', () => client.over.has('error'));
   });
 
-  await t.test('attach joins the first process, whose input ends with its client', async (t) => {
+  await t.test('attach joins the init process, whose input ends with its client', async (t) => {
     const { url } = await node.client.call('Attach', {
       containerId,
       stdin: true,

@@ -170,7 +170,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     await t.rejects(exec('true'), { code: 5 });
   });
 
-  await t.test('containers and their logs go on while the runtime is away', async (t) => {
+  await t.test('containers and their logs continue while the runtime is away', async (t) => {
     const script = 'echo one; while [ ! -e /mnt/go ]; do sleep 0.05; done; echo two; exit 6';
     const mounts = [{ containerPath: '/mnt', hostPath: join(node.folder, 'shared') }];
     const { podSandboxId, containerId } = await startContainer(

@@ -22,7 +22,7 @@ export interface ToyNode {
 }
 
 const askAgainMs = 1_000;
-const patienceMs = 60_000;
+const defaultTimeoutMs = 60_000;
 const clusterId = '00000000000000c1';
 export const toyId = (n: number): NodeId => n.toString(16).padStart(16, '0');
 
@@ -123,7 +123,7 @@ export class ToyGroup {
   }
 
   /** Proposes until the node has applied the value, because a leader may lose a proposal when it loses its leadership. */
-  async write(node: ToyNode, value: string, timeoutMs = patienceMs): Promise<void> {
+  async write(node: ToyNode, value: string, timeoutMs = defaultTimeoutMs): Promise<void> {
     let askAgainAt = 0;
     const isApplied = (): true | undefined => {
       if (node.machine.values.includes(value)) return true;
@@ -165,8 +165,12 @@ export async function startGroup(
   return group;
 }
 
-/** Waits for a result. The default patience suits very busy machines; only tests of speed set their own. */
-export async function eventually<T>(what: string, probe: () => T | undefined, timeoutMs = patienceMs): Promise<T> {
+/** Waits for a result. The default timeout suits very busy machines; only tests of speed set their own. */
+export async function eventually<T>(
+  what: string,
+  probe: () => T | undefined,
+  timeoutMs = defaultTimeoutMs,
+): Promise<T> {
   const deadline = systemClock.monotonicMs() + timeoutMs;
   for (;;) {
     const result = probe();

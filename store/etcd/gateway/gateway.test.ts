@@ -68,7 +68,7 @@ function overHttp1(path: string): Exchange {
   return { request, response, destroy: () => request.destroy() };
 }
 
-/** Reads lines as they come, while the body goes on. */
+/** Reads lines as they come, while the body continues. */
 class Conversation {
   readonly #exchange: Exchange;
   readonly #lines: AsyncIterator<string>;

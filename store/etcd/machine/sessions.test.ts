@@ -1,5 +1,5 @@
 import t from 'tap';
-import { processorMs } from '../../../base/testing/processor-ms.ts';
+import { cpuMs } from '../../../base/testing/cpu-ms.ts';
 import { Sessions, sessionWindow } from './sessions.ts';
 
 void t.test('admit accepts each entry once, in any order', (t) => {
@@ -21,7 +21,7 @@ void t.test('an entry behind the window is never applied', (t) => {
 
 void t.test('a forgotten session continues quickly at a high number', (t) => {
   const sessions = new Sessions();
-  t.ok(processorMs(() => t.ok(sessions.admit('a', 1e12, 1))) < 1000);
+  t.ok(cpuMs(() => t.ok(sessions.admit('a', 1e12, 1))) < 1000);
   t.ok(sessions.admit('a', 1e12 - sessionWindow + 1, 2));
   t.notOk(sessions.admit('a', 1e12 - sessionWindow, 3));
   t.same(sessions.record('a'), { low: 1e12 - sessionWindow + 1, above: [1e12], last: 2 });

@@ -79,7 +79,7 @@ void t.test('after kill -9 of the leader and then of all, each acknowledged writ
   await sleep(200);
   writing.on = false;
   await Promise.all(writers);
-  t.ok(acknowledged.length > killedAt, 'writes went on at the other members, without an error');
+  t.ok(acknowledged.length > killedAt, 'writes continued at the other members, without an error');
 
   await Promise.all([0, 1, 2].map((i) => processes.kill(i)));
   await Promise.all([0, 1, 2].map((i) => processes.start(i)));

@@ -69,7 +69,7 @@ void t.test('the leader clears a removed member’s NOSPACE alarm', async (t) =>
   await t.rejects(other.call('KV/Put', { key: bytes('k'), value }), { message: /database space exceeded/ });
   other.close();
   await cluster.stopMember(raiser);
-  await eventually('the others go on', () =>
+  await eventually('the others continue', () =>
     client.call('KV/Compact', { revision }).then(
       () => true,
       () => false,

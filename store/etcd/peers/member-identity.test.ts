@@ -63,7 +63,7 @@ class Folders {
     await this.#join(place);
   }
 
-  /** `place` goes on alone, and the others join it. */
+  /** `place` continues alone, and the others join it. */
   async recover(place: number): Promise<void> {
     const { memberId } = this.#identities[place]!;
     for (const id of this.#members.keys()) if (id !== memberId) applyChange(this.#state, { kind: 'remove', id });

@@ -15,7 +15,7 @@ export type ResolveHost = (host: string) => Promise<string>;
 export const resolveBySystem: ResolveHost = async (host) => (await lookup(host)).address;
 
 /** A name may resolve only after its member has started, for example with containers. */
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 const retryMs = 1000;
 
 type PeerUrls = readonly string[];
@@ -34,7 +34,7 @@ export class PeerAddresses {
   constructor(resolve: ResolveHost, clock: Clock) {
     this.#resolve = resolve;
     this.#clock = clock;
-    this.#untilMs = clock.monotonicMs() + patienceMs;
+    this.#untilMs = clock.monotonicMs() + timeoutMs;
   }
 
   /** Returns the URLs as spelled in `known`, if one of those has the same addresses. */

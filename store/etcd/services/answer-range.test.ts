@@ -21,7 +21,7 @@ void t.test('a long answer in slices has the same bytes', async (t) => {
     client.call<RangeResponse>('KV/Range', { key: bytes('k'), rangeEnd: bytes('l'), ...more });
   const namesOf = ({ kvs }: RangeResponse): string[] => kvs.map(({ key }) => text(key));
 
-  // writes go on meanwhile, which are not in it
+  // writes continue meanwhile, which are not in it
   const [all] = await Promise.all([list(), client.call('KV/DeleteRange', { key: bytes('k000001') })]);
   const [first, last] = [all.header!.revision === keys / opsMax + 1 ? names : names.toSpliced(1, 1), await list()];
   t.same(namesOf(all), first);

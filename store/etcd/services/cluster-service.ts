@@ -48,10 +48,10 @@ async function checkSafeNow(context: MemberContext, wanted: MemberChange): Promi
   const fault = faultOf(context, wanted);
   if (fault !== undefined) {
     let cancel = (): void => {};
-    const patience = new Promise<void>((resolve) => {
+    const timedOut = new Promise<void>((resolve) => {
       cancel = context.clock.after(context.limits.electionMs / 2, resolve);
     });
-    const isFresh = await Promise.race([fresh.then(() => true), patience.then(() => false)]).finally(cancel);
+    const isFresh = await Promise.race([fresh.then(() => true), timedOut.then(() => false)]).finally(cancel);
     if (!isFresh) {
       fresh.catch(() => {});
       throw etcdError(fault);

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { processorMs } from '../../../base/testing/processor-ms.ts';
+import { cpuMs } from '../../../base/testing/cpu-ms.ts';
 import type { GrpcError } from '../../../wire/grpc/server.ts';
 import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { etcd } from '../machine/command.ts';
@@ -58,7 +58,7 @@ void t.test('checkTxn compares many puts and deletes quickly', (t) => {
   const both = (n: number, i: number, j: number): object => (n % 2 ? put(`p${n}/${i}/${j}`) : del(`d${n}/${i}/${j}`));
   const request = codec.decode(codec.encode({ success: Array.from({ length: 42 }, (_, n) => nested(n)) }));
   let outcome = '';
-  const ms = processorMs(() => (outcome = textOf(() => checkTxn(request, 128))));
+  const ms = cpuMs(() => (outcome = textOf(() => checkTxn(request, 128))));
   t.equal(outcome, 'ok');
   t.ok(ms < 2000, `${Math.round(ms)} ms`);
   t.end();

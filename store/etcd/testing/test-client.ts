@@ -18,12 +18,12 @@ export interface WatchStream extends Received<WatchResponse> {
 }
 
 /** longer than any member's timeout, even on a busy machine */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 function within<T>(promise: Promise<T>, what: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`${what} took more than ${patienceMs} ms`)), patienceMs);
+    timer = setTimeout(() => reject(new Error(`${what} took more than ${timeoutMs} ms`)), timeoutMs);
   });
   return Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }
@@ -63,7 +63,7 @@ export class TestClient {
     request: object,
     metadata: Fields = {},
   ): StartedCall<Res> {
-    return this.#calls.start<Res>(method, request, patienceMs, metadata);
+    return this.#calls.start<Res>(method, request, timeoutMs, metadata);
   }
 
   /** Starts a call with a streamed answer. */

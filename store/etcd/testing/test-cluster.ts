@@ -35,7 +35,7 @@ export async function reserveOptions(
 }
 
 /** busy machines are slow */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 export class TestCluster {
   readonly #options: EtcdMemberOptions[];
@@ -118,23 +118,23 @@ export class TestCluster {
 
   /** the number of the leader, once all running members agree */
   async leader(): Promise<number> {
-    for (const endMs = systemClock.monotonicMs() + patienceMs; systemClock.monotonicMs() < endMs; await sleep(50)) {
+    for (const endMs = systemClock.monotonicMs() + timeoutMs; systemClock.monotonicMs() < endMs; await sleep(50)) {
       const leaders = new Set(this.running.map((member) => member.status().leader));
       const [id] = leaders;
       const place = this.members.findIndex((member) => member?.id === id && member?.status().role === 'leader');
       if (leaders.size === 1 && place >= 0) return place;
     }
-    throw new Error(`no leader after ${patienceMs} ms`);
+    throw new Error(`no leader after ${timeoutMs} ms`);
   }
 
   /** waits until all running members have applied the same entries, and returns their descriptions */
   async settled() {
-    for (const endMs = systemClock.monotonicMs() + patienceMs; systemClock.monotonicMs() < endMs; await sleep(50)) {
+    for (const endMs = systemClock.monotonicMs() + timeoutMs; systemClock.monotonicMs() < endMs; await sleep(50)) {
       const found = this.running.map((member) => member.describe());
       const same = new Set(found.map((d) => `${d.revision}/${d.appliedIndex}/${d.compactRevision}`));
       if (same.size === 1) return found;
     }
-    throw new Error(`the members did not come together in ${patienceMs} ms`);
+    throw new Error(`the members did not come together in ${timeoutMs} ms`);
   }
 
   async stop(): Promise<void> {

@@ -45,12 +45,12 @@ export async function refusal(call: Promise<unknown>): Promise<string> {
 export async function eventually(
   what: string,
   holds: () => Promise<boolean> | boolean,
-  patienceMs = 60_000,
+  timeoutMs = 60_000,
 ): Promise<void> {
-  for (const startedMs = performance.now(); performance.now() - startedMs < patienceMs; await sleep(30)) {
+  for (const startedMs = performance.now(); performance.now() - startedMs < timeoutMs; await sleep(30)) {
     if (await holds()) return;
   }
-  throw new Error(`${what}: not within ${patienceMs} ms`);
+  throw new Error(`${what}: not within ${timeoutMs} ms`);
 }
 
 export const idOf = (cluster: TestCluster, i: number): bigint => idToBigint(cluster.members[i]!.id);

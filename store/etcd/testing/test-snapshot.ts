@@ -6,7 +6,7 @@ import type { SnapshotResponse } from '../../../wire/proto/etcd-types.ts';
 import { etcd } from '../machine/command.ts';
 
 /** busy machines are slow */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const path = '/etcdserverpb.Maintenance/Snapshot';
 
 /** Yields the responses. The stream waits until you ask for the next one. */
@@ -20,7 +20,7 @@ export async function* snapshotResponses(url: string, metadata = {}): AsyncGener
       (buffer: Buffer) => response.decode(buffer) as SnapshotResponse,
       {},
       grpc.Metadata.fromHttp2Headers(metadata),
-      { deadline: systemClock.nowMs() + patienceMs },
+      { deadline: systemClock.nowMs() + timeoutMs },
     );
     yield* call as AsyncIterable<SnapshotResponse>;
   } finally {

@@ -196,7 +196,7 @@ void t.test('serverStream: the server waits for a slow reader, and notices when 
   const first = await settled();
   t.ok(first * part.length < 32 * 1024 * 1024, `${first} messages wait`);
   for (let i = 0; i < first; i++) await messages.next();
-  await eventually('it goes on', () => sent > first);
+  await eventually('it continues', () => sent > first);
   await messages.return();
   await eventually('it stops', () => stopped);
 

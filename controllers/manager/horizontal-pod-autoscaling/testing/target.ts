@@ -12,9 +12,9 @@ import { autoscalerDefaults } from '../settings.ts';
 export const nowMs = Date.parse('2026-01-02T03:04:05Z');
 
 export interface PodState {
-  /** thousandths of a processor; absent if nobody has measured it */
+  /** thousandths of a CPU; absent if nobody has measured it */
   readonly use?: number;
-  /** thousandths of a processor; null if the container has none */
+  /** thousandths of a CPU; null if the container has none */
   readonly request?: number | null;
   readonly phase?: string;
   readonly isReady?: boolean;

@@ -1,7 +1,0 @@
-/** Measures the processor time of `work`, which is about the same on a busy machine. */
-export function processorMs(work: () => void): number {
-  const before = process.cpuUsage();
-  work();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1000;
-}
