@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import { seenHeader } from '../base/seen-header.ts';
+import { seenHeader } from '../api/extensions/seen-header.ts';
 import { StatusError } from '../api/meta/status.ts';
 import type { Storages } from './objects/storages.ts';
 import type { ResourceCatalog } from './registry/catalog.ts';

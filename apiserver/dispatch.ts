@@ -1,10 +1,10 @@
 import type { Aggregator } from './aggregation/aggregator.ts';
 import { newMethodNotAllowed } from '../api/meta/status.ts';
 import type { ReviewEndpoint } from './authorization/reviews.ts';
-import { bind } from './endpoints/binding.ts';
+import { bind } from './endpoints/subresources/binding.ts';
 import { readComputed, type ComputedResource } from './endpoints/computed.ts';
 import type { EndpointServices } from './endpoints/resource-request.ts';
-import { review } from './endpoints/review.ts';
+import { review } from './endpoints/subresources/review.ts';
 import { handlerFor } from './verbs.ts';
 import type { NonResourceRoute } from './request/non-resource-route.ts';
 import type { RequestContext } from './request/request-context.ts';

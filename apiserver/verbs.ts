@@ -1,23 +1,23 @@
 import type { SubresourceAction } from '../api/kinds/kind.ts';
 import { newMethodNotAllowed, newMethodNotSupported, newNotFound, newPathNotFound } from '../api/meta/status.ts';
 import type { ResourceEntry } from './registry/resource-entry.ts';
-import { bind } from './endpoints/binding.ts';
-import { create } from './endpoints/create.ts';
-import { deleteCollection } from './endpoints/delete-collection.ts';
-import { remove } from './endpoints/delete.ts';
-import { evict } from './endpoints/eviction.ts';
-import { get } from './endpoints/get.ts';
-import { list } from './endpoints/list.ts';
-import { patch } from './endpoints/patch.ts';
+import { bind } from './endpoints/subresources/binding.ts';
+import { create } from './endpoints/verbs/create.ts';
+import { deleteCollection } from './endpoints/verbs/delete-collection.ts';
+import { remove } from './endpoints/verbs/delete.ts';
+import { evict } from './endpoints/subresources/eviction.ts';
+import { get } from './endpoints/verbs/get.ts';
+import { list } from './endpoints/verbs/list.ts';
+import { patch } from './endpoints/verbs/patch.ts';
 import { groupResourceOf } from './registry/resource-names.ts';
 import { type VerbHandler } from './endpoints/resource-request.ts';
 import { podAttach, podExec, podPortForward } from './proxying/pod-streams.ts';
 import { podLog } from './proxying/pod-log.ts';
 import { proxyNode, proxyPod, proxyService } from './proxying/proxy-request.ts';
-import { scale } from './endpoints/scale.ts';
-import { requestToken } from './endpoints/token-request.ts';
-import { update } from './endpoints/update.ts';
-import { watch } from './endpoints/watch.ts';
+import { scale } from './endpoints/subresources/scale.ts';
+import { requestToken } from './endpoints/subresources/token-request.ts';
+import { update } from './endpoints/verbs/update.ts';
+import { watch } from './endpoints/verbs/watch.ts';
 
 const objectVerbs: Readonly<Record<string, VerbHandler>> = {
   get,

@@ -1,16 +1,16 @@
 import { sharedContext } from '../base/client-pem.ts';
 import type { Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
-import { seenHeader } from '../base/seen-header.ts';
+import { seenHeader } from '../api/extensions/seen-header.ts';
 import { version } from '../base/version.ts';
 import { apiErrorFrom, messageOf } from './api-errors.ts';
 import type { ClientMetrics } from './client-metrics.ts';
 import type { CredentialSource } from './exec-credential.ts';
-import { NotSentError } from './http-exchange.ts';
-import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
+import { NotSentError } from './http/http-exchange.ts';
+import type { HttpAnswer, HttpRequest } from './http/http-exchange.ts';
 import { identityHeaders } from './identity-headers.ts';
 import { linkedAbort } from '../base/linked-abort.ts';
-import { ServerConnection } from './server-connection.ts';
+import { ServerConnection } from './http/server-connection.ts';
 import { ApiError } from './types.ts';
 import type { ClientConfig } from './types.ts';
 

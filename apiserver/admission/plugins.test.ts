@@ -1,7 +1,7 @@
 import t from 'tap';
-import { alwaysPullImages } from './always-pull-images.ts';
+import { alwaysPullImages } from './plugins/always-pull-images.ts';
 import { chosenPlugins, pluginEntries } from './plugins.ts';
-import { taintNodesByCondition } from './taint-nodes-by-condition.ts';
+import { taintNodesByCondition } from './plugins/taint-nodes-by-condition.ts';
 import { admissionRequest, admit } from './testing/admission-request.ts';
 
 const names = (...choice: Parameters<typeof chosenPlugins>): string[] =>

@@ -1,7 +1,7 @@
 import { familyItems } from '../../base/ip-block.ts';
 import { formatIp, parseIp, type IpAddress } from '../../api/meta/ip.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
-import { isOfSimulatedRuntime } from '../../base/simulated-runtime.ts';
+import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
 import { AddressRanges } from './address-ranges.ts';
 
 /** `unreported` means that no runtime has reported the pod yet */

@@ -4,7 +4,7 @@ import { usageRanges } from '../../api/pods/usage-ranges.ts';
 import type { UsageSelection } from '../../api/pods/usage-ranges.ts';
 import type { Container, Node, Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
-import { isOfSimulatedRuntime } from '../../base/simulated-runtime.ts';
+import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
 import { Slices } from '../../base/slices.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { WorkloadLoads } from './workload-loads.ts';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { listedRules } from '../../node/proxy/listed-rules.ts';
+import { listedRules } from '../../node/proxy/nftables/listed-rules.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { WebLoad } from '../load/web-load.ts';
 

@@ -7,7 +7,7 @@ import {
   type AdmissionManifests,
   type ManifestPlugin,
 } from '../../apiserver/admission/manifests/read-admission-manifests.ts';
-import { readPodSecurityConfiguration } from '../../apiserver/admission/pod-security-configuration.ts';
+import { readPodSecurityConfiguration } from '../../apiserver/admission/plugins/pod-security-configuration.ts';
 import { chosenPlugins, pluginEntries, type PluginChoice } from '../../apiserver/admission/plugins.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';

@@ -20,7 +20,7 @@ export async function serviceProxyOf(
   log: Log,
 ): Promise<Part & Pick<KubeletOptions, 'untilUnused'>> {
   const { createKubeClient } = await import('../../client/kube-client.ts');
-  const { NetworkPolicies } = await import('../../node/proxy/network-policies.ts');
+  const { NetworkPolicies } = await import('../../node/proxy/policies/network-policies.ts');
   const { startServiceProxy } = await import('../../node/proxy/service-proxy.ts');
   const own = log.child({ part: 'proxy' });
   const client = createKubeClient({

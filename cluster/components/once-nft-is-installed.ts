@@ -1,5 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
-import { hasNft } from '../../node/proxy/nft.ts';
+import { hasNft } from '../../node/proxy/nftables/nft.ts';
 import type { Part } from '../lifecycle/process-life.ts';
 
 const checkMs = 5000;

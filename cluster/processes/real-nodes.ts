@@ -5,7 +5,7 @@ import { searchPath } from '../../base/programs.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { halvesOf } from '../../node/cri/pod-addresses.ts';
 import { Ground } from '../../node/namespaces/ground.ts';
-import { hasServiceRules, refusedVariable } from '../../node/proxy/nft.ts';
+import { hasServiceRules, refusedVariable } from '../../node/proxy/nftables/nft.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';

@@ -13,8 +13,8 @@ import * as refs from '../../client/resources.ts';
 import { seededRandom } from '../../base/random.ts';
 import { bindCompleted } from '../../api/volumes/binding.ts';
 import { chooseNode, feasibleEnough } from './choose-node.ts';
-import { ClusterCache } from './cluster-cache.ts';
-import { podInfoOf } from './pod-info.ts';
+import { ClusterCache } from './cache/cluster-cache.ts';
+import { podInfoOf } from './cache/pod-info.ts';
 import { StoredObjects } from './testing/stored-objects.ts';
 
 let uids = 0;

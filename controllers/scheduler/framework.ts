@@ -5,10 +5,10 @@ import type { Node, Pod } from '../../api/types/core-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
 import type { AffinityTerm } from './affinity-terms.ts';
 import type { ClusterDevices } from './devices/cluster-devices.ts';
-import type { StatedTerm } from './pod-index.ts';
+import type { StatedTerm } from './cache/pod-index.ts';
 import type { PodQuery, PodTraits } from './pod-query.ts';
 import type { StorageListers } from './pod-volumes.ts';
-import type { TopologyCounts } from './topology-counts.ts';
+import type { TopologyCounts } from './cache/topology-counts.ts';
 
 /** A pod with precomputed values for the plugins. */
 export interface PodInfo {

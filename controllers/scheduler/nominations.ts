@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { PodInfo } from './framework.ts';
-import { priorityOf } from './node-pods.ts';
-import { podInfoOf } from './pod-info.ts';
+import { priorityOf } from './cache/node-pods.ts';
+import { podInfoOf } from './cache/pod-info.ts';
 
 export interface Nomination {
   readonly info: PodInfo;

@@ -1,5 +1,5 @@
 import type { ClusterView, FilterPlugin, NodeInfo, PodInfo } from './framework.ts';
-import { NodePods } from './node-pods.ts';
+import { NodePods } from './cache/node-pods.ts';
 import type { Nomination } from './nominations.ts';
 import { filterPlugins } from './plugins/index.ts';
 

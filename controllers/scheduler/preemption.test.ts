@@ -4,9 +4,9 @@ import type { PodDisruptionBudget } from '../../api/types/policy-v1.ts';
 import { seededRandom } from '../../base/random.ts';
 import { podGroups } from '../../client/resources.ts';
 import { chooseNode } from './choose-node.ts';
-import { ClusterCache } from './cluster-cache.ts';
+import { ClusterCache } from './cache/cluster-cache.ts';
 import { Nominations } from './nominations.ts';
-import { podInfoOf } from './pod-info.ts';
+import { podInfoOf } from './cache/pod-info.ts';
 import { StoredObjects } from './testing/stored-objects.ts';
 import { ineligible, leastHarmful, preemptionCandidates } from './preemption.ts';
 

@@ -2,7 +2,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.ts';
 import { unavailableMessage } from './choose-node.ts';
 import type { ClusterView, FilterPlugin, NodeInfo, PodInfo } from './framework.ts';
-import { priorityOf } from './node-pods.ts';
+import { priorityOf } from './cache/node-pods.ts';
 import type { Nomination } from './nominations.ts';
 import { PodFilter } from './pod-filter.ts';
 import { defaultPreemption } from './profile.ts';

@@ -32,9 +32,9 @@ import {
 import { keyOf } from '../../client/types.ts';
 import type { InformerHandlers, KubeClient, KubeObject } from '../../client/types.ts';
 import type { SchedulerMetrics } from '../metrics/scheduler-metrics.ts';
-import { ClusterCache } from './cluster-cache.ts';
-import { clusterListers } from './cluster-listers.ts';
-import type { ClusterListers } from './cluster-listers.ts';
+import { ClusterCache } from './cache/cluster-cache.ts';
+import { clusterListers } from './cache/cluster-listers.ts';
+import type { ClusterListers } from './cache/cluster-listers.ts';
 import type { ExtenderSettings } from './configuration/extender-settings.ts';
 import { ClaimBinder } from './devices/claim-binder.ts';
 import { Extender } from './extender.ts';
@@ -46,8 +46,8 @@ import type { ReservePlugin } from './reservations.ts';
 import { SchedulingLoop } from './scheduling-loop.ts';
 import { SchedulingQueue } from './scheduling-queue.ts';
 import type { QueueOptions } from './scheduling-queue.ts';
-import { VolumeBinder } from './volume-binder.ts';
-import { WaitingPods } from './waiting-pods.ts';
+import { VolumeBinder } from './binding/volume-binder.ts';
+import { WaitingPods } from './binding/waiting-pods.ts';
 
 export interface SchedulingOptions {
   readonly client: KubeClient;

@@ -4,8 +4,8 @@ import { parseTime } from '../../api/meta/time.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.ts';
 import type { ClusterView, PodInfo } from './framework.ts';
-import { priorityOf } from './node-pods.ts';
-import { groupKeyOf } from './pod-groups.ts';
+import { priorityOf } from './cache/node-pods.ts';
+import { groupKeyOf } from './cache/pod-groups.ts';
 
 export interface Victim {
   /** one pod, or all scheduled pods of a group with the disruption mode `all` */

@@ -1,10 +1,10 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import { nodes } from '../../client/resources.ts';
-import { ClusterCache } from '../../controllers/scheduler/cluster-cache.ts';
-import { clusterListers } from '../../controllers/scheduler/cluster-listers.ts';
-import type { ListerOf } from '../../controllers/scheduler/cluster-listers.ts';
+import { ClusterCache } from '../../controllers/scheduler/cache/cluster-cache.ts';
+import { clusterListers } from '../../controllers/scheduler/cache/cluster-listers.ts';
+import type { ListerOf } from '../../controllers/scheduler/cache/cluster-listers.ts';
 import { PodFilter } from '../../controllers/scheduler/pod-filter.ts';
-import { podInfoOf } from '../../controllers/scheduler/pod-info.ts';
+import { podInfoOf } from '../../controllers/scheduler/cache/pod-info.ts';
 import type { NodeVerdict } from '../model/evidence.ts';
 import { refusalText } from '../model/causes/scheduling-causes.ts';
 import type { ClusterRecord } from './record/cluster-record.ts';

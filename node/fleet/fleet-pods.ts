@@ -2,7 +2,7 @@ import { isReady } from '../../api/meta/conditions.ts';
 import type { Pod, PodStatus } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { simulatedRuntimeName } from '../../base/simulated-runtime.ts';
+import { simulatedRuntimeName } from '../../api/extensions/simulated-runtime.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { pods } from '../../client/resources.ts';

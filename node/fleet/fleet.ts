@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { simulatedRuntimeName, simulatedRuntimeVersion } from '../../base/simulated-runtime.ts';
+import { simulatedRuntimeName, simulatedRuntimeVersion } from '../../api/extensions/simulated-runtime.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { KubeletServerSettings } from '../kubelet/server/kubelet-request.ts';

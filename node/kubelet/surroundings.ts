@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { makeFolder } from '../../base/make-folder.ts';
-import { isOfSimulatedRuntime } from '../../base/simulated-runtime.ts';
+import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';

@@ -1,9 +1,9 @@
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Forwarder } from './forwarder.ts';
-import { servicesFrame } from './iptables-rules.ts';
-import { IptablesServices } from './iptables-services.ts';
-import { removeIptablesRules } from './iptables-tables.ts';
+import { servicesFrame } from './iptables/iptables-rules.ts';
+import { IptablesServices } from './iptables/iptables-services.ts';
+import { removeIptablesRules } from './iptables/iptables-tables.ts';
 import {
   KernelServices,
   removeNftRules,
@@ -11,8 +11,8 @@ import {
   type ServiceBackend,
   type ServiceState,
 } from './kernel-services.ts';
-import { policiesFrame } from './policy-iptables.ts';
-import { hasIptables, hasNft, runNft, type RunNft } from './nft.ts';
+import { policiesFrame } from './policies/policy-iptables.ts';
+import { hasIptables, hasNft, runNft, type RunNft } from './nftables/nft.ts';
 
 export type ProxyMode = 'nftables' | 'iptables';
 

@@ -3,13 +3,13 @@ import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { keyOf } from '../../client/types.ts';
-import { serviceFrame } from './base-rules.ts';
+import { serviceFrame } from './nftables/base-rules.ts';
 import type { Family } from './endpoint-places.ts';
-import { hasNft, runNft, type RunNft } from './nft.ts';
-import { hashProbe } from './pool-rules.ts';
-import type { RulePart } from './rule-part.ts';
-import { RuleTable } from './rule-table.ts';
-import { serviceRules, type ProxyView } from './service-rules.ts';
+import { hasNft, runNft, type RunNft } from './nftables/nft.ts';
+import { hashProbe } from './nftables/pool-rules.ts';
+import type { RulePart } from './nftables/rule-part.ts';
+import { RuleTable } from './nftables/rule-table.ts';
+import { serviceRules, type ProxyView } from './nftables/service-rules.ts';
 
 /** The current objects of the API. */
 export interface ServiceState {

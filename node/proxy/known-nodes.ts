@@ -1,7 +1,7 @@
 import { masked, parseCidr, parseIp } from '../../api/meta/ip.ts';
 import type { Node } from '../../api/types/core-v1.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
-import { isOfSimulatedRuntime } from '../../base/simulated-runtime.ts';
+import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
 import { halvesOf } from '../cri/pod-addresses.ts';
 
 const zoneLabel = 'topology.kubernetes.io/zone';

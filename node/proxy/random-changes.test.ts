@@ -3,10 +3,10 @@ import type { Pod, Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { NetworkPolicy } from '../../api/types/networking-v1.ts';
 import { seededRandom, type Random } from '../../base/random.ts';
-import { policyParts } from './policy-rules.ts';
-import { RuleBook, withGone } from './rule-book.ts';
-import type { RulePart } from './rule-part.ts';
-import { serviceRules } from './service-rules.ts';
+import { policyParts } from './policies/policy-rules.ts';
+import { RuleBook, withGone } from './nftables/rule-book.ts';
+import type { RulePart } from './nftables/rule-part.ts';
+import { serviceRules } from './nftables/service-rules.ts';
 import { NftModel } from './testing/nft-model.ts';
 
 const view = {

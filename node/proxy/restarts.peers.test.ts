@@ -9,7 +9,7 @@ import { eventually } from '../../client/testing/eventually.ts';
 import { startKuorum } from '../../e2e/testing/local-cluster.ts';
 import { lacking } from '../../e2e/testing/peers.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../kubelet/testing/own-network.ts';
-import { listedRules } from './listed-rules.ts';
+import { listedRules } from './nftables/listed-rules.ts';
 
 const [servicesCount, changesCount, changesEach, pauseMs] = [50, 500, 90, 60];
 const last = '10.244.1.200';

@@ -1,6 +1,6 @@
 import { ipFamily } from '../../api/meta/ip.ts';
 import type { Service, ServicePort } from '../../api/types/core-v1.ts';
-import { movedPortOf } from '../../base/moved-port.ts';
+import { movedPortOf } from '../../api/extensions/moved-port.ts';
 import type { Family } from './endpoint-places.ts';
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name';

@@ -11,10 +11,10 @@ import { HealthServers, healthPortOf, type ServiceHealth } from './health-server
 import { isSimulatedOn, nodeFacts, zoneOf } from './known-nodes.ts';
 import { chooseBackend, type ProxyMode } from './choose-backend.ts';
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';
-import type { RunNft } from './nft.ts';
+import type { RunNft } from './nftables/nft.ts';
 import type { ProxyMetrics } from './proxy-metrics.ts';
 import { SyncLoop } from './sync-loop.ts';
-import type { ProxyView } from './service-rules.ts';
+import type { ProxyView } from './nftables/service-rules.ts';
 
 export interface ServiceProxyOptions {
   readonly client: KubeClient;

@@ -1,4 +1,7 @@
-import { simulatedRuntimeName, simulatedRuntimeVersion as runtimeVersion } from '../../base/simulated-runtime.ts';
+import {
+  simulatedRuntimeName,
+  simulatedRuntimeVersion as runtimeVersion,
+} from '../../api/extensions/simulated-runtime.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import type { Method } from '../../wire/grpc/server.ts';
 import { simulatedCounters } from '../../api/pods/simulated-use.ts';

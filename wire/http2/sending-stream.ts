@@ -1,4 +1,4 @@
-import { WaitingWriters } from '../../base/waiting-writers.ts';
+import { WaitingWriters } from './waiting-writers.ts';
 
 /** writers must wait while more than this is unsent */
 const highBytes = 256 * 1024;

@@ -1,5 +1,5 @@
 import type { LoadBalancerStatus, PortStatus, Service, ServicePort } from '../../../api/types/core-v1.ts';
-import { movedPortOf, movedPortReason } from '../../../base/moved-port.ts';
+import { movedPortOf, movedPortReason } from '../../../api/extensions/moved-port.ts';
 import { portId } from '../../../node/ports/plan-host-ports.ts';
 import type { HostPort, RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
 

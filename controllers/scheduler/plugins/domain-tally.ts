@@ -1,5 +1,5 @@
 import type { NodeInfo } from '../framework.ts';
-import type { DomainCounts } from '../topology-counts.ts';
+import type { DomainCounts } from '../cache/topology-counts.ts';
 
 /** The number of pods in each topology domain: those of the index plus the changes of a trial. */
 export class DomainTally {

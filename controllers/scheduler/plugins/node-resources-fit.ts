@@ -1,5 +1,5 @@
 import type { FilterPlugin, NodeInfo, ScorePlugin } from '../framework.ts';
-import { podInfoOf } from '../pod-info.ts';
+import { podInfoOf } from '../cache/pod-info.ts';
 import { countedFor, cpuAndMemory, resourceScore } from './resource-scores.ts';
 import type { CountedResource, ScoringStrategy, WeightedResource } from './resource-scores.ts';
 

@@ -7,7 +7,7 @@ import { scoreMax } from '../framework.ts';
 import type { ClusterView, FilterPlugin, NodeInfo, PodInfo, ScorePlugin } from '../framework.ts';
 import { podQuery, queryMatches } from '../pod-query.ts';
 import type { PodQuery } from '../pod-query.ts';
-import type { TopologyCounts } from '../topology-counts.ts';
+import type { TopologyCounts } from '../cache/topology-counts.ts';
 import { SpreadDomains } from './spread-domains.ts';
 
 const hostnameLabel = 'kubernetes.io/hostname';

@@ -4,8 +4,8 @@ import * as refs from '../../../client/resources.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { chooseNode } from '../choose-node.ts';
-import { ClusterCache } from '../cluster-cache.ts';
-import { podInfoOf } from '../pod-info.ts';
+import { ClusterCache } from '../cache/cluster-cache.ts';
+import { podInfoOf } from '../cache/pod-info.ts';
 import { StoredObjects } from '../testing/stored-objects.ts';
 import { podTopologySpreadScore } from './pod-topology-spread.ts';
 

@@ -1,5 +1,5 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { isOfSimulatedRuntime } from '../../../base/simulated-runtime.ts';
+import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
 import { bad, causeByRules, lastEvent, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { firstCause, missingCause, namespaceOf } from './cluster-view.ts';

@@ -1,6 +1,6 @@
 import { parseTime } from '../../../api/meta/time.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
-import { simulatedRuntimeName } from '../../../base/simulated-runtime.ts';
+import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
 
 /** A simulated container that a pod's status shows. */
 export interface EarlierContainer {

@@ -9,7 +9,7 @@ import type {
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { familyItems } from '../../../base/ip-block.ts';
-import { isOfSimulatedRuntime } from '../../../base/simulated-runtime.ts';
+import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
 import {
   blockVolumesAnnotation,
   volumesFolderAnnotation,

@@ -2,7 +2,7 @@ import { join, resolve } from 'node:path';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { simulatedRuntimeName } from '../../../base/simulated-runtime.ts';
+import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { createCriClient } from '../../cri/client.ts';
 import type { CriClient } from '../../cri/client.ts';

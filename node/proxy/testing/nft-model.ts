@@ -1,4 +1,4 @@
-import type { Step } from '../rule-book.ts';
+import type { Step } from '../nftables/rule-book.ts';
 
 /** A model of nftables. Like the kernel, it refuses references to missing parts, and deletions of parts in use. */
 export class NftModel {

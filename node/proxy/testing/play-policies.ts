@@ -2,14 +2,14 @@
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicySpec } from '../../../api/types/networking-v1.ts';
 import { silentLog } from '../../../base/log.ts';
-import { IptablesTables } from '../iptables-tables.ts';
-import { runNft } from '../nft.ts';
-import { policyFrame } from '../policy-frame.ts';
-import { policiesFrame, policyRulesOfIptables } from '../policy-iptables.ts';
-import { policyParts } from '../policy-rules.ts';
-import { withGone } from '../rule-book.ts';
-import type { RulePart } from '../rule-part.ts';
-import { RuleTable } from '../rule-table.ts';
+import { IptablesTables } from '../iptables/iptables-tables.ts';
+import { runNft } from '../nftables/nft.ts';
+import { policyFrame } from '../policies/policy-frame.ts';
+import { policiesFrame, policyRulesOfIptables } from '../policies/policy-iptables.ts';
+import { policyParts } from '../policies/policy-rules.ts';
+import { withGone } from '../nftables/rule-book.ts';
+import type { RulePart } from '../nftables/rule-part.ts';
+import { RuleTable } from '../nftables/rule-table.ts';
 import { Places, type PlaceName } from './places.ts';
 
 const places = new Places();

@@ -5,9 +5,9 @@ import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { silentLog } from '../../../base/log.ts';
 import type { Family } from '../endpoint-places.ts';
-import { IptablesServices } from '../iptables-services.ts';
+import { IptablesServices } from '../iptables/iptables-services.ts';
 import { KernelServices, type ServiceBackend } from '../kernel-services.ts';
-import { runNft } from '../nft.ts';
+import { runNft } from '../nftables/nft.ts';
 import { Places, type PlaceName } from './places.ts';
 
 const places = new Places();

@@ -1,4 +1,4 @@
-import { WaitingWriters } from '../../../base/waiting-writers.ts';
+import { WaitingWriters } from '../../http2/waiting-writers.ts';
 
 /** writers should wait while more than this is unread */
 const highBytes = 256 * 1024;

@@ -1,0 +1,32 @@
+import { semanticEqual } from '../../../api/meta/deep-equal.ts';
+import { goQuote } from '../../../api/meta/go-text.ts';
+import { maySign } from '../../authorization/signer-permission.ts';
+import type { Authorizer } from '../../authorization/authorizer.ts';
+import type { KubeObject } from '../../../api/meta/kube-object.ts';
+import { isFor, refusal } from '../admission.ts';
+import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
+
+const signerOf = (object: KubeObject): string =>
+  (object['spec'] as { signerName?: string } | undefined)?.signerName ?? '';
+
+/** Removes the fields that the garbage collector and storage migrations change. */
+function withoutOwnership({ metadata, ...rest }: KubeObject): KubeObject {
+  const { ownerReferences: _, finalizers: __, managedFields: ___, resourceVersion: ____, ...kept } = metadata ?? {};
+  return { ...rest, metadata: kept };
+}
+
+/** Writing a trust bundle of a signer needs a permission for the signer. */
+export const clusterTrustBundleAttest = (authorizer: Authorizer): AdmissionPlugin => ({
+  name: 'ClusterTrustBundleAttest',
+  resources: ['clustertrustbundles.certificates.k8s.io'],
+  async validate(request) {
+    const { object, old, user } = request;
+    if (request.operation === 'DELETE' || object === undefined || user === undefined) return;
+    if (!isFor(request, 'certificates.k8s.io', 'clustertrustbundles')) return;
+    const signer = signerOf(object);
+    if (signer === '') return;
+    if (old !== undefined && semanticEqual(withoutOwnership(object), withoutOwnership(old))) return;
+    if (await maySign(authorizer, user, 'attest', signer)) return;
+    throw refusal(request, `user not permitted to attest for signerName ${goQuote(signer)}`);
+  },
+});

@@ -1,0 +1,16 @@
+import type { Service } from '../../../api/types/core-v1.ts';
+import { isFor, refusal } from '../admission.ts';
+import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
+
+/** Refuses external addresses, with which a Service could intercept the traffic of others (CVE-2020-8554). */
+export const denyServiceExternalIps: AdmissionPlugin = {
+  name: 'DenyServiceExternalIPs',
+  resources: ['services'],
+  validate(request) {
+    if (request.operation === 'DELETE' || request.subresource !== '' || !isFor(request, '', 'services')) return;
+    const now = (request.object as unknown as Service).spec?.externalIPs ?? [];
+    const before = (request.old as unknown as Service | undefined)?.spec?.externalIPs ?? [];
+    if (now.every((address) => before.includes(address))) return;
+    throw refusal(request, 'Use of external IPs is denied by admission control');
+  },
+};

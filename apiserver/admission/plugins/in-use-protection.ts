@@ -1,0 +1,26 @@
+import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
+
+/** Adds finalizers to new objects, so that they stay while they are in use. Controllers remove them later. */
+const protection = (name: string, finalizers: Readonly<Record<string, string>>): AdmissionPlugin => ({
+  name,
+  resources: Object.keys(finalizers),
+  mutate(request) {
+    if (request.operation !== 'CREATE' || request.subresource !== '' || request.object === undefined) return;
+    const { group, resource } = request.entry.info;
+    const finalizer = finalizers[group === '' ? resource : `${resource}.${group}`];
+    if (finalizer === undefined) return;
+    const { metadata } = request.object;
+    const own = metadata?.finalizers ?? [];
+    if (!own.includes(finalizer)) request.object.metadata = { ...metadata, finalizers: [...own, finalizer] };
+  },
+});
+
+export const storageObjectInUseProtection = protection('StorageObjectInUseProtection', {
+  persistentvolumes: 'kubernetes.io/pv-protection',
+  persistentvolumeclaims: 'kubernetes.io/pvc-protection',
+  'volumeattributesclasses.storage.k8s.io': 'kubernetes.io/vac-protection',
+});
+
+export const podGroupProtection = protection('PodGroupProtection', {
+  'podgroups.scheduling.k8s.io': 'scheduling.k8s.io/podgroup-protection',
+});

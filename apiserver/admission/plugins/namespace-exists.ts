@@ -1,0 +1,25 @@
+import { newNotFound } from '../../../api/meta/status.ts';
+import type { ObjectStore } from '../../objects/object-store.ts';
+import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
+
+const resource = { group: '', resource: 'namespaces' };
+
+/** Refuses writes in missing namespaces, like NamespaceLifecycle. */
+export const namespaceExists = (store: ObjectStore): AdmissionPlugin => ({
+  name: 'NamespaceExists',
+  async validate({ namespace, entry }) {
+    if (namespace === '' || entry.info.resource === 'namespaces') return;
+    if ((await store.get('', 'namespaces', '', namespace)) === undefined) throw newNotFound(resource, namespace);
+  },
+});
+
+/** Creates a missing namespace with its first object. */
+export const namespaceAutoProvision = (store: ObjectStore): AdmissionPlugin => ({
+  name: 'NamespaceAutoProvision',
+  async mutate({ operation, namespace, entry, dryRun }) {
+    if (operation !== 'CREATE' || dryRun || namespace === '' || entry.info.resource === 'namespaces') return;
+    if ((await store.get('', 'namespaces', '', namespace)) !== undefined) return;
+    const made = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
+    await store.ensure('', 'namespaces', made);
+  },
+});

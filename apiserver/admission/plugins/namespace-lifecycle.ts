@@ -1,0 +1,28 @@
+import { newForbidden, newNotFound } from '../../../api/meta/status.ts';
+import type { Namespace } from '../../../api/types/core-v1.ts';
+import { groupResourceOf } from '../../registry/resource-names.ts';
+import type { ObjectStore } from '../../objects/object-store.ts';
+import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
+
+const immortal: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);
+
+/** Refuses new objects in missing and terminating namespaces, and the deletion of essential namespaces. */
+export const namespaceLifecycle = (store: ObjectStore): AdmissionPlugin => ({
+  name: 'NamespaceLifecycle',
+  async mutate({ operation, entry, namespace, name }) {
+    if (operation !== 'CREATE' || !entry.info.namespaced) return;
+    const found = (await store.get('', 'namespaces', '', namespace)) as Namespace | undefined;
+    if (found === undefined) throw newNotFound({ group: '', resource: 'namespaces' }, namespace);
+    if (found.metadata?.deletionTimestamp === undefined && found.status?.phase !== 'Terminating') return;
+    const why = `unable to create new content in namespace ${namespace} because it is being terminated`;
+    const refusal = newForbidden(groupResourceOf(entry), name, why);
+    const message = `namespace ${namespace} is being terminated`;
+    const causes = [{ reason: 'NamespaceTerminating', message, field: 'metadata.namespace' }];
+    refusal.status.details = { ...refusal.status.details, causes };
+    throw refusal;
+  },
+  validate({ operation, entry, name }) {
+    if (operation !== 'DELETE' || entry.info.resource !== 'namespaces' || !immortal.has(name)) return;
+    throw newForbidden(groupResourceOf(entry), name, 'this namespace may not be deleted');
+  },
+});

@@ -1,0 +1,51 @@
+import { readApplyPatch } from '../../../api/apply/apply-body.ts';
+import { manageApply, type FieldScope } from '../../../api/apply/field-manager.ts';
+import type { KubeObject } from '../../../api/meta/kube-object.ts';
+import { StatusError } from '../../../api/meta/status.ts';
+import { rfc3339, type Clock } from '../../../base/clock.ts';
+import { applyObject, type Applier } from '../../objects/apply-object.ts';
+import { fieldScopeOf } from '../../objects/field-scope.ts';
+import { isLarge } from '../../objects/large-steps.ts';
+import type { BodyContext } from '../../request/body-context.ts';
+import { sendObject } from '../answer.ts';
+import { makeLarge } from '../large-bodies.ts';
+import { formOf } from '../negotiation.ts';
+import { writeOptions, type WriteOptions } from '../request-options.ts';
+import { writeOf, type ResourceRequest } from '../resource-request.ts';
+
+/** PATCH with `application/apply-patch+yaml`: server-side apply. Creates the object if it does not exist. */
+export async function apply(request: ResourceRequest): Promise<void> {
+  const { ctx, entry, services } = request;
+  const form = formOf(ctx, entry);
+  const options = writeOptions(ctx, 'PatchOptions');
+  const write = writeOf(request, options.dryRun);
+  const applier = (): Applier => applierOf(ctx, options, fieldScopeOf(entry, ctx.info.subresource), services.clock);
+  const large = isLarge(write);
+  const { object, created } = await applyObject(write, {
+    // another thread reads a large body
+    apply: large ? (live) => applier()(live) : applier(),
+    applyLarge: (live) => makeLarge(request, live),
+    isLarge: large,
+    mayCreate: () => services.authorize(ctx, 'create'),
+  });
+  await sendObject(ctx, services.printer, entry, created ? 201 : 200, object, form, services.clock.nowMs());
+}
+
+/** Reads the configuration once, and returns a function that applies it to any version of the object. */
+export function applierOf(
+  ctx: Pick<BodyContext, 'body' | 'reply'>,
+  { fieldManager: manager, force, fieldValidation }: WriteOptions,
+  scope: FieldScope,
+  clock: Pick<Clock, 'nowMs'>,
+): Applier {
+  const { config, duplicates, strictError } = readApplyPatch(ctx.body);
+  return (live) => {
+    const now = rfc3339(clock.nowMs());
+    const object = manageApply(scope, { live, config, manager, force, now }) as KubeObject;
+    if (strictError !== undefined && fieldValidation === 'Strict') {
+      throw new StatusError(400, 'BadRequest', `error strict decoding patch: ${strictError}`);
+    }
+    if (fieldValidation === 'Warn') for (const duplicate of duplicates) ctx.reply.warn(duplicate);
+    return object;
+  };
+}

@@ -1,0 +1,33 @@
+import { StatusError } from '../../../api/meta/status.ts';
+import { deleteObject } from '../../objects/delete-object.ts';
+import { deleteOptionsOf } from './delete.ts';
+import { sendList } from './list-answer.ts';
+import { listQuery } from './list.ts';
+import { formOf } from '../negotiation.ts';
+import { isDryRun } from '../request-options.ts';
+import { writeOf, type ResourceRequest } from '../resource-request.ts';
+
+/** The most concurrent deletions for one request. */
+const parallelDeletes = 8;
+
+/** Deletes all objects that a list would show. Ignores objects that others have deleted. */
+export async function deleteCollection(request: ResourceRequest): Promise<void> {
+  const { ctx, entry, services, storage } = request;
+  const form = formOf(ctx, entry);
+  const options = deleteOptionsOf(ctx);
+  const write = writeOf(request, isDryRun(options));
+  const found = await storage.reader.list(listQuery(request));
+  const left = [...found.items];
+  const worker = async (): Promise<void> => {
+    for (let item = left.shift(); item !== undefined; item = left.shift()) {
+      const { namespace = '', name = '' } = item.object.metadata ?? {};
+      try {
+        await deleteObject({ ...write, namespace, name }, options);
+      } catch (error) {
+        if (!(error instanceof StatusError) || error.code !== 404) throw error;
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: parallelDeletes }, worker));
+  await sendList(ctx, services.printer, entry, found, form, services.clock.nowMs());
+}

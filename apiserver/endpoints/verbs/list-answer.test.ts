@@ -1,0 +1,38 @@
+import t from 'tap';
+import { startTestServer } from '../../testing/test-server.ts';
+
+const path = '/api/v1/namespaces/default/configmaps';
+/** together longer than one part of an answer */
+const long = 'x'.repeat(100_000);
+const names = ['a', 'b', 'c', 'd', 'e'];
+const group = 'g=meta.k8s.io;v=v1';
+
+void t.test('a long list has every item once in every format', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const { admin } = server;
+  for (const name of names) {
+    const metadata = { name, annotations: { long }, labels: { part: 'yes' } };
+    await admin.request('POST', path, { body: { metadata, data: { name } } });
+  }
+  type Item = { metadata: { name: string } };
+  const forms: readonly [accept: string, kind: string, itemsOf: (list: never) => Item[]][] = [
+    ['application/json', 'ConfigMapList', ({ items }: { items: Item[] }) => items],
+    [`application/json;as=PartialObjectMetadataList;${group}`, 'PartialObjectMetadataList', ({ items }) => items],
+    [
+      `application/json;as=Table;${group}`,
+      'Table',
+      ({ rows }: { rows: { object: Item }[] }) => rows.map((r) => r.object),
+    ],
+  ];
+  for (const [accept, kind, itemsOf] of forms) {
+    const query = { headers: { accept } };
+    const { json, text } = await admin.request('GET', `${path}?labelSelector=part%3Dyes`, query);
+    t.equal(json.kind, kind);
+    t.same(
+      itemsOf(json as never).map(({ metadata }) => metadata.name),
+      names,
+    );
+    t.equal(text, `${JSON.stringify(json)}\n`, 'and nothing but that');
+  }
+});

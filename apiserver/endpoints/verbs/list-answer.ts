@@ -1,0 +1,161 @@
+/** Encodes lists in slices. A long one takes seconds, and the server must answer other requests between. */
+import { encodeListItem, encodeMessage, envelopeOf, protobufMediaType } from '../../../api/codec/protobuf.ts';
+import { exactJson } from '../../../api/meta/large-integer.ts';
+import { apiVersionOf, parseGroupVersion } from '../../../api/schema/schema.ts';
+import type { KubeObject } from '../../../api/meta/kube-object.ts';
+import type { Printer } from '../../printers/printer.ts';
+import type { RequestContext } from '../../request/request-context.ts';
+import type { ResourceEntry } from '../../registry/resource-entry.ts';
+import { Slices } from '../../../base/slices.ts';
+import type { CachedObject } from '../../storage/cached-object.ts';
+import type { ListResult } from '../../storage/list-reader.ts';
+import { largeBytes } from '../../storage/large-bytes.ts';
+import { encodeLarge } from '../large-bodies.ts';
+import { metaVersion, partialOf, sendAny, tableOf } from '../answer.ts';
+import { jsonParts, partBytes } from './json-parts.ts';
+import type { Form } from '../negotiation.ts';
+import { presented } from '../../objects/stored-version.ts';
+
+/** Longer lists are sent while they are encoded. All their parts together would make V8 collect its whole heap several times. */
+const wholeBytesMax = 32 * 1024 * 1024;
+/** the amount that may wait for a client */
+const waitingBytesMax = 4 * partBytes;
+
+function listMetadata(result: ListResult, isCustom: boolean): Record<string, unknown> {
+  return {
+    resourceVersion: String(result.revision),
+    ...(result.continue === '' && !isCustom ? {} : { continue: result.continue }),
+    ...(result.remainingItemCount === undefined ? {} : { remainingItemCount: result.remainingItemCount }),
+  };
+}
+
+async function all(parts: AsyncIterable<Buffer>): Promise<Buffer[]> {
+  const found: Buffer[] = [];
+  for await (const part of parts) found.push(part);
+  return found;
+}
+
+/** Returns a function for the JSON of items. Only custom objects repeat their kind in a list. */
+const jsonIn =
+  (entry: ResourceEntry, slim = false) =>
+  (item: CachedObject): string => {
+    const object = presented(entry, item);
+    const shown = slim ? object.slim : object;
+    return entry.custom === undefined ? shown.bareJson : shown.json;
+  };
+
+interface EncodedItems {
+  readonly entry: ResourceEntry;
+  readonly slim: boolean | undefined;
+  readonly parts: Promise<Buffer[]>;
+}
+
+const encodedItems = new WeakMap<readonly CachedObject[], EncodedItems>();
+
+/** Encodes the items only once for concurrent requests. */
+function itemsJson(entry: ResourceEntry, items: readonly CachedObject[], slim?: boolean): Promise<Buffer[]> {
+  let known = encodedItems.get(items);
+  if (known?.entry !== entry || known.slim !== slim) {
+    known = { entry, slim, parts: all(jsonParts(items, jsonIn(entry, slim))) };
+    encodedItems.set(items, known);
+  }
+  return known.parts;
+}
+
+/** `list` must end with an empty array of items, whose JSON comes between the two. */
+function around(list: object): readonly [head: Buffer, end: Buffer] {
+  return [Buffer.from(JSON.stringify(list).slice(0, -2)), Buffer.from(']}\n')];
+}
+
+function sendJson(ctx: RequestContext, list: object, parts: readonly Buffer[]): void {
+  const [head, end] = around(list);
+  ctx.reply.send(200, 'application/json', [head, ...parts, end]);
+}
+
+async function streamJson(ctx: RequestContext, list: object, parts: AsyncIterable<Buffer>): Promise<void> {
+  const [head, end] = around(list);
+  const stream = ctx.reply.stream(200, 'application/json');
+  stream.write(head);
+  for await (const part of parts) {
+    stream.write(part);
+    if (stream.pendingBytes > waitingBytesMax) await stream.drained();
+    if (stream.signal.aborted) {
+      ctx.reply.cut();
+      return;
+    }
+  }
+  stream.write(end);
+  stream.end();
+}
+
+const isLong = (items: readonly CachedObject[]): boolean =>
+  items.reduce((sum, { storedBytes }) => sum + storedBytes, 0) > wholeBytesMax;
+
+/** `items` are the stored objects, and `shown` the objects in the client's version. */
+async function sendProtobuf(
+  ctx: RequestContext,
+  list: KubeObject,
+  items: readonly CachedObject[],
+  shown: readonly KubeObject[],
+  form: Form,
+): Promise<void> {
+  const gvk = { ...parseGroupVersion(list.apiVersion ?? ''), kind: list.kind ?? '' };
+  const slices = new Slices();
+  const parts = [encodeMessage(list, gvk)];
+  for (const [i, item] of shown.entries()) {
+    const isLarge = form.as === 'object' && (items[i]?.storedBytes ?? 0) >= largeBytes;
+    parts.push(isLarge ? await encodeLarge(JSON.stringify(item), form, gvk) : encodeListItem(item, gvk));
+    if (slices.isOver) await slices.next();
+  }
+  ctx.reply.send(200, protobufMediaType, envelopeOf(parts, gvk));
+}
+
+export async function sendList(
+  ctx: RequestContext,
+  printer: Printer,
+  entry: ResourceEntry,
+  result: ListResult,
+  form: Form,
+  nowMs: number,
+): Promise<void> {
+  const metadata = listMetadata(result, entry.custom !== undefined && form.as === 'object');
+  const objectOf = (item: CachedObject): KubeObject => presented(entry, item).object;
+  const isJson = form.mediaType === 'application/json' && !form.pretty;
+  if (form.as === 'table') {
+    const options = { ...metadata, nowMs };
+    if (!isJson) {
+      sendAny(ctx, 200, tableOf(ctx, printer, entry, result.items.map(objectOf), options), form);
+      return;
+    }
+    const rowOf = (item: CachedObject): string => {
+      const { rows } = tableOf(ctx, printer, entry, [objectOf(item)], { ...options, noHeaders: true });
+      return exactJson((rows as unknown[])[0]);
+    };
+    sendJson(ctx, tableOf(ctx, printer, entry, [], options), await all(jsonParts(result.items, rowOf)));
+    return;
+  }
+  const isPartial = form.as === 'partial';
+  const head: KubeObject = {
+    kind: isPartial ? 'PartialObjectMetadataList' : (entry.custom?.listKind ?? `${entry.info.kind}List`),
+    apiVersion: isPartial ? metaVersion : apiVersionOf(entry.info),
+    metadata,
+    items: [],
+  };
+  if (isJson) {
+    const partialJson = (item: CachedObject): string => JSON.stringify(partialOf(objectOf(item)));
+    if (isPartial) sendJson(ctx, head, await all(jsonParts(result.items, partialJson)));
+    else if (ctx.reply.takesParts === true && isLong(result.items)) {
+      await streamJson(ctx, head, jsonParts(result.items, jsonIn(entry, form.slim)));
+    } else sendJson(ctx, head, await itemsJson(entry, result.items, form.slim));
+    return;
+  }
+  const items = result.items.map((item) => {
+    const object = objectOf(item);
+    if (isPartial) return partialOf(object);
+    if (entry.custom !== undefined) return object;
+    const { kind: _, apiVersion: __, ...rest } = object;
+    return rest;
+  });
+  if (form.mediaType === protobufMediaType) await sendProtobuf(ctx, head, result.items, items, form);
+  else sendAny(ctx, 200, { ...head, items }, form);
+}

@@ -1,0 +1,81 @@
+import { applyPatch, parsePatch, patchMediaTypes, type PatchKind } from '../../../api/patch/apply-patch.ts';
+import { newUnsupportedMediaType, StatusError } from '../../../api/meta/status.ts';
+import type { KubeObject } from '../../../api/meta/kube-object.ts';
+import { isLarge } from '../../objects/large-steps.ts';
+import { makeLarge } from '../large-bodies.ts';
+import { sendObject } from '../answer.ts';
+import { apply } from './apply.ts';
+import { formOf } from '../negotiation.ts';
+import { checkName, checkVersion } from '../../objects/object-preparation.ts';
+import { applyMediaType, isApply, mediaTypeOf } from '../media-types.ts';
+import { writeOptions } from '../request-options.ts';
+import { gvkOf } from '../../registry/resource-names.ts';
+import { writeOf, type ResourceRequest } from '../resource-request.ts';
+import type { CustomKind } from '../../../api/crd/custom-kind.ts';
+import { changeObject } from '../../objects/change-object.ts';
+import type { FieldValidation } from '../../../api/codec/body.ts';
+import type { GroupVersionKind } from '../../../api/schema/schema.ts';
+import type { BodyContext } from '../../request/body-context.ts';
+
+const utf8 = new TextDecoder();
+
+/** Removes the managed fields, which are computed from the live object. Only a patch that names them needs them. */
+function unmanaged(object: KubeObject): KubeObject {
+  if (object.metadata?.managedFields === undefined) return object;
+  const { managedFields: _, ...metadata } = object.metadata;
+  return { ...object, metadata };
+}
+
+/** The patches for custom resources. A strategic merge patch needs merge keys, which only built-in types have. */
+const customPatchTypes: readonly string[] = ['application/json-patch+json', 'application/merge-patch+json'];
+
+/** Throws 415 if this kind does not support the patch type. */
+function patchKindOf(ctx: Pick<BodyContext, 'headers'>, custom: object | undefined): PatchKind {
+  const mediaType = mediaTypeOf(ctx);
+  const kind = patchMediaTypes[mediaType];
+  if (kind !== undefined && (custom === undefined || customPatchTypes.includes(mediaType))) return kind;
+  // like kube-apiserver, whose router refuses for built-in kinds, and whose handler refuses for custom ones
+  if (custom !== undefined) throw newUnsupportedMediaType([...customPatchTypes, applyMediaType]);
+  throw new StatusError(415, 'UnsupportedMediaType', '415: Unsupported Media Type', {});
+}
+
+type Patcher = (current: KubeObject) => KubeObject;
+
+/** Reads the body once, and returns a function that makes the next version of any object of `gvk`. */
+export function patcherOf(
+  ctx: BodyContext,
+  gvk: GroupVersionKind,
+  validation: FieldValidation,
+  custom?: CustomKind,
+): Patcher {
+  const kind = patchKindOf(ctx, custom);
+  const patch = parsePatch(ctx.body, kind);
+  const namesManaged = utf8.decode(ctx.body).includes('managedFields');
+  return (current) => {
+    const shown = namesManaged ? current : unmanaged(current);
+    const { object, warnings } = applyPatch(kind, shown, patch, gvk, validation, custom);
+    for (const warning of warnings) ctx.reply.warn(warning);
+    return object;
+  };
+}
+
+export async function patch(request: ResourceRequest): Promise<void> {
+  if (isApply(request.ctx)) return apply(request);
+  const { ctx, entry, services } = request;
+  const form = formOf(ctx, entry);
+  const options = writeOptions(ctx, 'PatchOptions');
+  patchKindOf(ctx, entry.custom);
+  const patcher = (): Patcher => patcherOf(ctx, gvkOf(entry), options.fieldValidation, entry.custom?.kind);
+  const write = writeOf(request, options.dryRun);
+  // another thread reads a large body
+  const patched: Patcher = isLarge(write) ? (current) => patcher()(current) : patcher();
+  const result = await changeObject(write, patched, {
+    makeLarge: (current) => makeLarge(request, current),
+    accept: (next, current) => {
+      checkName(write, next);
+      // A patch with a version applies only to that version.
+      checkVersion(entry, next.metadata, current);
+    },
+  });
+  await sendObject(ctx, services.printer, entry, 200, result, form, services.clock.nowMs());
+}

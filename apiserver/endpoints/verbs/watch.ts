@@ -1,0 +1,194 @@
+import { systemRandom } from '../../../base/random.ts';
+import {
+  newExpired,
+  newNotAcceptable,
+  newTooLargeResourceVersion,
+  type StatusError,
+} from '../../../api/meta/status.ts';
+import type { KubeObject } from '../../../api/meta/kube-object.ts';
+import type { ReplyStream } from '../../request/reply.ts';
+import type { CachedObject } from '../../storage/cached-object.ts';
+import type { CacheEvent } from '../../storage/event-ring.ts';
+import type { WatchCache } from '../../storage/watch-cache.ts';
+import { watchOverWebSocket } from '../../streams/watch-socket.ts';
+import { offeredProtocols } from '../../streams/web-sockets.ts';
+import { canGzipChunks, gzipChunk } from './gzip-chunk.ts';
+import { formOf } from '../negotiation.ts';
+import { listOptions, type ListOptions } from '../request-options.ts';
+import { keyOf } from '../../registry/resource-names.ts';
+import { listPrefix, type ResourceRequest } from '../resource-request.ts';
+import { WatchFrames, type EventType } from './watch-frames.ts';
+import { WatchStream, type Frame } from './watch-stream.ts';
+
+/** A watch ends after a random time between this and twice as long, so that clients spread over the servers again. */
+const watchTimeoutSecondsMin = 1_800;
+const bookmarkPeriodMs = 60_000;
+const freshnessTimeoutMs = 3_000;
+
+interface Start {
+  readonly initial: readonly CachedObject[];
+  /** sends a bookmark that marks the end of the initial state */
+  readonly marksInitialEnd: boolean;
+  readonly missed: readonly CacheEvent[];
+  /** events up to this version are in `initial` or `missed`, or not wanted */
+  readonly after: number;
+}
+
+/** GET with watch=true. */
+export async function watch(request: ResourceRequest): Promise<void> {
+  const { ctx, entry, services } = request;
+  const form = formOf(ctx, entry);
+  if (form.mediaType === 'application/yaml') {
+    throw newNotAcceptable(['application/json;stream=watch', 'application/vnd.kubernetes.protobuf;stream=watch']);
+  }
+  const options = listOptions(ctx, entry);
+  await prepare(request, options);
+  const frames = new WatchFrames(ctx, entry, form, services.printer, () => services.clock.nowMs());
+  const protocols = offeredProtocols(ctx);
+  const socket = protocols && (await watchOverWebSocket(ctx, protocols, frames.isProtobuf));
+  const reply = begin(request, options, frames, socket);
+  if (reply === undefined) return;
+  await new Promise<void>((resolve) => {
+    if (reply.signal.aborted) resolve();
+    else reply.signal.addEventListener('abort', () => resolve(), { once: true });
+  });
+}
+
+/**
+ * Returns undefined if the watch has ended with an error. Long-lived objects must not refer to `Start`: neither the frame of
+ * `watch`, nor the closures of `run`. Otherwise every watch would keep all initial objects in memory.
+ */
+function begin(
+  request: ResourceRequest,
+  options: ListOptions,
+  frames: WatchFrames,
+  socket: ReplyStream | undefined,
+): ReplyStream | undefined {
+  const start = startOf(request.storage.store.cache, listPrefix(request), options);
+  const answer = request.ctx.reply;
+  // as in kube-apiserver, only watches that begin with the whole list
+  const compresses =
+    socket === undefined && answer.takesGzip === true && canGzipChunks && options.sendInitialEvents === true;
+  if (compresses) {
+    answer.header('content-encoding', 'gzip');
+    answer.header('vary', 'Accept-Encoding');
+  }
+  const reply = socket ?? answer.stream(200, frames.contentType);
+  if (reply.signal.aborted) return undefined;
+  if ('error' in start) {
+    reply.write(frames.error(start.error.status));
+    reply.end();
+    return undefined;
+  }
+  const stream = new WatchStream(reply, initialFrames(start, options, frames), compresses ? gzipChunk : undefined);
+  run(request, options, frames, stream, start, reply.signal);
+  return reply;
+}
+
+function* initialFrames(start: Start, options: ListOptions, frames: WatchFrames): Generator<() => Frame> {
+  for (const object of start.initial) yield () => frames.event('ADDED', object);
+  if (start.marksInitialEnd && options.allowWatchBookmarks) yield () => frames.bookmark(start.after, true);
+}
+
+/** Waits until the cache has reached the first version of the watch. */
+async function prepare({ storage }: ResourceRequest, options: ListOptions): Promise<void> {
+  const { cache } = storage.store;
+  const { resourceVersion } = options;
+  if (resourceVersion === undefined) {
+    await storage.reader.catchUpOrFail();
+    return;
+  }
+  // Without an initial state, a watch may begin at a future version.
+  const atLeast = options.sendInitialEvents === true ? resourceVersion : 0;
+  if (!(await cache.waitFor(atLeast, freshnessTimeoutMs))) {
+    throw newTooLargeResourceVersion(String(resourceVersion), String(cache.revision));
+  }
+}
+
+function startOf(cache: WatchCache, prefix: string, options: ListOptions): Start | { error: StatusError } {
+  const { resourceVersion = 0, sendInitialEvents, selects } = options;
+  if (sendInitialEvents ?? resourceVersion === 0) {
+    const initial = [...cache.range(prefix)].filter((entry) => selects === undefined || selects(entry.object));
+    return { initial, marksInitialEnd: sendInitialEvents === true, missed: [], after: cache.revision };
+  }
+  const after = resourceVersion === 0 ? cache.revision : resourceVersion;
+  const missed = cache.since(after);
+  if (missed === undefined) {
+    return { error: newExpired(`too old resource version: ${after} (${cache.oldestResumable})`) };
+  }
+  return { initial: [], marksInitialEnd: false, missed, after };
+}
+
+/** Returns the key of the object if the watch selects a single name. */
+function watchedKey({ ctx, entry, storage }: ResourceRequest): string | undefined {
+  const { namespace, name } = ctx.info;
+  if (name === '' || (entry.info.namespaced && namespace === '')) return undefined;
+  return keyOf(entry, storage.prefix, namespace, name);
+}
+
+/** Converts a change for a watcher with a selector: an object may enter or leave the selection. */
+function visibleChange(
+  event: CacheEvent,
+  prefix: string,
+  selects: ((object: KubeObject) => boolean) | undefined,
+): { type: EventType; object: CachedObject } | undefined {
+  if (!event.current.key.startsWith(prefix)) return undefined;
+  if (selects === undefined) return { type: event.type, object: event.current };
+  const was = event.previous !== undefined && selects(event.previous.object);
+  const is = event.type !== 'DELETED' && selects(event.current.object);
+  if (is) return { type: was ? 'MODIFIED' : 'ADDED', object: event.current };
+  if (!was) return undefined;
+  const object = event.type === 'DELETED' ? event.current : event.previous.deletedAt(event.revision);
+  return { type: 'DELETED', object };
+}
+
+function run(
+  request: ResourceRequest,
+  options: ListOptions,
+  frames: WatchFrames,
+  stream: WatchStream,
+  { after, missed }: Start,
+  left: AbortSignal,
+): void {
+  const { services, storage } = request;
+  const { cache } = storage.store;
+  const prefix = listPrefix(request);
+  let bookmarked = after;
+
+  const bookmark = (): void => {
+    // The cache has passed on all events up to its revision, so the client gets them before this frame.
+    const { revision } = cache;
+    if (!options.allowWatchBookmarks || revision <= bookmarked) return;
+    bookmarked = revision;
+    stream.push(() => frames.bookmark(revision, false));
+  };
+  const close = (): void => {
+    unsubscribe();
+    cancelTimeout();
+    cancelBookmarks();
+  };
+  const onEvent = (event: CacheEvent): void => {
+    if (event.revision <= after) return;
+    const change = visibleChange(event, prefix, options.selects);
+    if (change === undefined) return;
+    if (!stream.push(() => frames.event(change.type, change.object), change.object.storedBytes)) close();
+  };
+  const reset = (): void => {
+    close();
+    stream.end();
+  };
+  const unsubscribe = cache.subscribe({ event: onEvent, progress: bookmark, reset }, watchedKey(request));
+  const secondsMin = services.watchSecondsMin ?? watchTimeoutSecondsMin;
+  const seconds = options.timeoutSeconds || secondsMin * (1 + systemRandom.next());
+  const cancelTimeout = services.clock.after(seconds * 1000, () => {
+    bookmark();
+    close();
+    stream.end();
+  });
+  const cancelBookmarks = services.clock.every(bookmarkPeriodMs, bookmark);
+  for (const event of missed) onEvent(event);
+  left.addEventListener('abort', () => {
+    close();
+    stream.abort();
+  });
+}

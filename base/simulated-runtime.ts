@@ -1,9 +1,0 @@
-import { version } from './version.ts';
-
-/** The name of the simulated runtime in nodes' `containerRuntimeVersion` and in container ids. */
-export const simulatedRuntimeName = 'kuorum-embedded';
-/** `kubectl get nodes -o wide` shows it. Kubernetes' kubelet requires a semantic version. */
-export const simulatedRuntimeVersion = `${version}-simulated`;
-
-/** `kuorum-embedded://0.2.0-simulated` → true, `containerd://1.7.2` → false */
-export const isOfSimulatedRuntime = (reference: string): boolean => reference.startsWith(`${simulatedRuntimeName}://`);

@@ -1,0 +1,28 @@
+import { messageOf } from '../../base/message-of.ts';
+
+export interface HttpRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly headers: Record<string, string | string[]>;
+  readonly body?: string;
+  readonly signal: AbortSignal;
+}
+
+export interface HttpAnswer {
+  readonly statusCode: number;
+  readonly headers: Readonly<Record<string, string | string[] | number | undefined>>;
+  /** throws if the connection breaks; stopping early cancels the rest */
+  readonly body: AsyncIterable<Uint8Array>;
+}
+
+/** The request was not sent, so it can be repeated at any server. */
+export class NotSentError extends Error {
+  override name = 'NotSentError';
+  /** true after a timeout, false after a refusal */
+  readonly isLate: boolean;
+
+  constructor(cause: unknown, isLate = false) {
+    super(messageOf(cause) || ((cause as { code?: string }).code ?? 'no connection'), { cause });
+    this.isLate = isLate;
+  }
+}

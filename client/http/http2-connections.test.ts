@@ -1,0 +1,165 @@
+import { createSecureServer, constants } from 'node:http2';
+import type { IncomingHttpHeaders, Http2SecureServer, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { createSecureContext } from 'node:tls';
+import t from 'tap';
+import type { Test } from 'tap';
+import { systemClock } from '../../base/clock.ts';
+import { createCa, issueCertificate } from '../../cluster/pki/certificate.ts';
+import { NotSentError } from './http-exchange.ts';
+import { Http2Connections } from './http2-connections.ts';
+import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
+import { eventually } from '../testing/eventually.ts';
+
+type OnStream = (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders) => void;
+
+/** A server that takes `streamsMax` requests a connection, and a client of it. */
+async function start(test: Test, streamsMax: number, onStream: OnStream) {
+  const ca = await createCa('test', 1);
+  const names = ['127.0.0.1'];
+  const tls = await issueCertificate(ca, { commonName: 'server', names, usages: ['server'] }, 1);
+  const server: Http2SecureServer = createSecureServer({ ...tls, settings: { maxConcurrentStreams: streamsMax } });
+  const sessions: ServerHttp2Session[] = [];
+  server.on('session', (session) => sessions.push(session));
+  server.on('stream', (stream, headers) => {
+    stream.on('error', () => {});
+    onStream(stream, headers[':path'] ?? '', headers);
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const context = createSecureContext({ ca: ca.cert });
+  const connections = new Http2Connections(url, { servers: [url] }, () => context, systemClock);
+  test.teardown(() => {
+    connections.reset();
+    for (const session of sessions) session.destroy();
+    server.close();
+  });
+  return { connections, sessions };
+}
+
+const asking = (path: string, more: Partial<HttpRequest> = {}): HttpRequest => ({
+  method: 'GET',
+  path,
+  headers: {},
+  signal: new AbortController().signal,
+  ...more,
+});
+
+async function textOf(answer: HttpAnswer | undefined): Promise<string> {
+  let text = '';
+  for await (const chunk of answer?.body ?? []) text += String(chunk);
+  return text;
+}
+
+void t.test('calls above the server’s limit get another connection', async (test) => {
+  const held: ServerHttp2Stream[] = [];
+  const { connections, sessions } = await start(test, 3, (stream, path) => {
+    stream.respond({ ':status': 200 });
+    if (path === '/watch') held.push(stream.resume());
+    else stream.end(path);
+  });
+  const texts = await Promise.all(['/a', '/b', '/c'].map(async (path) => textOf(await connections.send(asking(path)))));
+  test.same(texts, ['/a', '/b', '/c']);
+  test.equal(sessions.length, 1);
+  await Promise.all(Array.from({ length: 7 }, () => connections.send(asking('/watch'))));
+  test.equal(held.length, 7, 'none waits for another to end');
+  test.equal(sessions.length, 3);
+});
+
+void t.test('an aborted request is cancelled at the server, and harms no other', async (test) => {
+  const open = new Map<string, ServerHttp2Stream>();
+  const { connections } = await start(test, 100, (stream, path) => {
+    open.set(path, stream);
+    if (path !== '/silent') stream.respond({ ':status': 200 });
+  });
+  const abort = new AbortController();
+  const silent = connections.send(asking('/silent', { signal: abort.signal }));
+  const watch = await connections.send(asking('/watch', { signal: abort.signal }));
+  const other = await connections.send(asking('/other'));
+  await eventually('all have come', () => open.size === 3);
+  abort.abort(new Error('enough'));
+  await test.rejects(silent, /enough/);
+  await test.rejects(textOf(watch), /enough/);
+  await eventually('the server knows', () => open.get('/watch')?.destroyed === true);
+  test.equal(open.get('/watch')?.rstCode, constants.NGHTTP2_CANCEL);
+  open.get('/other')?.end('fine');
+  test.equal(await textOf(other), 'fine');
+});
+
+void t.test('requests that the server never processed are distinguished from those that it may have', async (test) => {
+  const { connections, sessions } = await start(test, 100, (stream, path) => {
+    if (path === '/refused') stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    else if (path === '/broken') stream.session?.destroy();
+    else if (path === '/cut') {
+      stream.respond({ ':status': 200 });
+      stream.write('half', () => stream.destroy(new Error('a fault')));
+    } else stream.respond({ ':status': 204 }, { endStream: true });
+  });
+  const post = { method: 'POST', body: '{}' };
+  await test.rejects(connections.send(asking('/refused', post)), NotSentError);
+  const broken: unknown = await connections.send(asking('/broken', post)).catch((error: unknown) => error);
+  test.ok(broken instanceof Error && !(broken instanceof NotSentError), 'it may have been carried out', { broken });
+  await test.rejects(textOf(await connections.send(asking('/cut'))), 'half an answer is none');
+  test.equal((await connections.send(asking('/again')))?.statusCode, 204, 'the next one gets a new connection');
+  test.equal(sessions.length, 2);
+});
+
+void t.test('an incomplete answer is an error, whichever side ends the connection', async (test) => {
+  const { connections, sessions } = await start(test, 100, (stream) => {
+    stream.respond({ ':status': 200 });
+    stream.write('half');
+  });
+  const ways = { client: () => connections.reset(), server: () => sessions.at(-1)?.destroy() };
+  for (const [side, end] of Object.entries(ways)) {
+    const answer = await connections.send(asking('/'));
+    const chunks = answer!.body[Symbol.asyncIterator]();
+    test.equal(String((await chunks.next()).value), 'half');
+    const next = chunks.next();
+    end();
+    await test.rejects(next, `by the ${side}`);
+  }
+});
+
+void t.test('after GOAWAY, open requests finish and new ones use a new connection', async (test) => {
+  const held: ServerHttp2Stream[] = [];
+  const { connections, sessions } = await start(test, 100, (stream, path) => {
+    stream.respond({ ':status': 200 });
+    if (path === '/slow') held.push(stream);
+    else stream.end(path);
+  });
+  const slow = await connections.send(asking('/slow'));
+  sessions[0]?.goaway(constants.NGHTTP2_NO_ERROR, 1);
+  await eventually('a new connection', async () => {
+    await textOf(await connections.send(asking('/next')));
+    return sessions.length === 2;
+  });
+  held[0]?.end('done');
+  test.equal(await textOf(slow), 'done');
+});
+
+void t.test('bodies and texts arrive whole', async (test) => {
+  const users: string[] = [];
+  const { connections } = await start(test, 100, (stream, _path, headers) => {
+    users.push(Buffer.from(String(headers['impersonate-user']), 'latin1').toString('utf8'));
+    stream.respond({ ':status': 200 });
+    stream.pipe(stream);
+  });
+  const user = { 'impersonate-user': 'Jürgen Ćosić' };
+  for (const body of ['', 'ü', 'x'.repeat(16_384), 'y'.repeat(3_000_000)]) {
+    const answer = await connections.send(asking('/echo', { method: 'POST', body, headers: user }));
+    test.ok((await textOf(answer)) === body, `${body.length} characters`);
+  }
+  test.same(new Set(users), new Set([user['impersonate-user']]));
+});
+
+void t.test('a closed port means that nothing was sent', async (test) => {
+  const connections = new Http2Connections(
+    'https://127.0.0.1:1',
+    { servers: [] },
+    () => createSecureContext(),
+    systemClock,
+  );
+  await test.rejects(connections.send(asking('/')), { name: 'NotSentError', message: /ECONNREFUSED/ });
+  connections.close();
+  await test.rejects(connections.send(asking('/')), { name: 'NotSentError', message: /closed/ });
+});

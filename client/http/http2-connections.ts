@@ -1,0 +1,142 @@
+import { isIP } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type { SecureContext, TLSSocket } from 'node:tls';
+import type { Clock } from '../../base/clock.ts';
+import { NotSentError } from './http-exchange.ts';
+import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
+import { RequestConnection } from './request-connection.ts';
+import type { ClientConfig } from '../types.ts';
+
+export const connectTimeoutMs = 3_000;
+/** the limit of refusals for one request, by servers that close or are overloaded */
+const refusalsMax = 3;
+
+/** TLS connections to one server. It opens a second one only if the first is full. */
+export class Http2Connections {
+  readonly #url: URL;
+  readonly #config: ClientConfig;
+  readonly #context: () => SecureContext;
+  readonly #clock: Clock;
+  /** with the client's identity on each */
+  readonly #open = new Map<RequestConnection, SecureContext>();
+  #opening: Promise<void> | undefined;
+  #socket: TLSSocket | undefined;
+  #isHttp1 = false;
+  #isClosed = false;
+
+  constructor(url: string, config: ClientConfig, context: () => SecureContext, clock: Clock) {
+    this.#url = new URL(url);
+    this.#config = config;
+    this.#context = context;
+    this.#clock = clock;
+  }
+
+  /** Returns the answer; undefined if the server only supports HTTP/1.1. Rejects with NotSentError if the server is unreachable. */
+  async send(request: HttpRequest): Promise<HttpAnswer | undefined> {
+    for (let refusals = 0; !this.#isHttp1;) {
+      request.signal.throwIfAborted();
+      if (this.#isClosed) throw new NotSentError(new Error('the client is closed'));
+      const answer = this.#sendNow(request);
+      if (answer === undefined) {
+        this.#opening ??= this.#connect().finally(() => (this.#opening = undefined));
+        await unlessAborted(this.#opening, request.signal);
+        continue;
+      }
+      try {
+        return await answer;
+      } catch (error) {
+        if (!(error instanceof NotSentError) || ++refusals === refusalsMax) throw error;
+      }
+    }
+    return undefined;
+  }
+
+  /** Pings the server on all connections; rejects if one does not answer. Returns false if there are none. */
+  async ping(signal: AbortSignal): Promise<boolean> {
+    if (this.#open.size === 0) return false;
+    const answers = [...this.#open.keys()].map((connection) => connection.ping());
+    await unlessAborted(Promise.all(answers), signal);
+    return true;
+  }
+
+  /** Returns undefined if no connection has room. */
+  #sendNow(request: HttpRequest): Promise<HttpAnswer> | undefined {
+    for (const [connection, context] of this.#open) {
+      // after a certificate renewal, old connections only finish their requests, because the server checks the expiry with each request
+      if (connection.hasRoom && context === this.#context()) return connection.send(request);
+    }
+    return undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.reset();
+  }
+
+  /** Aborts all requests. */
+  reset(): void {
+    this.#socket?.destroy();
+    for (const connection of this.#open.keys()) connection.destroy();
+  }
+
+  async #connect(): Promise<void> {
+    const context = this.#context();
+    const socket = this.#dial(context);
+    this.#socket = socket;
+    let isLate = false;
+    const cancel = this.#clock.after(connectTimeoutMs, () => {
+      isLate = true;
+      socket.destroy(new Error(`no connection to ${this.#url.host} within ${connectTimeoutMs} ms`));
+    });
+    try {
+      await happened(socket, 'secureConnect');
+      if (socket.alpnProtocol === 'h2') await this.#begin(socket, context);
+      else {
+        this.#isHttp1 = true;
+        socket.destroy();
+      }
+    } catch (error) {
+      socket.destroy();
+      throw new NotSentError(error, isLate);
+    } finally {
+      this.#socket = undefined;
+      cancel();
+    }
+  }
+
+  #dial(context: SecureContext): TLSSocket {
+    const { hostname, port } = this.#url;
+    const host = hostname.replace(/^\[(.*)\]$/, '$1');
+    const { tlsServerName = isIP(host) === 0 ? host : undefined, insecureSkipTlsVerify = false } = this.#config;
+    const socket = connectTls({
+      host,
+      port: Number(port || 443),
+      ALPNProtocols: ['h2', 'http/1.1'],
+      secureContext: context,
+      rejectUnauthorized: !insecureSkipTlsVerify,
+      ...(tlsServerName !== undefined && { servername: tlsServerName }),
+    });
+    return socket.setNoDelay(true).setKeepAlive(true);
+  }
+
+  async #begin(socket: TLSSocket, context: SecureContext): Promise<void> {
+    const connection = new RequestConnection(socket, this.#url.host);
+    socket.once('close', () => this.#open.delete(connection));
+    this.#open.set(await connection.ready(), context);
+  }
+}
+
+/** Resolves with the event; rejects if the emitter closes first. */
+const happened = (emitter: TLSSocket, event: string): Promise<void> =>
+  new Promise((resolve, reject) => {
+    emitter.once(event, () => resolve());
+    emitter.on('error', reject);
+    emitter.once('close', () => reject(new Error('the server hung up')));
+  });
+
+const unlessAborted = <T>(promise: Promise<T>, signal: AbortSignal): Promise<T> =>
+  new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason as Error);
+    signal.addEventListener('abort', abort, { once: true });
+    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });

@@ -1,0 +1,252 @@
+import type { TLSSocket } from 'node:tls';
+import { systemClock } from '../../base/clock.ts';
+import { headerBytes } from '../../base/header-bytes.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { Connection, streamIdMax } from '../../wire/http2/connection.ts';
+import type { ServedStream, StreamTable } from '../../wire/http2/connection.ts';
+import { errorCode, protocolError } from '../../wire/http2/frame.ts';
+import type { ReceivingStream } from '../../wire/http2/frame-writer.ts';
+import type { DecodedBlock } from '../../wire/http2/head-cache.ts';
+import type { HeaderField } from '../../wire/http2/hpack.ts';
+import { SendingStream } from '../../wire/http2/sending-stream.ts';
+import { AnswerBody } from './answer-body.ts';
+import { answerHead } from './answer-head.ts';
+import type { AnswerHead } from './answer-head.ts';
+import { NotSentError } from './http-exchange.ts';
+import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
+import { RequestWriter } from './request-writer.ts';
+
+/** idle connections close after this time */
+export const keepAliveMs = 30_000;
+/** large enough for a large list without pauses, and each stream has its own window, so that a slow reader does not delay others */
+const streamWindow = 1024 * 1024;
+const headerListBytesMax = 256 * 1024;
+
+/** The client's half of one request. */
+class Exchange extends SendingStream implements ServedStream, ReceivingStream {
+  readonly body: AnswerBody;
+  /** False, because an exchange is forgotten once the server has finished. */
+  readonly halfClosed = false;
+  owedBytes = 0;
+  /** Undefined once the answer has begun. */
+  waiting: { answer(head: AnswerHead): void; fail(error: Error): void } | undefined;
+  stopListening = (): void => {};
+
+  constructor(id: number, sendWindow: number, connection: { taken(e: Exchange): void; cancel(e: Exchange): void }) {
+    super(id, sendWindow);
+    this.body = new AnswerBody({ taken: () => connection.taken(this), left: () => connection.cancel(this) });
+  }
+
+  get backlogBytes(): number {
+    return this.body.backlogBytes;
+  }
+
+  /** Gives the error to the caller, who waits for the answer, or to the reader of its body. */
+  fail(error: Error): void {
+    this.waiting?.fail(error);
+    this.body.end(error);
+  }
+}
+
+/** The requests of one connection, which handles many at the same time. */
+export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
+  readonly #socket: TLSSocket;
+  readonly #authority: string;
+  readonly #writer: RequestWriter<Exchange>;
+  readonly #connection: Connection<Exchange, AnswerHead>;
+  readonly #exchanges = new Map<number, Exchange>();
+  /** called with the next bytes of the server, or the reason why none will come */
+  #listeners: ((error?: Error) => void)[] = [];
+  #isGoing = false;
+
+  /** `socket` is connected, and both sides speak HTTP/2. */
+  constructor(socket: TLSSocket, authority: string) {
+    this.#socket = socket;
+    this.#authority = authority;
+    this.#writer = new RequestWriter(socket);
+    this.#connection = new Connection(socket, {
+      writer: this.#writer,
+      streams: this,
+      readHead: answerHead,
+      nowMs: () => systemClock.monotonicMs(),
+      onGoAway: (lastStreamId) => this.#goAway(lastStreamId),
+      concurrentStreamsMax: 0,
+      streamWindow,
+      headerListBytesMax,
+    });
+    socket.on('data', (chunk: Buffer) => {
+      this.#connection.receive(chunk);
+      this.#tell();
+    });
+    socket.on('drain', () => this.#connection.drained());
+    socket.on('error', (error) => this.#connection.lost(messageOf(error)));
+    socket.on('close', () => this.#connection.lost());
+    socket.setTimeout(keepAliveMs, () => {
+      if (this.size === 0) this.#leave();
+    });
+    socket.unref();
+  }
+
+  /** Resolves when the server has sent its settings, which limit the number of requests. */
+  async ready(): Promise<this> {
+    while (!this.#connection.started) await this.#heard();
+    return this;
+  }
+
+  /** True if it is open and the server accepts another request. */
+  get hasRoom(): boolean {
+    return !this.#isGoing && this.#connection.hasRoom;
+  }
+
+  /** Resolves once the server has answered a ping, which is much cheaper for it than a request, or has sent anything else. */
+  ping(): Promise<void> {
+    this.#connection.ping();
+    return this.#heard();
+  }
+
+  destroy(): void {
+    this.cancelAll('this client has ended the connection');
+    this.#socket.destroy();
+  }
+
+  send({ method, path, headers, body, signal }: HttpRequest): Promise<HttpAnswer> {
+    const content = body === undefined ? undefined : Buffer.from(body);
+    const fields: HeaderField[] = [
+      [':method', method],
+      [':scheme', 'https'],
+      [':authority', this.#authority],
+      [':path', path],
+      ...Object.entries(headers).flatMap(([name, value]) =>
+        [value].flat().map((each) => [name, headerBytes(each)] as const),
+      ),
+    ];
+    if (content !== undefined) fields.push(['content-length', `${content.length}`]);
+    const exchange = new Exchange(this.#connection.nextStreamId(), this.#writer.windows.initial, this);
+    if (exchange.id >= streamIdMax) this.#isGoing = true;
+    if (this.#exchanges.size === 0) this.#socket.ref();
+    this.#exchanges.set(exchange.id, exchange);
+    const abort = (): void => {
+      this.cancel(exchange);
+      exchange.fail(signal.reason as Error);
+    };
+    signal.addEventListener('abort', abort, { once: true });
+    exchange.stopListening = () => signal.removeEventListener('abort', abort);
+    this.#writer.request(exchange, fields, content);
+    return new Promise((resolve, reject) => {
+      exchange.waiting = { answer: (head) => resolve({ ...head, body: exchange.body }), fail: reject };
+    });
+  }
+
+  /** The reader has taken a part of the body. */
+  taken(exchange: Exchange): void {
+    if (this.#exchanges.has(exchange.id)) this.#writer.giveBack(exchange, streamWindow);
+  }
+
+  /** Nobody wants the rest of the answer. */
+  cancel(exchange: Exchange): void {
+    if (!this.#exchanges.has(exchange.id)) return;
+    this.#writer.reset(exchange.id, errorCode.cancel);
+    this.#forget(exchange);
+  }
+
+  // The connection calls the methods below.
+
+  get size(): number {
+    return this.#exchanges.size;
+  }
+
+  get(streamId: number): Exchange | undefined {
+    return this.#exchanges.get(streamId);
+  }
+
+  values(): Iterable<Exchange> {
+    return this.#exchanges.values();
+  }
+
+  open(): never {
+    throw protocolError('a server opens no streams');
+  }
+
+  receive(exchange: Exchange, data: Buffer, frameBytes: number, endStream: boolean): void {
+    if (data.length > 0) exchange.body.add(data);
+    if (endStream) {
+      this.#finish(exchange);
+      return;
+    }
+    exchange.owedBytes += frameBytes;
+    this.#writer.giveBack(exchange, streamWindow);
+  }
+
+  headers(exchange: Exchange, block: DecodedBlock<AnswerHead>, endStream: boolean): void {
+    const { waiting } = exchange;
+    // afterwards come only trailers
+    if (waiting !== undefined) {
+      const head = block.head(exchange.id);
+      if (head.statusCode < 200) return; // the answer follows
+      exchange.waiting = undefined;
+      waiting.answer(head);
+    }
+    if (endStream) this.#finish(exchange);
+  }
+
+  drop(exchange: Exchange, code: number): void {
+    this.#forget(exchange);
+    const error = new Error(`the answer broke off: the server closed the stream with error code ${code}`);
+    exchange.fail(code === errorCode.refusedStream && exchange.waiting ? new NotSentError(error) : error);
+  }
+
+  cancelAll(why = 'the connection ended before the whole answer came'): void {
+    this.#isGoing = true;
+    for (const exchange of this.#exchanges.values()) {
+      this.#forget(exchange);
+      exchange.fail(new Error(why));
+    }
+    this.#tell(new Error(why));
+  }
+
+  #finish(exchange: Exchange): void {
+    // the server does not need the rest of the request
+    if (exchange.outbound.length > 0) this.#writer.reset(exchange.id, errorCode.cancel);
+    this.#forget(exchange);
+    exchange.body.end();
+  }
+
+  #forget(exchange: Exchange): void {
+    this.#exchanges.delete(exchange.id);
+    this.#writer.windows.forget(exchange);
+    exchange.dropOutbound();
+    exchange.stopListening();
+    if (this.#exchanges.size > 0) return;
+    this.#socket.unref();
+    if (this.#isGoing) this.#leave();
+  }
+
+  /** The server finishes its current requests and takes no new ones. */
+  #goAway(lastStreamId: number): void {
+    this.#isGoing = true;
+    for (const exchange of this.#exchanges.values()) {
+      if (exchange.id <= lastStreamId) continue;
+      this.#forget(exchange);
+      exchange.fail(new NotSentError(new Error('the server is going away')));
+    }
+    if (this.#exchanges.size === 0) this.#leave();
+  }
+
+  #leave(): void {
+    this.#isGoing = true;
+    this.#socket.destroySoon();
+  }
+
+  #heard(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (this.#socket.destroyed) reject(new Error('the server hung up'));
+      else this.#listeners.push((error) => (error === undefined ? resolve() : reject(error)));
+    });
+  }
+
+  #tell(error?: Error): void {
+    const listeners = this.#listeners;
+    this.#listeners = [];
+    for (const listener of listeners) listener(error);
+  }
+}

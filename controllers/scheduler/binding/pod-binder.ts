@@ -1,0 +1,132 @@
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import type { EventRecorder } from '../../../client/events.ts';
+import { pods } from '../../../client/resources.ts';
+import { keyOf } from '../../../client/types.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { BackgroundWork } from '../background-work.ts';
+import type { ClusterCache } from '../cache/cluster-cache.ts';
+import type { Extender } from '../extender.ts';
+import type { PodInfo } from '../framework.ts';
+import type { Reservations, ReservePlugin } from '../reservations.ts';
+import type { WaitingPods } from './waiting-pods.ts';
+
+export interface PodBinderOptions {
+  readonly client: KubeClient;
+  readonly cache: ClusterCache;
+  readonly waiting: WaitingPods;
+  readonly extenders: readonly Extender[];
+  readonly reservePlugins: readonly ReservePlugin[];
+  readonly recorderOf: (pod: Pod) => EventRecorder;
+  readonly requests: BackgroundWork;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** the pod has given its room back */
+  readonly onRoom: (pod: PodInfo) => void;
+  /** a pod waits again */
+  readonly onRetry: () => void;
+}
+
+/** Binds pods to the nodes that they have in the cache, as soon as their volumes and devices are ready. */
+export class PodBinder {
+  readonly #options: PodBinderOptions;
+  /** pods that wait for permission, volumes or devices. They do not count as requests, so others need not wait for them */
+  readonly #preparing = new BackgroundWork();
+  /** what plugins hold for pods that are not bound yet, by uid */
+  readonly #reserved = new Map<string, Reservations>();
+
+  constructor(options: PodBinderOptions) {
+    this.#options = options;
+  }
+
+  bind(pod: Pod, node: string, reserved: Reservations | undefined): void {
+    const { requests } = this.#options;
+    if (reserved === undefined) {
+      requests.add(this.#bind(pod, node));
+      return;
+    }
+    this.#reserved.set(pod.metadata?.uid ?? '', reserved);
+    const ready = reserved.prepare().then(
+      () => requests.add(this.#bind(pod, node)),
+      (error: unknown) => this.#failed(pod, node, error),
+    );
+    this.#preparing.add(ready);
+  }
+
+  /** The pod was deleted: plugins need not wait any longer to permit it. */
+  deleted(uid: string): void {
+    this.#reserved.get(uid)?.cancel('the pod was deleted');
+  }
+
+  async stop(): Promise<void> {
+    for (const reserved of this.#reserved.values()) reserved.cancel('the scheduler was stopped');
+    for (const plugin of this.#options.reservePlugins) plugin.stop?.();
+    await this.#preparing.below(1);
+  }
+
+  /** Ends the pod's reservations: they are used, or given back. */
+  #endReservations(uid: string, isBound: boolean): void {
+    const reserved = this.#reserved.get(uid);
+    this.#reserved.delete(uid);
+    if (isBound) reserved?.bound();
+    else if (reserved) this.#options.requests.add(reserved.unreserve());
+  }
+
+  async #sendBinding(pod: Pod, node: string): Promise<void> {
+    const { client, extenders, log } = this.#options;
+    const { name = '', namespace = '', uid = '' } = pod.metadata ?? {};
+    const binder = extenders.find((extender) => extender.settings.bindVerb !== undefined && extender.isFor(pod));
+    if (binder) {
+      try {
+        await binder.bind(pod, node);
+        return;
+      } catch (error) {
+        if (!binder.settings.ignorable) throw error;
+        log.warn({ pod: keyOf(pod), error: messageOf(error) }, 'an extender could not bind the pod; binding it here');
+      }
+    }
+    const target = { apiVersion: 'v1', kind: 'Node', name: node };
+    const binding = { apiVersion: 'v1', kind: 'Binding', metadata: { name, namespace, uid }, target };
+    await client.resource(pods).createSubresource(name, 'binding', binding, namespace);
+  }
+
+  async #bind(pod: Pod, node: string): Promise<void> {
+    const { waiting, recorderOf, log } = this.#options;
+    const { uid = '' } = pod.metadata ?? {};
+    try {
+      await this.#sendBinding(pod, node);
+      waiting.remove(pod);
+      this.#endReservations(uid, true);
+      log.debug({ pod: keyOf(pod), node }, 'bound');
+      recorderOf(pod).event(pods, pod, 'Normal', 'Scheduled', `Successfully assigned ${keyOf(pod)} to ${node}`);
+    } catch (error) {
+      if (isNotFound(error)) {
+        this.#endReservations(uid, false);
+        this.#giveRoomBack(uid);
+        waiting.remove(pod); // the pod was deleted; the watch will confirm it
+      } else this.#failed(pod, node, error);
+    }
+  }
+
+  /** Frees the pod's room, and wakes pods that were refused because of it. */
+  #giveRoomBack(uid: string): void {
+    const forgotten = this.#options.cache.forget(uid);
+    if (forgotten) this.#options.onRoom(forgotten);
+  }
+
+  #failed(pod: Pod, node: string, error: unknown): void {
+    const { waiting, recorderOf, log, onRetry } = this.#options;
+    const uid = pod.metadata?.uid ?? '';
+    this.#endReservations(uid, isConflict(error));
+    this.#giveRoomBack(uid);
+    // After a conflict the pod is already bound, perhaps by this request if its answer was lost. The watch will tell.
+    if (!isConflict(error) && waiting.has(pod)) {
+      log.warn({ pod: keyOf(pod), node, error: messageOf(error) }, 'could not bind the pod to its node; trying again');
+      recorderOf(pod).event(pods, pod, 'Warning', 'FailedScheduling', `binding rejected: ${messageOf(error)}`);
+    }
+    waiting.retry(pod);
+    onRetry();
+  }
+}

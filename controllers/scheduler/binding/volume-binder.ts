@@ -1,0 +1,116 @@
+import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import { boundByController, isClaimBound, selectedNode } from '../../../api/volumes/binding.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { persistentVolumeClaims, persistentVolumes } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { claimNamesOf } from '../../../api/pods/pod-references.ts';
+import { decideClaims, podVolumesOf } from '../pod-volumes.ts';
+import type { NodeInfo, PodInfo } from '../framework.ts';
+import type { ClaimDecision, StorageListers } from '../pod-volumes.ts';
+import type { Reservation, ReservePlugin } from '../reservations.ts';
+
+/** kube-scheduler's default bindTimeoutSeconds */
+const bindMsDefault = 600_000;
+
+/** Binds a pod's claims before the pod. */
+export class VolumeBinder implements ReservePlugin {
+  readonly name = 'VolumeBinding';
+  readonly #client: KubeClient;
+  readonly #storage: StorageListers;
+  readonly #clock: Clock;
+  readonly #bindMsOf: (pod: Pod) => number | undefined;
+  /** waiting pods, which check again after each change of a claim */
+  readonly #waiting = new Set<() => void>();
+  #stopped = false;
+
+  constructor(
+    client: KubeClient,
+    storage: StorageListers,
+    clock: Clock,
+    bindMsOf: (pod: Pod) => number | undefined = () => undefined,
+  ) {
+    this.#client = client;
+    this.#storage = storage;
+    this.#clock = clock;
+    this.#bindMsOf = bindMsOf;
+  }
+
+  reserve({ pod }: PodInfo, { node, name }: NodeInfo): Reservation | undefined {
+    const decisions = this.decide(pod, node);
+    return decisions.length === 0 ? undefined : { preBind: () => this.bind(pod, name, decisions) };
+  }
+
+  /** Returns the writes that bind the pod's claims for the node; empty if all are bound. */
+  decide(pod: Pod, node: Node): readonly ClaimDecision[] {
+    const found = podVolumesOf(pod, this.#storage);
+    if (found === undefined || found.waiting.length === 0) return [];
+    const decisions = decideClaims(found, node);
+    if (typeof decisions === 'string') throw new Error('the claims of the pod can no longer be bound on its node');
+    return decisions;
+  }
+
+  /** Resolves when all claims of the pod are bound. Rejects if a provisioner refuses the node. */
+  async bind(pod: Pod, node: string, decisions: readonly ClaimDecision[]): Promise<void> {
+    for (const decision of decisions) await this.#write(decision, node);
+    const untilMs = this.#clock.monotonicMs() + (this.#bindMsOf(pod) ?? bindMsDefault);
+    const asked = new Set<string>();
+    while (!this.#areBound(pod, node, asked)) {
+      if (this.#stopped) throw new Error('the scheduler was stopped');
+      if (this.#clock.monotonicMs() >= untilMs) throw new Error('timed out waiting for the claims to be bound');
+      await this.#change(untilMs);
+    }
+  }
+
+  changed(): void {
+    for (const wake of this.#waiting) wake();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.changed();
+  }
+
+  async #write({ claim, volume }: ClaimDecision, node: string): Promise<void> {
+    const { name = '', namespace, uid, resourceVersion } = claim.metadata ?? {};
+    if (volume === undefined) {
+      if (claim.metadata?.annotations?.[selectedNode] === node) return;
+      const metadata = { uid, resourceVersion, annotations: { [selectedNode]: node } };
+      await this.#client.resource(persistentVolumeClaims).patch(name, 'merge', { metadata }, namespace);
+      return;
+    }
+    if (volume.spec?.claimRef?.uid === uid) return;
+    const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid };
+    const metadata = {
+      resourceVersion: volume.metadata?.resourceVersion,
+      annotations: { [boundByController]: 'yes' },
+    };
+    const change = { metadata, spec: { claimRef } };
+    await this.#client.resource(persistentVolumes).patch(volume.metadata?.name ?? '', 'merge', change);
+  }
+
+  /** `asked` has the claims that named the node. If one no longer does, its provisioner has refused the node. */
+  #areBound(pod: Pod, node: string, asked: Set<string>): boolean {
+    let areAll = true;
+    for (const name of claimNamesOf(pod)) {
+      const claim = this.#storage.claims.get(name, pod.metadata?.namespace);
+      if (claim === undefined) throw new Error(`persistentvolumeclaim "${name}" was deleted`);
+      if (isClaimBound(claim)) continue;
+      areAll = false;
+      if (claim.metadata?.annotations?.[selectedNode] === node) asked.add(name);
+      else if (asked.has(name)) throw new Error(`no volume could be provisioned for "${name}" on node ${node}`);
+    }
+    return areAll;
+  }
+
+  #change(untilMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        cancel();
+        this.#waiting.delete(wake);
+        resolve();
+      };
+      const cancel = this.#clock.after(Math.max(0, untilMs - this.#clock.monotonicMs()), wake);
+      this.#waiting.add(wake);
+    });
+  }
+}

@@ -1,0 +1,86 @@
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Lister } from '../../../client/types.ts';
+import type { ClusterCache } from '../cache/cluster-cache.ts';
+import { groupKeyOf, isGroupReady } from '../cache/pod-groups.ts';
+import { changesDecision } from '../scheduling-queue.ts';
+import type { QueueNews, SchedulingQueue } from '../scheduling-queue.ts';
+
+export interface WaitingPodsOptions {
+  readonly queue: SchedulingQueue;
+  readonly cache: ClusterCache;
+  readonly groups: Lister<PodGroup>;
+  readonly clock: Clock;
+}
+
+/** Pods without a node. Each waits in the queue alone, or its group does once it is ready. */
+export class WaitingPods {
+  readonly #options: WaitingPodsOptions;
+  /** by group and uid, in the order of their arrival; also those that are being bound */
+  readonly #members = new Map<string, Map<string, Pod>>();
+
+  constructor(options: WaitingPodsOptions) {
+    this.#options = options;
+  }
+
+  set(pod: Pod): void {
+    const { queue, clock } = this.#options;
+    const key = groupKeyOf(pod);
+    if (key === undefined) {
+      queue.set(pod, clock.monotonicMs());
+      return;
+    }
+    const uid = pod.metadata?.uid ?? '';
+    const members = this.#members.get(key) ?? new Map<string, Pod>();
+    const before = members.get(uid);
+    this.#members.set(key, members.set(uid, pod));
+    this.follow(key, { hasNews: before === undefined || changesDecision(before, pod) });
+  }
+
+  has(pod: Pod): boolean {
+    const uid = pod.metadata?.uid ?? '';
+    const key = groupKeyOf(pod);
+    return key === undefined ? this.#options.queue.has(uid) : this.#members.get(key)?.has(uid) === true;
+  }
+
+  remove(pod: Pod): void {
+    const uid = pod.metadata?.uid ?? '';
+    const key = groupKeyOf(pod);
+    if (key === undefined) {
+      this.#options.queue.remove(uid);
+      return;
+    }
+    const members = this.#members.get(key);
+    members?.delete(uid);
+    if (members?.size === 0) this.#members.delete(key);
+    this.follow(key);
+  }
+
+  /** The pod could not be bound: it is tried again after a while. */
+  retry(pod: Pod): void {
+    const { queue, clock } = this.#options;
+    const key = groupKeyOf(pod);
+    if (key === undefined) queue.retry(pod.metadata?.uid ?? '', clock.monotonicMs());
+    else this.follow(key, { hasFailed: true });
+  }
+
+  /** Returns the pods of a group that have no node yet, in the order of their arrival. */
+  inGroup(key: string): Pod[] {
+    const { cache } = this.#options;
+    return [...(this.#members.get(key)?.values() ?? [])].filter(
+      ({ metadata }) => !cache.isAssumed(metadata?.uid ?? ''),
+    );
+  }
+
+  /** Call it when a group or one of its pods has changed. */
+  follow(key: string, news?: QueueNews): void {
+    const { queue, cache, groups, clock } = this.#options;
+    const [namespace = '', name = ''] = key.split('/');
+    const group = groups.get(name, namespace);
+    if (group === undefined) return;
+    if (!isGroupReady(group, this.inGroup(key), cache.scheduledIn(key).length)) {
+      queue.remove(group.metadata?.uid ?? '');
+    } else queue.set(group, clock.monotonicMs(), news);
+  }
+}

@@ -1,0 +1,42 @@
+/** Rules of PodGroups: https://kubernetes.io/docs/concepts/workloads/podgroup-api/ Pure. */
+import { goQuote } from '../../../api/meta/go-text.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
+import { priorityOf } from './node-pods.ts';
+
+/** `namespace/name` of the pod's group; undefined if it has none */
+export function groupKeyOf({ metadata, spec }: Pod): string | undefined {
+  const name = spec?.schedulingGroup?.podGroupName;
+  return name === undefined ? undefined : `${metadata?.namespace}/${name}`;
+}
+
+export const isPodGroup = (object: Pod | PodGroup): object is PodGroup =>
+  object.spec !== undefined && 'schedulingPolicy' in object.spec;
+
+/** The number of pods that must have nodes before any of them is bound. */
+export const minCountOf = ({ spec }: PodGroup): number => spec.schedulingPolicy.gang?.minCount ?? 1;
+
+/** True if an attempt makes sense: all waiting pods may be scheduled, and there are enough in the group. */
+export const isGroupReady = (group: PodGroup, waiting: readonly Pod[], scheduled: number): boolean =>
+  waiting.length > 0 &&
+  waiting.length + scheduled >= minCountOf(group) &&
+  waiting.every(({ spec }) => !spec?.schedulingGates?.length);
+
+const policyOf = ({ spec }: Pod): string => spec?.preemptionPolicy ?? 'PreemptLowerPriority';
+
+/** Returns why the pods cannot be scheduled together, in Kubernetes' words; undefined if they can. `pods` includes scheduled ones. */
+export function groupFault(group: PodGroup, pods: readonly Pod[]): string | undefined {
+  const all = 'all pods in a single pod group should have the same';
+  const [first] = pods;
+  if (first === undefined) return undefined;
+  const priority = group.spec.priority ?? 0;
+  for (const pod of pods) {
+    const [name = '', firstName = ''] = [pod.spec?.schedulerName, first.spec?.schedulerName];
+    if (name !== firstName) return `${all} .spec.schedulerName set, got: ${goQuote(name)} and ${goQuote(firstName)}`;
+    if (priorityOf(pod) !== priority)
+      return `${all} priority as the pod group's priority, got ${priorityOf(pod)} and ${priority}`;
+    if (policyOf(pod) !== policyOf(first))
+      return `${all} preemption policy, got ${policyOf(pod)} and ${policyOf(first)}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,145 @@
+import type { Labels } from '../../../api/meta/labels.ts';
+import type { AffinityTerm } from '../affinity-terms.ts';
+import type { PodInfo } from '../framework.ts';
+import { QueryIndex, queryMatches } from '../pod-query.ts';
+import type { NamespaceLabels, PodQuery, PodTraits } from '../pod-query.ts';
+import { TopologyCounts } from './topology-counts.ts';
+
+/** The limit of queries with current counts; the least recently used are dropped first. */
+const queriesMax = 2_000;
+
+/** Pods that are equal for all queries, for example those of a ReplicaSet. */
+interface Likes {
+  readonly traits: PodTraits;
+  readonly counts: TopologyCounts;
+  /** the queries that match these pods */
+  readonly queries: Set<CountedQuery>;
+}
+interface CountedQuery {
+  readonly query: PodQuery;
+  readonly counts: TopologyCounts;
+}
+/** A term with the locations of the pods that have it. */
+export interface StatedTerm extends AffinityTerm {
+  readonly counts: TopologyCounts;
+}
+
+/**
+ * Counts the pods that match a query on each node, and finds the affinity terms that select a pod. Each pod updates the counts, so a query
+ * takes the same time for any number of pods.
+ *
+ *     pod app=a comes to node a1   →   "app=a" counts 1 more on a1, and in each domain of a1
+ */
+export class PodIndex {
+  readonly #namespaceLabels: NamespaceLabels;
+  readonly #nodeLabels = new Map<string, Labels>();
+  readonly #likes = new Map<string, Likes>();
+  readonly #queries = new Map<string, CountedQuery>();
+  readonly #queryIndex = new QueryIndex<CountedQuery>();
+  readonly #terms = new Map<string, StatedTerm>();
+  readonly #termIndex = new QueryIndex<StatedTerm>();
+
+  constructor(namespaceLabels: NamespaceLabels) {
+    this.#namespaceLabels = namespaceLabels;
+  }
+
+  add(pod: PodInfo, node: string): void {
+    const likes = this.#likes.get(pod.traits.id) ?? this.#newLikes(pod);
+    likes.counts.add(node, 1);
+    for (const { counts } of likes.queries) counts.add(node, 1);
+    for (const term of pod.terms) this.#statedTerm(term).counts.add(node, 1);
+  }
+
+  remove(pod: PodInfo, node: string): void {
+    const likes = this.#likes.get(pod.traits.id);
+    if (likes === undefined) return;
+    likes.counts.add(node, -1);
+    for (const { counts } of likes.queries) counts.add(node, -1);
+    if (likes.counts.isEmpty) this.#likes.delete(pod.traits.id);
+    for (const { id } of pod.terms) {
+      const term = this.#terms.get(id);
+      term?.counts.add(node, -1);
+      if (!term?.counts.isEmpty) continue;
+      this.#terms.delete(id);
+      this.#termIndex.delete(term);
+    }
+  }
+
+  /** `undefined` removes the node. Pods that are still on it are in no domain. */
+  setNodeLabels(node: string, labels: Labels | undefined): void {
+    const before = this.#nodeLabels.get(node);
+    if (labels === undefined) this.#nodeLabels.delete(node);
+    else this.#nodeLabels.set(node, labels);
+    if (before !== undefined && labels !== undefined && areEqual(before, labels)) return;
+    for (const counted of [this.#queries, this.#terms]) {
+      for (const { counts } of counted.values()) counts.relabelled(node, before, labels);
+    }
+  }
+
+  /** Call it when a namespace appears, disappears or changes its labels: queries with a namespace selector are then counted again. */
+  namespaceChanged(): void {
+    for (const [id, counted] of this.#queries) {
+      if (counted.query.selections.some(({ namespaceSelector }) => namespaceSelector !== undefined)) this.#drop(id);
+    }
+  }
+
+  /** The matching pods by node and topology domain. */
+  count(query: PodQuery): TopologyCounts {
+    const known = this.#queries.get(query.id);
+    if (known) {
+      // move it to the end, because the map is in the order of the last use
+      this.#queries.delete(query.id);
+      this.#queries.set(query.id, known);
+      return known.counts;
+    }
+    const counted: CountedQuery = { query, counts: this.#newCounts() };
+    for (const { traits, counts, queries } of this.#likes.values()) {
+      if (!queryMatches(query, traits, this.#namespaceLabels)) continue;
+      queries.add(counted);
+      for (const [node, amount] of counts.nodes()) counted.counts.add(node, amount);
+    }
+    this.#queries.set(query.id, counted);
+    this.#queryIndex.add(counted);
+    const oldest = this.#queries.keys().next();
+    if (this.#queries.size > queriesMax && !oldest.done) this.#drop(oldest.value);
+    return counted.counts;
+  }
+
+  /** The affinity terms of other pods that select this one. */
+  termsAbout({ traits }: PodInfo): readonly StatedTerm[] {
+    return this.#termIndex.matching(traits, this.#namespaceLabels);
+  }
+
+  #newCounts(): TopologyCounts {
+    return new TopologyCounts((node) => this.#nodeLabels.get(node));
+  }
+
+  #newLikes({ traits }: PodInfo): Likes {
+    const queries = new Set(this.#queryIndex.matching(traits, this.#namespaceLabels));
+    const likes = { traits, counts: this.#newCounts(), queries };
+    this.#likes.set(traits.id, likes);
+    return likes;
+  }
+
+  #statedTerm(term: AffinityTerm): StatedTerm {
+    const known = this.#terms.get(term.id);
+    if (known) return known;
+    const stated = { ...term, counts: this.#newCounts() };
+    this.#terms.set(term.id, stated);
+    this.#termIndex.add(stated);
+    return stated;
+  }
+
+  #drop(id: string): void {
+    const counted = this.#queries.get(id);
+    if (counted === undefined) return;
+    this.#queries.delete(id);
+    this.#queryIndex.delete(counted);
+    for (const { queries } of this.#likes.values()) queries.delete(counted);
+  }
+}
+
+function areEqual(a: Labels, b: Labels): boolean {
+  const keys = Object.keys(a);
+  return keys.length === Object.keys(b).length && keys.every((key) => a[key] === b[key]);
+}

@@ -1,0 +1,59 @@
+/** Decides about the pods of a group together. Pure: its caller finds the nodes. */
+import type { Unschedulable } from '../choose-node.ts';
+import type { PodInfo } from '../framework.ts';
+
+export interface GroupCounts {
+  readonly minCount: number;
+  /** pods of the group that have a node */
+  readonly scheduled: number;
+}
+
+export interface GroupOutcome {
+  /** why no pod of the group is bound now; undefined if some are */
+  readonly refusal: string | undefined;
+  /** the pods that fit nowhere, and why */
+  readonly refused: ReadonlyMap<PodInfo, Unschedulable>;
+}
+
+const unschedulable = 'pod group is unschedulable';
+
+function shortfall({ minCount, scheduled }: GroupCounts, remaining: number): string | undefined {
+  if (scheduled + remaining >= minCount) return undefined;
+  return `minCount (${minCount}) cannot be satisfied: ${scheduled} scheduled, ${remaining} remaining`;
+}
+
+/**
+ * Yields one pod after another. The caller finds a node for it and reserves the room, or returns why there is none. The attempt ends
+ * as soon as the group can no longer be complete:
+ *
+ *     minCount 3, room for one:  a → node, b → no room, c → no room, d is not tried
+ */
+export function* attemptGroup(
+  pods: readonly PodInfo[],
+  { minCount, scheduled }: GroupCounts,
+): Generator<PodInfo, GroupOutcome, Unschedulable | undefined> {
+  const refused = new Map<PodInfo, Unschedulable>();
+  const early = shortfall({ minCount, scheduled }, pods.length);
+  if (early !== undefined) return { refusal: `${unschedulable}, ${early}`, refused };
+  let placed = 0;
+  for (const [i, pod] of pods.entries()) {
+    const reason = yield pod;
+    if (reason === undefined) placed++;
+    else refused.set(pod, reason);
+    const refusal = shortfall({ minCount, scheduled: scheduled + placed }, pods.length - i - 1);
+    if (refusal !== undefined) return { refusal, refused };
+  }
+  return { refusal: placed === 0 ? unschedulable : undefined, refused };
+}
+
+/** Returns what the status of a pod says after a failed attempt. `preemption` tells whether evictions help. */
+export function refusalOf(
+  pod: PodInfo,
+  wasPlaced: boolean,
+  { refusal = '', refused }: GroupOutcome,
+  preemption: { readonly text: string; readonly helps: boolean },
+): string {
+  if (!wasPlaced) return refused.get(pod)?.message ?? refusal;
+  const whole = [refusal, preemption.text].filter(Boolean).join(', ');
+  return preemption.helps ? whole : `${unschedulable}, ${whole}`;
+}

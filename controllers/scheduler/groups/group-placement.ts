@@ -1,0 +1,134 @@
+import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
+import type { Log } from '../../../base/log.ts';
+import type { Random } from '../../../base/random.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import { chooseNode } from '../choose-node.ts';
+import type { ChooseOptions, Chosen, Unschedulable } from '../choose-node.ts';
+import { chooseWithExtenders } from '../choose-with-extenders.ts';
+import type { Extender } from '../extender.ts';
+import type { PodInfo } from '../framework.ts';
+import { attemptGroup } from './group-attempt.ts';
+import type { GroupOutcome } from './group-attempt.ts';
+import type { GroupProbe, PlannedPod } from './group-preemption.ts';
+import { GroupTrial } from './group-trial.ts';
+import type { GroupTrialOptions } from './group-trial.ts';
+import type { Nominations } from '../nominations.ts';
+import { PodFilter } from '../pod-filter.ts';
+import { minCountOf } from '../cache/pod-groups.ts';
+import type { Profile } from '../profile.ts';
+
+/** One attempt for a group. */
+export interface GroupAttempt {
+  readonly group: PodGroup;
+  /** the pods without a node */
+  readonly pods: readonly PodInfo[];
+  /** the number of the others */
+  readonly scheduled: number;
+  readonly profile: Profile;
+  /** the first node to check */
+  readonly startAt: number;
+}
+
+export interface GroupPlacementOptions extends GroupTrialOptions {
+  readonly nominations: Nominations;
+  readonly random: Random;
+  readonly log: Log;
+}
+
+/** An error about one pod, which ends the attempt for its group. */
+export class MemberError extends Error {
+  readonly pod: PodInfo;
+
+  constructor(pod: PodInfo, cause: unknown) {
+    super(messageOf(cause), { cause });
+    this.pod = pod;
+  }
+}
+
+/** Finds nodes for the pods of a group, one after another, in the cache. */
+export class GroupPlacement implements GroupProbe {
+  readonly #attempt: GroupAttempt;
+  readonly #options: GroupPlacementOptions;
+
+  constructor(attempt: GroupAttempt, options: GroupPlacementOptions) {
+    this.#attempt = attempt;
+    this.#options = options;
+  }
+
+  /** The pods with nodes stay in `trial`. */
+  async into(trial: GroupTrial, extenders: readonly Extender[]): Promise<GroupOutcome> {
+    const { cache, log } = this.#options;
+    const steps = this.#steps();
+    let step = steps.next();
+    while (!step.done) {
+      const info = step.value;
+      const own = extenders.filter((extender) => extender.isFor(info.pod));
+      try {
+        const options = this.#choiceFor(info);
+        const found =
+          own.length === 0
+            ? chooseNode(info, cache, options)
+            : await chooseWithExtenders(info, cache, own, options, log);
+        step = steps.next(placeOn(trial, info, found));
+      } catch (error) {
+        throw new MemberError(info, error);
+      }
+    }
+    return step.value;
+  }
+
+  place(): readonly PlannedPod[] | string {
+    const { cache } = this.#options;
+    return this.#try((trial) => {
+      const steps = this.#steps();
+      let step = steps.next();
+      while (!step.done) {
+        const info = step.value;
+        step = steps.next(placeOn(trial, info, chooseNode(info, cache, this.#choiceFor(info))));
+      }
+      return step.value.refusal ?? trial.placed.map(({ info, node }) => ({ info, node }));
+    });
+  }
+
+  fits(planned: readonly PlannedPod[]): boolean {
+    const { cache } = this.#options;
+    return this.#try((trial) =>
+      planned.every(({ info, node: name }) => {
+        const node = cache.nodeNamed(name);
+        const { expected, filters } = this.#choiceFor(info);
+        if (node === undefined || new PodFilter(info, cache, expected, filters).refusal(node)) return false;
+        trial.place(info, node);
+        return true;
+      }),
+    );
+  }
+
+  #steps(): ReturnType<typeof attemptGroup> {
+    const { group, pods, scheduled } = this.#attempt;
+    return attemptGroup(pods, { minCount: minCountOf(group), scheduled });
+  }
+
+  #try<T>(work: (trial: GroupTrial) => T): T {
+    const trial = new GroupTrial(this.#options);
+    try {
+      return work(trial);
+    } finally {
+      trial.undo();
+    }
+  }
+
+  /** Pods that have a node in the cache do not count on a planned one, too. */
+  #choiceFor({ pod }: PodInfo): ChooseOptions {
+    const { cache, nominations, random } = this.#options;
+    const { profile, startAt } = this.#attempt;
+    const expected = nominations.before(pod).filter(({ info }) => !cache.isAssumed(info.pod.metadata?.uid ?? ''));
+    return { ...profile, random, startAt, expected };
+  }
+}
+
+/** Returns why the pod has no node; undefined if it has one now. */
+function placeOn(trial: GroupTrial, info: PodInfo, found: Chosen | Unschedulable): Unschedulable | undefined {
+  if (found.node === undefined) return found;
+  trial.place(info, found.node);
+  return undefined;
+}

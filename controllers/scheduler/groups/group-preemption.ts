@@ -1,0 +1,68 @@
+/** Finds pods in the whole cluster whose eviction makes room for a group. */
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { PodDisruptionBudget } from '../../../api/types/policy-v1.ts';
+import type { ClusterCache } from '../cache/cluster-cache.ts';
+import type { PodInfo } from '../framework.ts';
+import { budgetViolations, byImportance, protectedFirst, victimsAmong } from '../victims.ts';
+import type { Victim } from '../victims.ts';
+
+export interface PlannedPod {
+  readonly info: PodInfo;
+  readonly node: string;
+}
+
+export interface GroupPreemption {
+  /** most important first */
+  readonly victims: readonly Pod[];
+  /** the nodes that the pods of the group will get */
+  readonly planned: readonly PlannedPod[];
+}
+
+/** Tries the group in the cache as it is, and leaves it so. */
+export interface GroupProbe {
+  /** returns the nodes of its pods, or why the group has no room */
+  place(): readonly PlannedPod[] | string;
+  /** true if the pods fit on these nodes together */
+  fits(planned: readonly PlannedPod[]): boolean;
+}
+
+/**
+ * Removes all less important pods from the cache, places the group, and then puts back as many as fit beside it. All pods are back in
+ * the cache in the end. Returns a text if evictions do not help.
+ */
+export function planGroupPreemption(
+  cache: ClusterCache,
+  priority: number,
+  budgets: readonly PodDisruptionBudget[],
+  probe: GroupProbe,
+): GroupPreemption | string {
+  const pods = cache.nodes.flatMap((node) => [...node.pods.values()]);
+  const lower = victimsAmong(pods, cache).filter((victim) => victim.priority < priority);
+  if (lower.length === 0) return 'No preemption victims found for incoming preemptor';
+  const back = new Map<Victim, readonly (() => void)[]>();
+  const remove = (victim: Victim): void =>
+    void back.set(
+      victim,
+      victim.pods.map((info) => cache.lift(info)),
+    );
+  const restore = (victim: Victim): void => {
+    for (const putBack of back.get(victim) ?? []) putBack();
+    back.delete(victim);
+  };
+  try {
+    for (const victim of lower) remove(victim);
+    const planned = probe.place();
+    if (typeof planned === 'string') return planned;
+    lower.sort(byImportance);
+    const victims: Victim[] = [];
+    for (const victim of protectedFirst(lower, budgetViolations(lower, budgets))) {
+      restore(victim);
+      if (probe.fits(planned)) continue;
+      remove(victim);
+      victims.push(victim);
+    }
+    return { victims: victims.sort(byImportance).flatMap((each) => each.pods.map(({ pod }) => pod)), planned };
+  } finally {
+    for (const victim of back.keys()) restore(victim);
+  }
+}

@@ -1,0 +1,51 @@
+import type { Condition } from '../../../api/types/meta-v1.ts';
+import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
+import { rfc3339 } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { podGroups } from '../../../client/resources.ts';
+import { keyOf } from '../../../client/types.ts';
+import type { KubeClient } from '../../../client/types.ts';
+
+const type = 'PodGroupInitiallyScheduled';
+const triesMax = 5;
+
+export type GroupState = Pick<Condition, 'reason' | 'message'> & { readonly isScheduled: boolean };
+
+/** Returns the changed condition; undefined if there is nothing to write. Once a group was scheduled, that stays. */
+export function nextCondition(group: PodGroup, state: GroupState, now: string): Condition | undefined {
+  const before = group.status?.conditions?.find((condition) => condition.type === type);
+  const status = state.isScheduled ? 'True' : 'False';
+  if (before?.status === 'True' && !state.isScheduled) return undefined;
+  const { reason, message } = state;
+  if (before?.status === status && before.reason === reason && before.message === message) return undefined;
+  const lastTransitionTime = before?.status === status ? before.lastTransitionTime : now;
+  return { type, status, reason, message, lastTransitionTime, observedGeneration: group.metadata?.generation };
+}
+
+export async function reportGroup(
+  group: PodGroup,
+  state: GroupState,
+  { client, clock, log }: { readonly client: KubeClient; readonly clock: Clock; readonly log: Log },
+): Promise<void> {
+  const { name = '', namespace, uid } = group.metadata ?? {};
+  const resource = client.resource(podGroups);
+  for (let latest = group, tries = 1; ; tries++) {
+    const condition = nextCondition(latest, state, rfc3339(clock.nowMs()));
+    if (condition === undefined) return;
+    try {
+      // the version keeps an earlier report from replacing a later one
+      const metadata = { uid, resourceVersion: latest.metadata?.resourceVersion };
+      await resource.patch(name, 'strategic', { metadata, status: { conditions: [condition] } }, namespace, 'status');
+      return;
+    } catch (error) {
+      if (isNotFound(error)) return;
+      if (!isConflict(error) || tries === triesMax) {
+        log.warn({ podGroup: keyOf(group), error: messageOf(error) }, 'could not update the status of a pod group');
+        return;
+      }
+    }
+    latest = await resource.get(name, namespace).catch(() => latest);
+  }
+}

@@ -1,0 +1,49 @@
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import type { ClusterCache } from '../cache/cluster-cache.ts';
+import type { NodeInfo, PodInfo } from '../framework.ts';
+import { Reservations } from '../reservations.ts';
+import type { ReservePlugin } from '../reservations.ts';
+
+export interface PlacedPod {
+  readonly info: PodInfo;
+  readonly node: string;
+  readonly reserved: Reservations | undefined;
+}
+
+export interface GroupTrialOptions {
+  readonly cache: ClusterCache;
+  readonly reservePlugins: readonly ReservePlugin[];
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Pods of a group that have nodes in the cache only, until it is clear whether all of them get theirs. */
+export class GroupTrial {
+  readonly #options: GroupTrialOptions;
+  readonly #placed: PlacedPod[] = [];
+
+  constructor(options: GroupTrialOptions) {
+    this.#options = options;
+  }
+
+  get placed(): readonly PlacedPod[] {
+    return this.#placed;
+  }
+
+  /** Throws if the node can no longer serve the pod. */
+  place(info: PodInfo, node: NodeInfo): void {
+    const { cache, reservePlugins, clock, log } = this.#options;
+    const reserved = Reservations.make(reservePlugins, info, node, clock, log);
+    cache.assume(info.pod, node.name);
+    this.#placed.push({ info, node: node.name, reserved });
+  }
+
+  /** Gives everything back. */
+  undo(): void {
+    for (const { info, reserved } of this.#placed.splice(0).reverse()) {
+      void reserved?.unreserve();
+      this.#options.cache.forget(info.pod.metadata?.uid ?? '');
+    }
+  }
+}

@@ -1,0 +1,303 @@
+/** Computes the rules of all Services on one node in the syntax of iptables, for machines without nft. */
+import { ipFamily } from '../../../api/meta/ip.ts';
+import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
+import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
+import { keyOf } from '../../../client/types.ts';
+import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
+import { endpointPlaces, type EndpointPlace, type Family } from '../endpoint-places.ts';
+import { hashOf } from '../flow-slots.ts';
+import { shortChain, type IptablesFrame, type IptablesRules, type TableName } from './iptables-script.ts';
+import { masqueradeMark } from '../nftables/rule-part.ts';
+import { addressesOf, isProxied, machinePorts } from '../service-addresses.ts';
+import type { ProxyView } from '../nftables/service-rules.ts';
+
+const chainPrefix = 'KUORUM-SVC';
+
+export const servicesFrame: IptablesFrame = {
+  prefix: chainPrefix,
+  hooks: [
+    ['raw', 'PREROUTING', chainPrefix],
+    ['raw', 'OUTPUT', chainPrefix],
+    ['mangle', 'PREROUTING', chainPrefix],
+    ['mangle', 'OUTPUT', chainPrefix],
+    ['nat', 'PREROUTING', chainPrefix],
+    ['nat', 'OUTPUT', chainPrefix],
+    ['nat', 'POSTROUTING', `${chainPrefix}-BACK`],
+    ['filter', 'INPUT', chainPrefix],
+    ['filter', 'FORWARD', chainPrefix],
+    ['filter', 'OUTPUT', chainPrefix],
+  ],
+};
+
+export interface IptablesOptions {
+  readonly family: Family;
+  readonly view: ProxyView;
+  readonly nodePortAddresses?: readonly string[];
+  /** true if all responses return through this node, also those to pods */
+  readonly masqueradesAll?: boolean | undefined;
+}
+
+/** Services share this many chains, so that a change rewrites few rules. */
+const bucketsCount = 64;
+const zonesMax = 65_535;
+const affinitySecondsDefault = 10_800;
+/** IPv6 clients do not take ICMP for an answer to a TCP connection. */
+const refuseTcp = 'REJECT --reject-with tcp-reset';
+/** No process listens on this port, so the kernel refuses connections to it. */
+const deadPort = 1;
+const setMark = `-j MARK --set-xmark ${masqueradeMark}/${masqueradeMark}`;
+
+const chainOf = (id: string): string => shortChain(chainPrefix, id);
+
+const bitsOf: Readonly<Record<Family, number>> = { IPv4: 32, IPv6: 128 };
+const targetOf = ({ ip, port }: EndpointPlace): string => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
+
+/** Where packets go: to the addresses of Services, or to ports of this node. */
+type Way = 'IPS' | 'PORTS';
+
+class RuleWriter {
+  readonly #options: IptablesOptions;
+  readonly #chains: Record<TableName, Map<string, string[]>> = {
+    raw: new Map(),
+    mangle: new Map(),
+    nat: new Map(),
+    filter: new Map(),
+  };
+  readonly #buckets = new Map<string, string[]>();
+  readonly #back = new Set<string>([`-m mark --mark ${masqueradeMark}/${masqueradeMark} -j MASQUERADE`]);
+
+  constructor(options: IptablesOptions) {
+    this.#options = options;
+  }
+
+  chain(table: TableName, name: string, rules: readonly string[]): void {
+    this.#chains[table].set(name, [...rules]);
+  }
+
+  has(name: string): boolean {
+    return this.#chains.nat.has(name);
+  }
+
+  /** Adds a rule for packets that have not been led anywhere yet. */
+  lead(table: TableName, way: Way, bucket: number, rule: string): void {
+    const name = `${table} ${way} ${bucket}`;
+    const rules = this.#buckets.get(name) ?? [];
+    this.#buckets.set(name, rules);
+    rules.push(rule);
+  }
+
+  /** Sends the answers of connections from a pod to itself through this node. */
+  hairpin(ip: string): void {
+    this.#back.add(`-s ${ip} -d ${ip} -m conntrack --ctstate DNAT -j MASQUERADE`);
+  }
+
+  /** Returns the matches for packets to this node's own addresses with NodePorts. */
+  #ownPorts(): string[] {
+    const { family, nodePortAddresses = [], view } = this.#options;
+    const local = '-m addrtype --dst-type LOCAL';
+    const ranges = nodePortAddresses.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === family);
+    const own =
+      ranges.length > 0
+        ? ranges.map((range) => `-d ${range} ${local}`)
+        : [`! -d ${family === 'IPv4' ? '127.0.0.0/8' : '::1/128'} ${local}`];
+    return family === 'IPv4' && view.machineRange !== undefined ? [...own, `-d ${view.machineRange}`] : own;
+  }
+
+  finish(): IptablesRules {
+    const { family, view } = this.#options;
+    for (const [table, chains] of Object.entries(this.#chains) as [TableName, Map<string, string[]>][]) {
+      const jumps: Record<Way, string[]> = { IPS: [], PORTS: [] };
+      for (const [name, rules] of this.#buckets) {
+        const [of, way, bucket] = name.split(' ') as [TableName, Way, string];
+        if (of !== table) continue;
+        chains.set(`${chainPrefix}-${way}-${bucket}`, rules);
+        jumps[way].push(`-j ${chainPrefix}-${way}-${bucket}`);
+      }
+      const own = this.#ownPorts().map((match) => `${match} -j ${chainPrefix}-PORTS`);
+      if (jumps.PORTS.length > 0) chains.set(`${chainPrefix}-PORTS`, jumps.PORTS.sort());
+      const rules = [...jumps.IPS.sort(), ...(jumps.PORTS.length > 0 ? own : [])];
+      if (table === 'nat' && family === 'IPv4' && view.machineRange !== undefined) {
+        for (const protocol of ['tcp', 'udp']) {
+          rules.push(`-d ${view.machineRange} -p ${protocol} -j REDIRECT --to-ports ${deadPort}`);
+        }
+      }
+      chains.set(chainPrefix, rules);
+    }
+    this.#chains.nat.set(`${chainPrefix}-BACK`, [...this.#back]);
+    return this.#chains;
+  }
+}
+
+class PortRules {
+  readonly #service: Service;
+  readonly #port: ServicePort;
+  readonly #options: IptablesOptions;
+  readonly #writer: RuleWriter;
+  readonly #bucket: number;
+  readonly #id: string;
+  readonly #protocol: string;
+  readonly #chosen: ChosenEndpoints;
+
+  constructor(
+    service: Service,
+    port: ServicePort,
+    slices: readonly EndpointSlice[],
+    options: IptablesOptions,
+    writer: RuleWriter,
+  ) {
+    [this.#service, this.#port, this.#options, this.#writer] = [service, port, options, writer];
+    this.#bucket = hashOf(keyOf(service)) % bucketsCount;
+    this.#protocol = (port.protocol ?? 'TCP').toLowerCase();
+    this.#id = `${keyOf(service)}/${this.#protocol}/${port.port}`;
+    this.#chosen = chooseEndpoints(endpointPlaces(slices, port, options.family, options.view), options.view);
+  }
+
+  write(): void {
+    const { spec } = this.#service;
+    const { family, view } = this.#options;
+    const { cluster, external, balancers } = addressesOf(this.#service, family);
+    const isAnswered = this.#chosen.cluster.length === 0 && view.answeredElsewhere?.includes(cluster ?? '');
+    if (cluster !== undefined && isAnswered !== true) {
+      const isLocal = spec?.internalTrafficPolicy === 'Local';
+      const chain = this.#pool(isLocal ? 'local' : 'cluster');
+      const at = this.#at(cluster);
+      if (chain !== undefined) {
+        this.#writer.lead('nat', 'IPS', this.#bucket, `${at} -j ${chainPrefix}-OUTSIDE`);
+      }
+      this.#lead('IPS', at, chain, isLocal);
+    }
+    const onMachine =
+      family === 'IPv4' && view.machineRange !== undefined ? machinePorts(this.#service, this.#port) : new Map();
+    const places = [
+      ...[...external, ...balancers].map((ip) => this.#at(ip)),
+      ...[...onMachine].flatMap(([ip, ports]: [string, number[]]) => ports.map((port) => this.#at(ip, port))),
+    ];
+    const { nodePort } = this.#port;
+    if (places.length > 0 || nodePort) {
+      const isLocal = spec?.externalTrafficPolicy === 'Local';
+      const chain = this.#external(isLocal);
+      for (const at of places) this.#lead('IPS', at, chain, isLocal);
+      if (nodePort) this.#lead('PORTS', this.#dport(nodePort), chain, isLocal);
+      this.#guard(balancers);
+    }
+    for (const { ip, isLocal } of [...this.#chosen.cluster, ...this.#chosen.local]) {
+      if (isLocal) this.#writer.hairpin(ip);
+    }
+  }
+
+  #dport(port: number): string {
+    return `-p ${this.#protocol} -m ${this.#protocol} --dport ${port}`;
+  }
+
+  #at(ip: string, port = this.#port.port): string {
+    return `-d ${ip}/${bitsOf[this.#options.family]} ${this.#dport(port)}`;
+  }
+
+  /** Leads packets to a chain. Without endpoints, refuses them, or drops them if other nodes may have some. */
+  #lead(way: Way, match: string, chain: string | undefined, isLocal: boolean): void {
+    const lead = (table: TableName, rule: string): void => this.#writer.lead(table, way, this.#bucket, rule);
+    if (chain !== undefined) lead('nat', `${match} -j ${chain}`);
+    if (chain !== undefined && this.#protocol === 'udp') lead('raw', `${match} -j CT --zone-orig ${this.#zone()}`);
+    if (chain !== undefined && !(isLocal && this.#chosen.local.length === 0)) return;
+    const isElsewhere = isLocal && this.#chosen.cluster.length > 0;
+    const refusal = this.#protocol === 'tcp' ? refuseTcp : 'REJECT';
+    lead('filter', `${match} -m conntrack --ctstate NEW -j ${isElsewhere ? 'DROP' : refusal}`);
+  }
+
+  /**
+   * The kernel cannot see the end of a UDP flow, so a flow would stay with an endpoint that is gone. Each set of endpoints has its own zone in conntrack, in which all
+   * flows begin anew.
+   */
+  #zone(): number {
+    const all = [...this.#chosen.cluster, ...this.#chosen.local].map(targetOf);
+    return 1 + (hashOf(all.join()) % zonesMax);
+  }
+
+  /** Returns the chain that gives each connection a random endpoint. Undefined without endpoints. */
+  #pool(policy: 'cluster' | 'local'): string | undefined {
+    const places = this.#chosen[policy];
+    if (places.length === 0) return undefined;
+    const name = chainOf(`${policy}/${this.#id}`);
+    if (this.#writer.has(name)) return name;
+    const { sessionAffinity, sessionAffinityConfig } = this.#service.spec ?? {};
+    const isAffine = sessionAffinity === 'ClientIP';
+    const chains = places.map((place) => chainOf(`${this.#id}/${targetOf(place)}`));
+    const seconds = sessionAffinityConfig?.clientIP?.timeoutSeconds ?? affinitySecondsDefault;
+    const known = chains.map((chain) => `-m recent --name ${chain} --rcheck --seconds ${seconds} --reap -j ${chain}`);
+    const spread = places.map((place, i) => {
+      const left = places.length - i;
+      const chance = left === 1 ? '' : `-m statistic --mode random --probability ${(1 / left).toFixed(10)} `;
+      return `${chance}${isAffine ? `-j ${chains[i]}` : this.#dnat(place)}`;
+    });
+    if (isAffine) {
+      for (const [i, place] of places.entries()) {
+        const chain = chains[i] ?? '';
+        this.#writer.chain('nat', chain, [`-m recent --name ${chain} --set ${this.#dnat(place)}`]);
+      }
+    }
+    this.#writer.chain('nat', name, [...(isAffine ? known : []), ...spread]);
+    return name;
+  }
+
+  #dnat(place: EndpointPlace): string {
+    return `-p ${this.#protocol} -j DNAT --to-destination ${targetOf(place)}`;
+  }
+
+  /** Returns the chain for clients outside the cluster. With the policy Local, only pods and this node reach endpoints on other nodes. */
+  #external(isLocal: boolean): string | undefined {
+    const cluster = this.#pool('cluster');
+    const local = isLocal ? this.#pool('local') : undefined;
+    if (cluster === undefined && local === undefined) return undefined;
+    const name = chainOf(`external/${this.#id}`);
+    const { family, view } = this.#options;
+    const pods = view.podCidrs.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === family);
+    const fromHere = '-m addrtype --src-type LOCAL';
+    const inside =
+      cluster === undefined
+        ? []
+        : [...pods.map((cidr) => `-s ${cidr} -j ${cluster}`), `${fromHere} ${setMark}`, `${fromHere} -j ${cluster}`];
+    const rules = isLocal ? [...inside, ...(local === undefined ? [] : [`-j ${local}`])] : [setMark, `-j ${cluster}`];
+    this.#writer.chain('nat', name, rules);
+    return name;
+  }
+
+  /** Limits the load balancer's addresses to the allowed sources. */
+  #guard(balancers: readonly string[]): void {
+    const ranges = (this.#service.spec?.loadBalancerSourceRanges ?? [])
+      .map((range) => range.trim())
+      .filter((range) => ipFamily(range.split('/')[0] ?? '') === this.#options.family);
+    if (ranges.length === 0 || balancers.length === 0) return;
+    const name = chainOf(`guard/${this.#id}`);
+    this.#writer.chain('mangle', name, [...ranges.map((range) => `-s ${range} -j RETURN`), '-j DROP']);
+    for (const ip of balancers) {
+      const match = `${this.#at(ip)} -m conntrack --ctstate NEW`;
+      this.#writer.lead('mangle', 'IPS', this.#bucket, `${match} -j ${name}`);
+    }
+  }
+}
+
+export function iptablesRules(
+  services: readonly Service[],
+  slicesOf: (service: Service) => readonly EndpointSlice[],
+  options: IptablesOptions,
+): IptablesRules {
+  const writer = new RuleWriter(options);
+  const pods = options.view.podCidrs.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === options.family);
+  // answers to clients outside the cluster must return through this node
+  const inside = options.masqueradesAll === true ? [] : pods.map((cidr) => `-s ${cidr} -j RETURN`);
+  const outside = [...inside, '-m addrtype --src-type LOCAL -j RETURN', setMark];
+  writer.chain('nat', `${chainPrefix}-OUTSIDE`, pods.length > 0 || options.masqueradesAll ? outside : []);
+  for (const service of services) {
+    if (!isProxied(service)) continue;
+    const slices = slicesOf(service);
+    for (const port of service.spec?.ports ?? []) new PortRules(service, port, slices, options, writer).write();
+    const { cluster } = addressesOf(service, options.family);
+    if (cluster === undefined || options.view.answeredElsewhere?.includes(cluster)) continue;
+    const bucket = hashOf(keyOf(service)) % bucketsCount;
+    for (const verdict of [`-p tcp -j ${refuseTcp}`, '-j REJECT']) {
+      const rest = `-d ${cluster}/${bitsOf[options.family]} -m conntrack --ctstate NEW ${verdict}`;
+      writer.lead('filter', 'IPS', bucket, rest);
+    }
+  }
+  return writer.finish();
+}

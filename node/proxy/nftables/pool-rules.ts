@@ -1,0 +1,103 @@
+import type { EndpointPlace, Family } from '../endpoint-places.ts';
+import { hashOf, slotOwners } from '../flow-slots.ts';
+import { familyWords, type RulePart } from './rule-part.ts';
+
+export interface Pool {
+  /** a part of the chains' names: `default/web/tcp/http` after the policy */
+  readonly id: string;
+  /** the port's id, for the chains of single endpoints, which the port's pools share */
+  readonly portId: string;
+  readonly protocol: 'tcp' | 'udp' | 'sctp';
+  readonly places: readonly EndpointPlace[];
+  /** how long a client keeps its endpoint after its last connection */
+  readonly affinitySeconds: number | undefined;
+  /** true for UDP, whose flows must leave endpoints that are gone */
+  readonly followsFlows: boolean;
+}
+
+/** A transaction that changes nothing, and fails if the kernel lacks nft_hash, which these rules need. */
+export const hashProbe = [
+  'add table ip kuorum-probe',
+  'add chain ip kuorum-probe c',
+  'add rule ip kuorum-probe c ct original zone set jhash ip saddr mod 2 map { 0 : 1, 1 : 2 }',
+  'delete table ip kuorum-probe\n',
+].join('\n');
+
+type Parts = Pick<RulePart, 'chains' | 'sets'>;
+
+const hashSeed = '0x6b756f72';
+/** conntrack has 16 bits for a zone, and zone 0 is the default. */
+const zonesMax = 65_535;
+
+const target = ({ ip, port }: EndpointPlace): string => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
+
+const choices = (items: readonly string[]): string => `{ ${items.map((item, i) => `${i} : ${item}`).join(', ')} }`;
+
+/** Returns the rule that gives each new connection a random endpoint. */
+function balanced({ protocol, places }: Pool, ip: string): string {
+  const match = `meta l4proto ${protocol}`;
+  const [only] = places;
+  if (places.length === 1 && only !== undefined) return `${match} dnat to ${target(only)}`;
+  const all = choices(places.map((place) => `${place.ip} . ${place.port}`));
+  return `${match} dnat ${ip} addr . port to numgen random mod ${places.length} map ${all}`;
+}
+
+/**
+ * The kernel cannot see the end of a UDP flow, so a flow would stay with an endpoint that is gone. Therefore its zone in conntrack names the
+ * endpoint. When its slot gets another endpoint, the next packet begins a new flow.
+ */
+function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pick: string; readonly zone: string } {
+  const zoneOf = (place: EndpointPlace): string => String(1 + (hashOf(target(place)) % zonesMax));
+  const [only] = places;
+  if (places.length === 1 && only !== undefined) {
+    return { pick: `meta l4proto udp dnat to ${target(only)}`, zone: `ct original zone set ${zoneOf(only)}` };
+  }
+  const owners = slotOwners(places.map(target)).map((index) => places[index] as EndpointPlace);
+  const source = affinitySeconds === undefined ? `${ip} saddr . udp sport` : `${ip} saddr`;
+  const slot = `jhash ${source} mod ${owners.length} seed ${hashSeed} map`;
+  return {
+    pick: `meta l4proto udp dnat ${ip} addr . port to ${slot} ${choices(owners.map((place) => `${place.ip} . ${place.port}`))}`,
+    zone: `ct original zone set ${slot} ${choices(owners.map(zoneOf))}`,
+  };
+}
+
+/** Returns a chain for each endpoint, which remembers its clients and sends them there again. */
+function affineRules(pool: Pool, family: Family, seconds: number): Parts {
+  const { ip, addressType } = familyWords[family];
+  const { portId, protocol, places } = pool;
+  const nameOf = (place: EndpointPlace): string => `${portId}/${place.ip.replaceAll(':', '.')}/${place.port}`;
+  // the time limit of a set cannot change, so it is part of the name
+  const setOf = (place: EndpointPlace): string => `clients/${nameOf(place)}/${seconds}`;
+  const goto = places.map((place) => `goto endpoint/${nameOf(place)}`);
+  return {
+    sets: Object.fromEntries(
+      places.map((place) => [
+        setOf(place),
+        `type ${addressType} ; size 65535 ; flags dynamic,timeout ; timeout ${seconds}s ;`,
+      ]),
+    ),
+    chains: {
+      ...Object.fromEntries(
+        places.map((place) => [
+          `endpoint/${nameOf(place)}`,
+          [`update @${setOf(place)} { ${ip} saddr }`, `meta l4proto ${protocol} dnat to ${target(place)}`],
+        ]),
+      ),
+      [pool.id]: [
+        ...places.map((place, i) => `${ip} saddr @${setOf(place)} ${goto[i]}`),
+        `numgen random mod ${places.length} vmap ${choices(goto)}`,
+      ],
+    },
+  };
+}
+
+/** Returns the chain `pool.id`, which sends new connections to one of the endpoints. For UDP, also returns `zone/…`, which runs before conntrack. */
+export function poolRules(pool: Pool, family: Family): Parts {
+  const { ip } = familyWords[family];
+  if (pool.followsFlows) {
+    const { pick, zone } = flowRules(pool, ip);
+    return { sets: {}, chains: { [pool.id]: [pick], [`zone/${pool.id}`]: [zone] } };
+  }
+  if (pool.affinitySeconds !== undefined) return affineRules(pool, family, pool.affinitySeconds);
+  return { sets: {}, chains: { [pool.id]: [balanced(pool, ip)] } };
+}

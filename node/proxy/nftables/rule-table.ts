@@ -1,0 +1,114 @@
+import { readFileSync } from 'node:fs';
+import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { hasClients, keepClients } from './kept-clients.ts';
+import type { RunNft } from './nft.ts';
+import type { Family } from '../endpoint-places.ts';
+import { RuleBook, transactions, type Step } from './rule-book.ts';
+import { familyWords, type RulePart } from './rule-part.ts';
+
+/** The longest transaction of an ordinary user, whose netlink socket accepts some 200 KB. Rules grow when they become messages. */
+const bytesMaxOfUsers = 24_000;
+const bytesMaxOfRoot = 500_000;
+const bytesMaxLeast = 3_000;
+
+/** False in a user namespace, even for its root. */
+function isMachinesRoot(): boolean {
+  try {
+    return process.getuid?.() === 0 && /^\s*0\s+0\s+4294967295\s*$/.test(readFileSync('/proc/self/uid_map', 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
+/** A table's initial contents. */
+export interface TableFrame {
+  /** the name before `-a` or `-b` */
+  readonly name: string;
+  /** returns the maps and chains, which get no traffic yet */
+  readonly base: (table: string) => string[];
+  /** returns the chains that the kernel calls, which put the table into effect */
+  readonly hooks: (table: string) => string[];
+}
+
+export interface RuleTableOptions {
+  readonly family: Family;
+  readonly frame: TableFrame;
+  readonly run: RunNft;
+  readonly log: Log;
+}
+
+/**
+ * Manages the rules in the kernel, which outlive this process. So a new process writes a second table. When that is in effect, it deletes the
+ * old table, and no connection notices. It does the same after a failed change.
+ */
+export class RuleTable {
+  readonly #options: RuleTableOptions;
+  readonly #ip: string;
+  readonly #names: readonly [string, string];
+  #book: RuleBook | undefined;
+  #bytesMax = isMachinesRoot() ? bytesMaxOfRoot : bytesMaxOfUsers;
+
+  constructor(options: RuleTableOptions) {
+    this.#options = options;
+    this.#ip = familyWords[options.family].ip;
+    this.#names = [`${options.frame.name}-a`, `${options.frame.name}-b`];
+  }
+
+  /** Applies changes. `all` returns every part, for a new table. */
+  async apply(
+    changed: ReadonlyMap<string, RulePart | undefined>,
+    all: () => ReadonlyMap<string, RulePart>,
+  ): Promise<void> {
+    if (this.#book !== undefined) {
+      try {
+        await this.#write(this.#book.change(changed));
+        return;
+      } catch (error) {
+        this.#options.log.warn({ error: messageOf(error) }, 'could not change rules; writing all of them anew');
+        this.#book = undefined;
+      }
+    }
+    await this.#rewrite(all());
+  }
+
+  async #rewrite(parts: ReadonlyMap<string, RulePart>): Promise<void> {
+    const { run, frame } = this.#options;
+    const names = this.#names;
+    const listed = await run('list tables\n');
+    const old = names.filter((name) => listed.includes(`table ${this.#ip} ${name}\n`));
+    const table = old.length === 1 && old[0] === names[0] ? names[1] : names[0];
+    const of = (name: string): string => `${this.#ip} ${name}`;
+    for (;;) {
+      const book = new RuleBook(of(table));
+      try {
+        // an interrupted process may have left a table with this name
+        await run(`add table ${of(table)}\ndelete table ${of(table)}\nadd table ${of(table)}\n`);
+        await this.#write([frame.base(of(table)), ...book.change(parts)]);
+        const others = old.filter((name) => name !== table).map(of);
+        if (hasClients(parts.values())) {
+          for (const other of others) {
+            await this.#write(keepClients(await run(`list table ${other}\n`), of(table), parts.values()));
+          }
+        }
+        await run(`${[...frame.hooks(of(table)), ...others.map((other) => `delete table ${other}`)].join('\n')}\n`);
+        this.#book = book;
+        return;
+      } catch (error) {
+        if (!/Message too long|No buffer space/.test(messageOf(error)) || this.#bytesMax <= bytesMaxLeast) throw error;
+        this.#bytesMax /= 2;
+      }
+    }
+  }
+
+  async #write(steps: readonly Step[]): Promise<void> {
+    for (const transaction of transactions(steps, this.#bytesMax)) await this.#options.run(transaction);
+  }
+
+  /** Removes the rules. */
+  async remove(): Promise<void> {
+    this.#book = undefined;
+    const lines = this.#names.flatMap((name) => [`add table ${this.#ip} ${name}`, `delete table ${this.#ip} ${name}`]);
+    await this.#options.run(`${lines.join('\n')}\n`);
+  }
+}

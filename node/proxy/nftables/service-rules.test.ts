@@ -1,0 +1,75 @@
+import t from 'tap';
+import type { Service } from '../../../api/types/core-v1.ts';
+import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
+import { serviceRules } from './service-rules.ts';
+
+const view = { nodeName: 'n', zone: '', podCidrs: [], isSimulated: () => false };
+const service = (spec: Service['spec'], metadata: Service['metadata'] = {}): Service => ({
+  metadata: { namespace: 'x', name: 'web', ...metadata },
+  spec: { clusterIP: '10.96.0.9', ports: [{ port: 53, protocol: 'UDP' }], ...spec },
+});
+const slice: EndpointSlice = {
+  addressType: 'IPv4',
+  ports: [{ name: '', port: 53, protocol: 'UDP' }],
+  endpoints: [{ addresses: ['10.244.1.2'] }, { addresses: ['10.244.1.3'] }],
+};
+const rulesOf = (each: Service, more: object = {}): string =>
+  JSON.stringify(serviceRules(each, [slice], 'IPv4', { ...view, ...more }));
+
+void t.test('serviceRules tells UDP flows apart by a hash, if the kernel can', (t) => {
+  t.match(rulesOf(service({})), /"zone\/cluster\/x\/web\/udp\/53":\["ct original zone set jhash/);
+  const plain = rulesOf(service({}), { hasHashes: false });
+  t.match(plain, /dnat ip addr \. port to numgen random mod 2/);
+  t.notMatch(plain, /jhash|zone|flow-ips/);
+  t.end();
+});
+
+void t.test('serviceRules skips Services of other proxies', (t) => {
+  const others: Readonly<Record<string, Service>> = {
+    'a headless one': service({ clusterIP: 'None' }),
+    'an external name': service({ type: 'ExternalName', externalName: 'example.com' }),
+    'one of another proxy': service({}, { labels: { 'service.kubernetes.io/service-proxy-name': 'mine' } }),
+    'one without an address yet': service({ clusterIP: '' }),
+  };
+  for (const [name, each] of Object.entries(others))
+    t.equal(rulesOf(each), '{"chains":{},"sets":{},"elements":[]}', name);
+  t.end();
+});
+
+void t.test('the built-in nameserver answers while its Service has no real endpoint', (t) => {
+  const answeredElsewhere = ['10.96.0.9'];
+  t.match(rulesOf(service({}), { answeredElsewhere }), /"service-ips"/);
+  const empty = '{"chains":{},"sets":{},"elements":[]}';
+  t.equal(rulesOf(service({}), { answeredElsewhere, isSimulated: () => true }), empty);
+  t.match(rulesOf(service({}), { isSimulated: () => true }), /"refused-ips"/);
+  t.end();
+});
+
+void t.test('chains of Services with long names are short enough for nft', (t) => {
+  const name = 'a'.repeat(63);
+  const long = service({ externalIPs: ['203.0.113.1'] }, { namespace: name, name, uid: 'u-1' });
+  const { chains } = serviceRules(long, [slice], 'IPv4', view);
+  t.same(
+    Object.keys(chains).filter((chain) => chain.length > 127 || !chain.includes('u-1/udp/53')),
+    [],
+  );
+  t.end();
+});
+
+void t.test('serviceRules leads load balancers’ addresses on this machine to pods, with ports that have moved', (t) => {
+  const ports = [{ port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-8080' }];
+  const balanced = (ipMode: string): Service => ({
+    ...service({ type: 'LoadBalancer', ports: [{ port: 80, protocol: 'TCP' }] }),
+    status: { loadBalancer: { ingress: [{ ip: '127.25.43.51', ipMode, ports }] } },
+  });
+  const tcp: EndpointSlice = { ...slice, ports: [{ name: '', port: 8080, protocol: 'TCP' }] };
+  const leads = (each: Service, more: object): string[] =>
+    serviceRules(each, [tcp], 'IPv4', { ...view, ...more })
+      .elements.filter(([container]) => container === 'service-ips')
+      .map(([, element]) => element);
+  const own = '10.96.0.9 . tcp . 80';
+  const inside = { machineRange: '127.25.43.0/24' };
+  t.same(leads(balanced('Proxy'), inside), [own, '127.25.43.51 . tcp . 80', '127.25.43.51 . tcp . 8080']);
+  t.same(leads(balanced('Proxy'), {}), [own], 'a proxy in the machine’s own network leaves them alone');
+  t.end();
+});

@@ -1,0 +1,222 @@
+/** Computes the rules of one Service on one node from the Service, its EndpointSlices and the node. */
+import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
+import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
+import { ipFamily } from '../../../api/meta/ip.ts';
+import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
+import { endpointPlaces, type Family, type NodeView } from '../endpoint-places.ts';
+import { addressesOf, isProxied, machinePorts } from '../service-addresses.ts';
+import { poolRules } from './pool-rules.ts';
+import { familyWords, markForMasquerade, type RulePart } from './rule-part.ts';
+
+export interface ProxyView extends NodeView {
+  /** the ranges of pods. Clients with other addresses are outside the cluster */
+  readonly podCidrs: readonly string[];
+  /** addresses of the machine around this node that route to Services: `127.25.43.0/24`; absent: none */
+  readonly machineRange?: string;
+  /** cluster addresses at which something else answers while their Service has no endpoints, such as that of the built-in nameserver */
+  readonly answeredElsewhere?: readonly string[];
+  /** false if the kernel lacks hashes. Then UDP flows keep their endpoint, even if it is gone */
+  readonly hasHashes?: boolean;
+}
+
+const affinitySecondsDefault = 10_800;
+type Protocol = 'tcp' | 'udp' | 'sctp';
+const chainNameMax = 80;
+
+/** Returns an id such as `web/http/tcp`. Services may have long names, so it shortens them for nft. */
+function portIdOf({ metadata }: Service, { name = '', port }: ServicePort, protocol: Protocol): string {
+  const id = `${metadata?.namespace}/${metadata?.name}/${protocol}/${name || port}`;
+  return id.length <= chainNameMax ? id : `${metadata?.uid}/${protocol}/${port}`;
+}
+
+/** The destination of traffic to an address or a node port: a chain, or none. */
+interface Way {
+  readonly chain: string | undefined;
+  /** the verdict for packets without an endpoint */
+  readonly refusal: 'goto refuse' | 'drop' | undefined;
+}
+
+class PortRules {
+  readonly #service: Service;
+  readonly #port: ServicePort;
+  readonly #family: Family;
+  readonly #view: ProxyView;
+  readonly #protocol: Protocol;
+  readonly #id: string;
+  readonly #chosen: ChosenEndpoints;
+  readonly #chains: Record<string, readonly string[]> = {};
+  readonly #sets: Record<string, string> = {};
+  readonly #elements: RulePart['elements'][number][] = [];
+
+  constructor(
+    service: Service,
+    port: ServicePort,
+    slices: readonly EndpointSlice[],
+    { family, view }: { readonly family: Family; readonly view: ProxyView },
+  ) {
+    this.#service = service;
+    this.#port = port;
+    this.#family = family;
+    this.#view = view;
+    this.#protocol = (port.protocol ?? 'TCP').toLowerCase() as Protocol;
+    this.#id = portIdOf(service, port, this.#protocol);
+    this.#chosen = chooseEndpoints(endpointPlaces(slices, port, family, view), view);
+  }
+
+  make(): RulePart {
+    const { spec } = this.#service;
+    const { cluster, external, balancers } = addressesOf(this.#service, this.#family);
+    const isInternalLocal = spec?.internalTrafficPolicy === 'Local';
+    const isAnswered = this.#chosen.cluster.length === 0 && this.#view.answeredElsewhere?.includes(cluster ?? '');
+    if (cluster !== undefined && isAnswered !== true) {
+      this.#lead([cluster], this.#internal(isInternalLocal ? 'local' : 'cluster'));
+      this.#elements.push(['cluster-ips', cluster, '']);
+    }
+    const { nodePort } = this.#port;
+    const onMachine = this.#onMachine();
+    if (external.length > 0 || balancers.length > 0 || onMachine.size > 0 || nodePort) {
+      const way = this.#external();
+      this.#lead([...external, ...balancers], way);
+      for (const [ip, ports] of onMachine) for (const port of ports) this.#lead([ip], way, port);
+      if (nodePort) this.#leadNodePort(nodePort, way);
+      this.#guard(balancers);
+    }
+    for (const { ip, isLocal } of this.#chosen.cluster) {
+      if (isLocal) this.#elements.push(['hairpins', `${ip} . ${ip}`, '']);
+    }
+    for (const { ip } of this.#chosen.local) this.#elements.push(['hairpins', `${ip} . ${ip}`, '']);
+    return { chains: this.#chains, sets: this.#sets, elements: this.#elements };
+  }
+
+  get #followsFlows(): boolean {
+    return this.#protocol === 'udp' && this.#view.hasHashes !== false;
+  }
+
+  /** Returns the chain that sends connections to the endpoints of a traffic policy. Undefined without endpoints. */
+  #pool(policy: 'cluster' | 'local'): string | undefined {
+    const places = this.#chosen[policy];
+    if (places.length === 0) return undefined;
+    const id = `${policy}/${this.#id}`;
+    if (this.#chains[id] !== undefined) return id;
+    const { sessionAffinity, sessionAffinityConfig } = this.#service.spec ?? {};
+    const affinitySeconds =
+      sessionAffinity === 'ClientIP'
+        ? (sessionAffinityConfig?.clientIP?.timeoutSeconds ?? affinitySecondsDefault)
+        : undefined;
+    const followsFlows = this.#followsFlows;
+    const pool = { id, portId: this.#id, protocol: this.#protocol, places, affinitySeconds, followsFlows };
+    const { chains, sets } = poolRules(pool, this.#family);
+    Object.assign(this.#chains, chains);
+    Object.assign(this.#sets, sets);
+    return id;
+  }
+
+  /** Returns the verdict without an endpoint. With the policy Local, other nodes may have one, so packets are dropped, not refused. */
+  #refusalOf(chain: string | undefined): Way['refusal'] {
+    if (chain !== undefined) return undefined;
+    return this.#chosen.cluster.length > 0 ? 'drop' : 'goto refuse';
+  }
+
+  #internal(policy: 'cluster' | 'local'): Way {
+    const chain = this.#pool(policy);
+    return { chain, refusal: this.#refusalOf(chain) };
+  }
+
+  /**
+   * Returns the destination for clients outside the cluster. They reach any endpoint through this node, or with the policy Local only one on this node, which then sees
+   * their address. Pods and this node always reach all endpoints.
+   */
+  #external(): Way {
+    const cluster = this.#pool('cluster');
+    if (this.#service.spec?.externalTrafficPolicy !== 'Local') {
+      if (cluster === undefined) return { chain: undefined, refusal: 'goto refuse' };
+      return {
+        chain: this.#entry([markForMasquerade, `goto ${cluster}`], [`goto zone/${cluster}`]),
+        refusal: undefined,
+      };
+    }
+    const local = this.#pool('local');
+    if (cluster === undefined && local === undefined) return { chain: undefined, refusal: 'goto refuse' };
+    const { ip } = familyWords[this.#family];
+    const inside = (to: string): string[] => [
+      ...this.#ownPods().map((cidr) => `${ip} saddr ${cidr} goto ${to}`),
+      `fib saddr type local goto ${to}`,
+    ];
+    const rules = [
+      ...(cluster === undefined ? [] : inside(cluster)),
+      ...(local === undefined ? [] : [`goto ${local}`]),
+    ];
+    const zones = [
+      ...(cluster === undefined ? [] : inside(`zone/${cluster}`)),
+      ...(local === undefined ? [] : [`goto zone/${local}`]),
+    ];
+    return { chain: this.#entry(rules, zones), refusal: this.#refusalOf(local) };
+  }
+
+  #ownPods(): string[] {
+    return this.#view.podCidrs.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === this.#family);
+  }
+
+  #entry(rules: readonly string[], zones: readonly string[]): string {
+    const id = `external/${this.#id}`;
+    this.#chains[id] = rules;
+    if (this.#followsFlows) this.#chains[`zone/${id}`] = zones;
+    return id;
+  }
+
+  /** Returns the load balancer's addresses on this machine, with their ports. */
+  #onMachine(): Map<string, number[]> {
+    const isThere = this.#view.machineRange !== undefined && this.#family === 'IPv4';
+    return isThere ? machinePorts(this.#service, this.#port) : new Map<string, number[]>();
+  }
+
+  #lead(ips: readonly string[], { chain, refusal }: Way, port = this.#port.port): void {
+    for (const ip of ips) {
+      const element = `${ip} . ${this.#protocol} . ${port}`;
+      if (chain !== undefined) this.#elements.push(['service-ips', element, `goto ${chain}`]);
+      if (chain !== undefined && this.#followsFlows) {
+        this.#elements.push(['flow-ips', `${ip} . ${port}`, `goto zone/${chain}`]);
+      }
+      if (refusal !== undefined) this.#elements.push(['refused-ips', element, refusal]);
+    }
+  }
+
+  #leadNodePort(nodePort: number, { chain, refusal }: Way): void {
+    const element = `${this.#protocol} . ${nodePort}`;
+    if (chain !== undefined) this.#elements.push(['node-ports', element, `goto ${chain}`]);
+    if (chain !== undefined && this.#followsFlows) {
+      this.#elements.push(['flow-ports', String(nodePort), `goto zone/${chain}`]);
+    }
+    if (refusal !== undefined) this.#elements.push(['refused-ports', element, refusal]);
+  }
+
+  /** Limits the load balancer's addresses to the allowed sources. */
+  #guard(balancers: readonly string[]): void {
+    const ranges = (this.#service.spec?.loadBalancerSourceRanges ?? [])
+      .map((range) => range.trim())
+      .filter((range) => ipFamily(range.split('/')[0] ?? '') === this.#family);
+    if (ranges.length === 0 || balancers.length === 0) return;
+    const id = `guard/${this.#id}`;
+    const { ip } = familyWords[this.#family];
+    this.#chains[id] = [`${ip} saddr != { ${ranges.join(', ')} } drop`];
+    for (const address of balancers) {
+      this.#elements.push(['guarded-ips', `${address} . ${this.#protocol} . ${this.#port.port}`, `goto ${id}`]);
+    }
+  }
+}
+
+export function serviceRules(
+  service: Service,
+  slices: readonly EndpointSlice[],
+  family: Family,
+  view: ProxyView,
+): RulePart {
+  const parts = isProxied(service)
+    ? (service.spec?.ports ?? []).map((port) => new PortRules(service, port, slices, { family, view }).make())
+    : [];
+  return {
+    chains: Object.assign({}, ...parts.map(({ chains }) => chains)) as RulePart['chains'],
+    sets: Object.assign({}, ...parts.map(({ sets }) => sets)) as RulePart['sets'],
+    elements: parts.flatMap(({ elements }) => elements),
+  };
+}

@@ -1,0 +1,47 @@
+import t from 'tap';
+import type { NetworkPolicyEgressRule } from '../../../api/types/networking-v1.ts';
+import { allowancesOf } from './policy-allowances.ts';
+
+const system = { namespaceSelector: { matchLabels: { name: 'kube-system' } } };
+const view = {
+  nodeName: 'n',
+  family: 'IPv4' as const,
+  pods: [
+    {
+      metadata: { name: 'p', namespace: 'shop' },
+      spec: { nodeName: 'n', containers: [] },
+      status: { podIP: '10.244.1.2' },
+    },
+  ],
+  namespaces: [{ metadata: { name: 'kube-system', labels: { name: 'kube-system' } } }],
+  nameserver: { addresses: ['10.95.0.1', 'fd00::1'], aliases: ['10.244.0.0'] },
+};
+
+void t.test('policies treat the built-in nameserver like the pods of CoreDNS, at its port only', async (t) => {
+  const both = ['udp 53,53', 'tcp 53,53'];
+  const cases: [name: string, rule: NetworkPolicyEgressRule, open: string[]][] = [
+    ['its label', { to: [{ ...system, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }] }, both],
+    ['another label', { to: [{ ...system, podSelector: { matchLabels: { app: 'x' } } }] }, []],
+    ['the pods of the own namespace', { to: [{ podSelector: {} }] }, []],
+    [
+      'all namespaces, by UDP',
+      { to: [{ namespaceSelector: {} }], ports: [{ protocol: 'UDP', port: 53 }] },
+      ['udp 53,53'],
+    ],
+    ['another port', { to: [system], ports: [{ port: 443 }] }, []],
+    ['a range of ports', { to: [system], ports: [{ port: 1, endPort: 9000 }] }, ['tcp 53,53']],
+    ['names of ports', { ports: [{ protocol: 'UDP', port: 'dns' }, { port: 'dns-tcp' }] }, both],
+    ['the range of pods', { to: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }, both],
+    ['all but the cluster', { to: [{ ipBlock: { cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] } }] }, []],
+  ];
+  for (const [name, rule, open] of cases) {
+    const policy = { metadata: { name: 'x', namespace: 'shop' }, spec: { podSelector: {}, egress: [rule] } };
+    const allowances = allowancesOf([policy], view).policies[0]?.directions.get('egress') ?? [];
+    const ports = allowances.flatMap(({ peers, ports = [] }) => (peers?.pods?.join() === '10.95.0.1' ? ports : []));
+    t.strictSame(
+      ports.map(({ protocol, range }) => `${protocol} ${range?.join()}`),
+      open,
+      name,
+    );
+  }
+});

@@ -1,0 +1,26 @@
+import type { Family } from '../endpoint-places.ts';
+import { familyWords } from '../nftables/rule-part.ts';
+import type { TableFrame } from '../nftables/rule-table.ts';
+
+/**
+ * Returns the frame of the rules for packets that pass through the node, after Services have chosen their endpoints. A node and its
+ * own pods always reach each other, and open connections stay open.
+ */
+export function policyFrame(family: Family): TableFrame {
+  const { ip, addressType } = familyWords[family];
+  const directions = [
+    ['egress', 'saddr', 0],
+    ['ingress', 'daddr', 1],
+  ] as const;
+  return {
+    name: 'kuorum-policies',
+    base: (table) =>
+      directions.map(([direction]) => `add map ${table} ${direction}-pods { type ${addressType} : verdict ; }`),
+    hooks: (table) =>
+      directions.flatMap(([direction, side, priority]) => [
+        `add chain ${table} ${direction} { type filter hook forward priority ${priority} ; }`,
+        `add rule ${table} ${direction} ct state established,related accept`,
+        `add rule ${table} ${direction} ${ip} ${side} vmap @${direction}-pods`,
+      ]),
+  };
+}

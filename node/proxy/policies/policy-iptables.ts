@@ -1,0 +1,83 @@
+/** Turns NetworkPolicies into rules of iptables, for machines without nft. */
+import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
+import { noRules, shortChain, type IptablesFrame, type IptablesRules } from '../iptables/iptables-script.ts';
+import { allowancesOf, type Allowance, type Direction, type PolicyView } from './policy-allowances.ts';
+
+const prefix = 'KUORUM-POL';
+export const policiesFrame: IptablesFrame = { prefix, hooks: [['filter', 'FORWARD', prefix]] };
+
+/** Marks a packet that a policy allows. */
+const allowed = '0x20000/0x20000';
+const chainOf = (...id: readonly string[]): string => shortChain(prefix, id.join(' '));
+
+interface Match {
+  readonly match: string;
+  /** matches of packets that the rule does not allow */
+  readonly except: readonly string[];
+}
+
+/** Returns a match for each peer with each port. */
+function matchesOf({ peers, ports }: Allowance, direction: Direction): Match[] {
+  const side = direction === 'ingress' ? '-s' : '-d';
+  const ofPods = (peers?.pods ?? []).map((cidr) => ({ cidr, except: [] }));
+  const from = peers === undefined ? [undefined] : [...ofPods, ...peers.blocks];
+  const to = (ports ?? [undefined]).flatMap((port): { readonly ip?: string; readonly match: string }[] => {
+    if (port === undefined) return [{ match: '' }];
+    const protocol = `-p ${port.protocol}`;
+    if (port.range !== undefined) return [{ match: `${protocol} --dport ${port.range.join(':')}` }];
+    return (
+      port.named?.map((each) => ({ ip: each.ip, match: `${protocol} --dport ${each.port}` })) ?? [{ match: protocol }]
+    );
+  });
+  return from.flatMap((peer) =>
+    to.flatMap(({ ip, match }): Match[] => {
+      // a port's name gives the destination, which for egress is the peer
+      const isBoth = direction === 'egress' && ip !== undefined;
+      if (isBoth && peer !== undefined && peer.cidr !== ip) return [];
+      const sides = [isBoth || peer === undefined ? '' : `${side} ${peer.cidr}`, ip === undefined ? '' : `-d ${ip}`];
+      const except = (peer?.except ?? []).map((each) => `${side} ${each}`);
+      return [{ match: [...sides, match].filter((each) => each !== '').join(' '), except }];
+    }),
+  );
+}
+
+export function policyRulesOfIptables(policies: readonly NetworkPolicy[], view: PolicyView): IptablesRules {
+  const read = allowancesOf(policies, view);
+  const filter = new Map<string, readonly string[]>();
+  for (const { name, directions } of read.policies) {
+    for (const [direction, allowances] of directions) {
+      const rules = allowances.flatMap((allowance, i) =>
+        matchesOf(allowance, direction).map(({ match, except }, j) => {
+          if (except.length === 0) return `${match} -j MARK --set-xmark ${allowed}`.trim();
+          const chain = chainOf(direction, name, String(i), String(j));
+          filter.set(chain, [...except.map((each) => `${each} -j RETURN`), `-j MARK --set-xmark ${allowed}`]);
+          return `${match} -j ${chain}`;
+        }),
+      );
+      filter.set(chainOf(direction, name), rules);
+    }
+  }
+  const toPods: string[] = [];
+  for (const { name, address, policies: own } of read.pods) {
+    for (const [direction, side, other] of [
+      ['egress', '-s', '-d'],
+      ['ingress', '-d', '-s'],
+    ] as const) {
+      const chains = own
+        .filter(({ directions }) => directions.has(direction))
+        .map((each) => chainOf(direction, each.name));
+      if (chains.length === 0) continue;
+      const chain = chainOf('pod', direction, name);
+      filter.set(chain, [
+        `${other} ${address} -j RETURN`,
+        '-j MARK --set-xmark 0x0/0x20000',
+        ...chains.map((each) => `-j ${each}`),
+        `-m mark --mark ${allowed} -j RETURN`,
+        '-j DROP',
+      ]);
+      toPods.push(`${side} ${address} -j ${chain}`);
+    }
+  }
+  filter.set(prefix, ['-m conntrack --ctstate RELATED,ESTABLISHED -j RETURN', ...toPods]);
+  return { ...noRules, filter };
+}

@@ -1,0 +1,108 @@
+/** Turns NetworkPolicies into rules of nftables for the nodes of the selected pods. */
+import { createHash } from 'node:crypto';
+import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
+import type { Family } from '../endpoint-places.ts';
+import {
+  allowancesOf,
+  type AllowancesOfPolicy,
+  type Allowance,
+  type AllowedPeers,
+  type AllowedPort,
+  type Direction,
+  type PolicyView,
+  type SelectedPod,
+} from './policy-allowances.ts';
+import { familyWords, type RulePart } from '../nftables/rule-part.ts';
+
+/** Names of nftables have at most 255 characters, and one that is too long would fail all policies of the node. */
+const nameCharsMax = 200;
+const shortened = (name: string): string =>
+  name.length <= nameCharsMax
+    ? name
+    : `${name.slice(0, nameCharsMax)}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`;
+
+const chainOf = (direction: Direction, { name }: AllowancesOfPolicy): string => `${direction}/${shortened(name)}`;
+
+/** Returns all parts for this node. Those of policies come first, because those of pods refer to them. */
+export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView): Map<string, RulePart> {
+  const read = allowancesOf(policies, view);
+  return new Map([
+    ...read.policies.map((policy) => [`policy ${policy.name}`, new PolicyPart(policy, view.family).make()] as const),
+    ...read.pods.map((pod) => [`pod ${pod.name}`, podPart(pod, view.family)] as const),
+  ]);
+}
+
+/** Returns the rules of a selected pod, which always reaches itself. */
+function podPart({ name: pod, address, policies }: SelectedPod, family: Family): RulePart {
+  const { ip } = familyWords[family];
+  const chains: Record<string, string[]> = {};
+  const elements: RulePart['elements'][number][] = [];
+  for (const direction of ['ingress', 'egress'] as const) {
+    const own = policies.filter(({ directions }) => directions.has(direction));
+    if (own.length === 0) continue;
+    const name = `pod-${direction}/${shortened(pod)}`;
+    const self = `${ip} ${direction === 'ingress' ? 'saddr' : 'daddr'} ${address} accept`;
+    chains[name] = [self, ...own.map((policy) => `jump ${chainOf(direction, policy)}`), 'drop'];
+    elements.push([`${direction}-pods`, address, `goto ${name}`]);
+  }
+  return { chains, sets: {}, elements };
+}
+
+class PolicyPart {
+  readonly #policy: AllowancesOfPolicy;
+  readonly #family: Family;
+  readonly #sets: Record<string, string> = {};
+  readonly #elements: RulePart['elements'][number][] = [];
+
+  constructor(policy: AllowancesOfPolicy, family: Family) {
+    this.#policy = policy;
+    this.#family = family;
+  }
+
+  make(): RulePart {
+    const chains: Record<string, string[]> = {};
+    for (const [direction, allowances] of this.#policy.directions) {
+      const name = chainOf(direction, this.#policy);
+      chains[name] = allowances.flatMap((each, i) => this.#rules(each, direction, `${name}/${i}`));
+    }
+    return { chains, sets: this.#sets, elements: this.#elements };
+  }
+
+  /** Returns rules for each peer with each port. */
+  #rules({ peers, ports }: Allowance, direction: Direction, id: string): string[] {
+    const from = peers === undefined ? [''] : this.#peers(peers, direction, id);
+    const to = ports === undefined ? [''] : ports.map((port, i) => this.#port(port, `${id}/port${i}`));
+    return from.flatMap((peer) => to.map((port) => [peer, port, 'accept'].filter((each) => each !== '').join(' ')));
+  }
+
+  #peers({ pods, blocks }: AllowedPeers, direction: Direction, id: string): string[] {
+    const { ip, addressType } = familyWords[this.#family];
+    const side = `${ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
+    const ofBlocks = blocks.map(
+      ({ cidr, except }) => `${side} ${cidr}${except.length === 0 ? '' : ` ${side} != { ${except.join(', ')} }`}`,
+    );
+    if (pods === undefined) return ofBlocks;
+    this.#fill(`${id}/peers`, addressType, pods);
+    return [`${side} @${id}/peers`, ...ofBlocks];
+  }
+
+  #port({ protocol, range, named }: AllowedPort, id: string): string {
+    if (range !== undefined) {
+      const [first, last] = range;
+      return `${protocol} dport ${first === last ? first : `${first}-${last}`}`;
+    }
+    if (named === undefined) return `meta l4proto ${protocol}`;
+    const { ip, addressType } = familyWords[this.#family];
+    this.#fill(
+      id,
+      `${addressType} . inet_service`,
+      named.map((each) => `${each.ip} . ${each.port}`),
+    );
+    return `${ip} daddr . ${protocol} dport @${id}`;
+  }
+
+  #fill(name: string, type: string, elements: readonly string[]): void {
+    this.#sets[name] = `type ${type} ;`;
+    for (const element of elements) this.#elements.push([name, element, '']);
+  }
+}
