@@ -97,8 +97,16 @@ async function runTests(
   const output = openSync(log, 'w');
   await once(spawn(program, args, { cwd: folder, stdio: ['ignore', output, output] }), 'close');
   closeSync(output);
-  if (!existsSync(report)) throw new Error(`e2e.test wrote no report: see ${log}`);
-  const outcomes = parseReport(readFileSync(report, 'utf8'), isListed);
+  const text = existsSync(report) ? readFileSync(report, 'utf8') : '';
+  if (text === '') {
+    const message = `e2e.test wrote no report: see ${log}`;
+    if (run === undefined) throw new Error(message);
+    // a test can crash its process, and the other lanes keep running
+    say(message);
+    process.exitCode = 1;
+    return [];
+  }
+  const outcomes = parseReport(text, isListed);
   rmSync(report); // it describes all tests of e2e.test, in 10 MB
   return outcomes;
 }
@@ -265,4 +273,4 @@ const startsContainers = withContainers && !flags.list && flags.kubeconfig === u
 const missing = startsContainers ? clusterMissing() : undefined;
 if (missing !== undefined) throw new Error(`no real containers here: ${missing}`);
 if (startsContainers && process.getuid?.() === 0 && !hasOnlyLoopback()) process.exitCode = await againInOwnNetwork();
-else process.exitCode = await runSelected(program);
+else if ((await runSelected(program)) !== 0) process.exitCode = 1;
