@@ -103,7 +103,9 @@ function registerReading(program: Command): void {
 
 function registerDoctor(program: Command): void {
   const doctor = withCluster(program.command('doctor'))
-    .description('find out why a cluster does not start or work, and suggest a fix for each problem; changes nothing')
+    .description(
+      'find out why a cluster does not start or work, and suggest a fix for each problem; changes no cluster',
+    )
     .option('--replicas <n>', 'as for `kuorum up`', wholeNumber('--replicas'))
     .option('--nodes <n>', 'as for `kuorum up`', wholeNumber('--nodes'))
     .option('--runtime <runtime>', 'as for `kuorum up`')
