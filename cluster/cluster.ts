@@ -2,11 +2,10 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../base/user-error.ts';
 import { unmountBelow } from '../node/kubelet/volumes/memory-volume.ts';
-import type { ClusterConfig } from './config/config-schema.ts';
 import { isCutOff, setCutOff } from './faults/cut-off.ts';
-import { componentsOf, isOfCluster } from './layout/layout.ts';
+import { isOfCluster, layoutOf } from './layout/layout.ts';
 import type { Layout } from './layout/layout.ts';
-import { loadState } from './layout/state.ts';
+import { findState, loadState } from './layout/state.ts';
 import { joinReplica, removeReplica } from './start/join-replica.ts';
 import type { Say } from './membership/set-aside.ts';
 import { killComponent, pauseComponent, resumeComponent } from './processes/component-signals.ts';
@@ -16,15 +15,20 @@ import { everyComponent, linesOfLastRun, stateOf } from './processes/processes.t
 import type { ComponentState } from './processes/processes.ts';
 import { startComponent } from './processes/real-nodes.ts';
 import { stopComponents } from './processes/stop-components.ts';
-import { bringUp } from './start/bring-up.ts';
-import { prepareCluster } from './start/prepare.ts';
+import { checkConfig } from './plan/check-config.ts';
+import { observe } from './plan/observe.ts';
+import { plan } from './plan/plan.ts';
+import type { Plan, Wanted } from './plan/plan.ts';
+import { runPlan } from './plan/run.ts';
+import type { RunOptions } from './plan/run.ts';
 import { startOne } from './start/start-one.ts';
-import type { Progress } from './start/start-outcome.ts';
 import { clusterStatus, findLeader } from './status/cluster-status.ts';
 import type { ClusterStatus } from './status/cluster-status.ts';
 
 export type { ClusterConfig } from './config/config-schema.ts';
 export type { Layout, NodePlace, ReplicaPlace } from './layout/layout.ts';
+export type { Plan } from './plan/plan.ts';
+export { stepText } from './plan/steps.ts';
 export type { RunState } from './processes/processes.ts';
 export type { ClusterStatus, ProcessStatus, ReplicaStatus } from './status/cluster-status.ts';
 
@@ -46,22 +50,19 @@ export class Cluster {
     return new Cluster(loadState(dataDir));
   }
 
-  /** Writes the configuration of a new or existing cluster, and starts nothing. Throws a UserError if the configuration cannot work. */
-  static async prepare(config: ClusterConfig, say: Say = quiet): Promise<Cluster> {
-    return new Cluster(await prepareCluster(config, say));
+  /** Returns the steps that make a new or existing cluster run as wanted, and changes nothing. Throws a UserError if that cannot work. */
+  static async plan(wanted: Wanted, say: Say = quiet): Promise<Plan> {
+    const layout = layoutOf(wanted.config);
+    const existing = findState(layout.dataDir);
+    await checkConfig(layout, existing, say);
+    const planned = plan(wanted, observe(layout, existing?.config));
+    for (const note of planned.notes) say(note);
+    return planned;
   }
 
-  /** Starts all stopped components, and waits until they are ready. Resolves with the faults of components that the cluster can do without. */
-  async start(progress: Progress = quiet): Promise<readonly string[]> {
-    const isStopped = (name: string): boolean => stateOf(this.layout, name).pid === undefined;
-    const stopped = componentsOf(this.layout).filter(isStopped);
-    try {
-      return await bringUp(this.layout, progress);
-    } catch (error) {
-      // do not stop components that have ended by themselves, so that the status still shows why
-      await this.stop(stopped.filter((name) => !isStopped(name)));
-      throw error;
-    }
+  /** Performs a plan for this cluster. Resolves with the faults of components that the cluster can do without. */
+  run(planned: Plan, options: RunOptions = {}): Promise<readonly string[]> {
+    return runPlan(this.layout, planned, options);
   }
 
   /** Milliseconds until the component was ready. */

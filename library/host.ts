@@ -6,7 +6,7 @@ import { UserError } from '../base/user-error.ts';
 import { ApiError } from '../client/types.ts';
 import type { KubeClient } from '../client/types.ts';
 import { Cluster } from '../cluster/cluster.ts';
-import type { ClusterConfig, Layout } from '../cluster/cluster.ts';
+import type { ClusterConfig, Layout, Plan } from '../cluster/cluster.ts';
 import { dieLoudly } from '../cluster/lifecycle/process-life.ts';
 import {
   componentOptionsVariable,
@@ -47,32 +47,6 @@ async function configOf(options: HostOptions): Promise<ClusterConfig> {
   return onReservedPorts(config);
 }
 
-/** Fills the stores of a new cluster if it begins with a snapshot. */
-const withSnapshot = (layout: Layout, { snapshot }: HostOptions): Layout | Promise<Layout> =>
-  snapshot === undefined ? layout : beginWithSnapshotFile(layout.config, snapshot);
-
-interface Processes {
-  readonly cluster: Cluster;
-  /** the connections between the replicas, if there are several */
-  readonly network: PeerNetwork | undefined;
-}
-
-/** Prepares a cluster whose replicas read these choices from their environment. */
-async function prepareProcesses(
-  config: ClusterConfig,
-  components: ComponentOptions,
-  options: HostOptions,
-): Promise<Processes> {
-  const layout = await withSnapshot((await Cluster.prepare(config)).layout, options);
-  const network = layout.replicas.length > 1 ? await PeerNetwork.start(layout) : undefined;
-  const variablesOf = (name: string): Record<string, string> => ({
-    [componentOptionsVariable]: JSON.stringify(components),
-    ...(network && { KUORUM_PEER_DIAL: network.dialOverrides(name) }),
-  });
-  const environment = Object.fromEntries(layout.replicas.map(({ name }) => [name, variablesOf(name)]));
-  return { cluster: new Cluster({ ...layout, environment }), network };
-}
-
 /** The cluster of a program that uses the library. It ends with that program. */
 class HostedCluster implements HostCalls {
   #layout: Layout | undefined;
@@ -104,20 +78,29 @@ class HostedCluster implements HostCalls {
     this.#controllers = options.controllers === false ? [] : (String(chosen).match(/[^,\s]+/g) ?? []);
     const components: ComponentOptions = { controllers: options.controllers, flags: options.flags };
     if (options.isTemporary && options.separateProcesses !== true && fitsOneProcess(this.#layout)) {
-      const layout = await withSnapshot(saveState(config), options);
+      const layout = saveState(config);
+      if (options.snapshot !== undefined) await beginWithSnapshotFile(config, options.snapshot);
       // flags may name certificates
       if (components.flags) await ensurePki(layout, false);
       const settings = components.flags && (await this.#readFlags(layout, components, createLog('cluster')));
       await runWholeCluster(layout, { controllers: components.controllers, ...settings });
-    } else {
-      const { cluster, network } = await prepareProcesses(config, components, options);
-      this.#processes = cluster;
-      this.#network = network;
-      const faults = await this.#processes.start();
-      if (faults.length > 0) throw new UserError(faults.join('\n'));
-    }
+    } else await this.#startProcesses(await Cluster.plan({ config, snapshot: options.snapshot }), components);
     const { kubeconfig, frontUrl } = this.#layout;
     return { kubeconfig, server: frontUrl };
+  }
+
+  /** Starts a cluster whose replicas read these choices from their environment. */
+  async #startProcesses(plan: Plan, components: ComponentOptions): Promise<void> {
+    const layout = this.#known;
+    if (layout.replicas.length > 1) this.#network = await PeerNetwork.start(layout);
+    const variablesOf = (name: string): Record<string, string> => ({
+      [componentOptionsVariable]: JSON.stringify(components),
+      ...(this.#network && { KUORUM_PEER_DIAL: this.#network.dialOverrides(name) }),
+    });
+    const environment = Object.fromEntries(layout.replicas.map(({ name }) => [name, variablesOf(name)]));
+    this.#processes = new Cluster({ ...layout, environment });
+    const faults = await this.#processes.run(plan);
+    if (faults.length > 0) throw new UserError(faults.join('\n'));
   }
 
   async apply(manifests: readonly Manifest[]): Promise<void> {

@@ -4,11 +4,11 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Random } from '../../base/random.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import type { ClusterConfig, Layout, ReplicaPlace, RunState } from '../../cluster/cluster.ts';
+import type { ClusterConfig, Layout, Plan, ReplicaPlace, RunState } from '../../cluster/cluster.ts';
 import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
 import { addressFile } from '../../cluster/faults/fault-server.ts';
 import { PeerNetwork } from '../../cluster/faults/peer-network.ts';
-import { componentsOf } from '../../cluster/layout/layout.ts';
+import { componentsOf, layoutOf } from '../../cluster/layout/layout.ts';
 import { onFreePorts } from '../../cluster/processes/free-port.ts';
 import { changeCluster } from '../../cluster/changes/cluster-lock.ts';
 import { healReplicas } from '../../cluster/start/heal-replicas.ts';
@@ -76,7 +76,9 @@ export class ChaosCluster {
   }
 
   static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
-    const { layout: plain } = await Cluster.prepare(await configOf(options));
+    const plan = await Cluster.plan({ config: await configOf(options) });
+    const plain = layoutOf(plan.wanted.config);
+    mkdirSync(plain.dataDir, { recursive: true, mode: 0o700 });
     const network = await PeerNetwork.start(plain);
     const environment = Object.fromEntries(
       plain.replicas.map(({ name }) => [
@@ -90,7 +92,7 @@ export class ChaosCluster {
     );
     const cluster = new ChaosCluster({ ...plain, environment }, network, options.progress);
     try {
-      await cluster.#start(options);
+      await cluster.#start(plan, options);
     } catch (error) {
       await cluster.close();
       throw error;
@@ -98,7 +100,7 @@ export class ChaosCluster {
     return cluster;
   }
 
-  async #start({ hasLoopDisks, mixWith, progress }: ChaosClusterOptions): Promise<void> {
+  async #start(plan: Plan, { hasLoopDisks, mixWith, progress }: ChaosClusterOptions): Promise<void> {
     if (mixWith !== undefined) {
       progress(`preparing ${mixWith}`);
       this.#otherProgram = await otherVersion(mixWith, join(this.layout.dataDir, 'other-version'));
@@ -106,7 +108,7 @@ export class ChaosCluster {
     }
     if (hasLoopDisks)
       for (const { name, dir } of this.layout.replicas) this.#disks.set(name, await LoopDisk.create(dir));
-    await this.#cluster.start((component, what, ms) => progress(`${component} ${what} in ${ms | 0} ms`));
+    await this.#cluster.run(plan, { progress: (name, what, ms) => progress(`${name} ${what} in ${ms | 0} ms`) });
   }
 
   get layout(): Layout {

@@ -7,7 +7,7 @@ import { counted } from '../../base/counted.ts';
 import { withClusterFolder } from '../../cluster/changes/cluster-folder.ts';
 import { notice } from '../choice/change-cluster.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
-import { everyComponent, stateOf } from '../../cluster/processes/processes.ts';
+import { runningComponents } from '../../cluster/processes/processes.ts';
 import { findState, saveState } from '../../cluster/layout/state.ts';
 import { storeFlagsOf } from '../../cluster/layout/store-flags.ts';
 import { doWork, finishWork } from '../../cluster/changes/unfinished-work.ts';
@@ -29,7 +29,7 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const unchanged = 'Nothing was changed';
 
 function refuseRunning(layout: Layout): void {
-  const running = everyComponent(layout).filter((component) => stateOf(layout, component).pid !== undefined);
+  const running = runningComponents(layout);
   if (running.length === 0) return;
   throw new UserError(
     `${unchanged}, because the cluster is running (${running.join(', ')}). Stop it first with \`kuorum down\``,

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { UserError } from '../../base/user-error.ts';
 import type { ClusterFolder } from '../../cluster/changes/cluster-folder.ts';
 import { loadDescription } from '../../cluster/config/cluster-config.ts';
+import type { Description } from '../../cluster/config/cluster-config.ts';
 import { homePath } from '../../cluster/config/home-path.ts';
 import { dataBehind, hasCluster } from '../../cluster/folders/linked-folder.ts';
 import { originalOf } from '../../cluster/project/origin.ts';
@@ -24,6 +25,8 @@ export const withCluster = (command: Command, fileFlag = '-f, --file'): Command 
 export interface FoundFolder extends ClusterFolder {
   /** the configuration file that names this folder */
   readonly file?: string | undefined;
+  /** the content of that file, or the defaults */
+  readonly description?: Description | undefined;
 }
 
 /** Returns the project's cluster.yaml, with a path as short as the user would write it. */
@@ -33,8 +36,9 @@ export function fileIn(project: string): string | undefined {
 }
 
 function folderOfFile(file: string | undefined, project: string): FoundFolder {
-  const folder = loadDescription(file, project).config.dataDir;
-  return { folder, file, isDefault: folder === join(project, '.kuorum') };
+  const description = loadDescription(file, project);
+  const folder = description.config.dataDir;
+  return { folder, file, description, isDefault: folder === join(project, '.kuorum') };
 }
 
 /** Returns the cluster of a folder above. The search ends at the top of a Git repository, below the home, and at folders of other users. */

@@ -16,6 +16,7 @@ import type { ClusterPlace, FoundFolder } from './data-dir.ts';
 
 export interface UpOptions extends ClusterPlace, Choices {
   readonly detach?: boolean;
+  readonly dryRun?: boolean;
 }
 
 /** `--port 0` asks for any free port. An existing cluster keeps its own. */
@@ -33,13 +34,20 @@ export interface Wanted {
   readonly notes: readonly string[];
 }
 
-/** Returns the file of `-f`. Else an existing cluster keeps to the file of its last start. */
-function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined, isNew: boolean): string | undefined {
-  if (options.file !== undefined) return options.file;
-  if (last !== undefined && existsSync(resolve(place.folder, last))) return relative('.', resolve(place.folder, last));
-  if (place.file !== undefined || options.dataDir === undefined) return place.file;
-  const here = fileIn(resolve('.'));
-  return isNew || dataBehind(loadDescription(here).config.dataDir) === dataBehind(place.folder) ? here : undefined;
+type Described = Pick<FoundFolder, 'file' | 'description'>;
+
+/** Returns the file of `-f`. Else an existing cluster keeps to the file of its last start. It reads no file twice. */
+function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined, isNew: boolean): Described {
+  const lastPath = last === undefined ? undefined : resolve(place.folder, last);
+  const named = options.file ?? (lastPath && existsSync(lastPath) ? relative('.', lastPath) : undefined);
+  if (named !== undefined) {
+    const isRead = place.file !== undefined && homePath(place.file) === homePath(named);
+    return { file: named, description: isRead ? place.description : undefined };
+  }
+  if (place.file !== undefined || options.dataDir === undefined) return place;
+  const file = fileIn(resolve('.'));
+  const description = loadDescription(file);
+  return isNew || dataBehind(description.config.dataDir) === dataBehind(place.folder) ? { file, description } : {};
 }
 
 /** Flags override cluster.yaml. An existing cluster takes the keys that have changed in the file, and keeps all other values. */
@@ -47,8 +55,8 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   const existing = findState(dataDir)?.config;
   const last = originOf(dataDir);
   const folder = dataDir === place.folder ? (last.links ?? dataDir) : place.folder;
-  const file = fileOf(options, { ...place, folder }, last.file, existing === undefined);
-  const now = loadDescription(file);
+  const { file, description } = fileOf(options, { ...place, folder }, last.file, existing === undefined);
+  const now = description ?? loadDescription(file);
   const isWhole = existing === undefined || (options.file !== undefined && last.given === undefined);
   const edited = isWhole ? now.config : file === undefined ? existing : withEdits(existing, last.given, now);
   const port = options.port === anyPort ? undefined : options.port;

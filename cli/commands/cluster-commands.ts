@@ -63,6 +63,7 @@ function registerUp(program: Command): void {
     .option('--otlp-endpoint <url>', 'send logs to this OpenTelemetry Collector, by OTLP over HTTP')
     .option('--otlp-logs <kinds>', 'which logs: some of containers, components, events and audit (default: all)')
     .option('--detach', 'return as soon as the cluster is ready and leave it running')
+    .option('--dry-run', 'print the steps of the start, and change nothing')
     .action(async (options: UpOptions) => (await import('./up.ts')).up(options));
   examples(
     up,

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { counted } from '../../base/counted.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { loadState } from '../../cluster/layout/state.ts';
-import { everyComponent, stateOf } from '../../cluster/processes/processes.ts';
+import { runningComponents } from '../../cluster/processes/processes.ts';
 import { hasLostProject, originOf } from '../../cluster/project/origin.ts';
 import { forgetGoneClusters, knownClusters } from '../../cluster/project/state-home.ts';
 import { ask, canAsk } from '../ask.ts';
@@ -31,10 +31,9 @@ function entryOf(dataDir: string): Entry {
     const layout = loadState(dataDir);
     const { config, frontUrl: server, kubeconfig } = layout;
     const { links } = originOf(dataDir);
-    const runs = everyComponent(layout).some((name) => stateOf(layout, name).pid !== undefined);
     return {
       name: config.name,
-      state: runs ? 'running' : 'stopped',
+      state: runningComponents(layout).length > 0 ? 'running' : 'stopped',
       replicas: config.replicas,
       nodes: config.nodes.count,
       server,

@@ -1,15 +1,18 @@
+import { dirname } from 'node:path';
 import { counted } from '../../base/counted.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { UserError } from '../../base/user-error.ts';
-import { withClusterFolder } from '../../cluster/changes/cluster-folder.ts';
+import { dataDirFor, withClusterFolder } from '../../cluster/changes/cluster-folder.ts';
 import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
-import { Cluster } from '../../cluster/cluster.ts';
+import { Cluster, stepText } from '../../cluster/cluster.ts';
+import type { Plan } from '../../cluster/cluster.ts';
+import { clusterFolderFault, refuse } from '../../cluster/folders/refuse-folder.ts';
 import { componentOptionsOf } from '../../cluster/components/component-options.ts';
 import { notifyReady } from '../../cluster/lifecycle/notify-systemd.ts';
-import { componentsOf, layoutOf } from '../../cluster/layout/layout.ts';
+import { layoutOf } from '../../cluster/layout/layout.ts';
 import { isStoppedByCommand } from '../../cluster/processes/processes.ts';
-import { noteOrigin } from '../../cluster/project/origin.ts';
+import { originalOf } from '../../cluster/project/origin.ts';
 import { switchHint } from '../../cluster/runtime/choose-runtime.ts';
 import { colors as pc } from '../colors.ts';
 import { statusLine } from '../status/status-line.ts';
@@ -86,16 +89,19 @@ async function stopAll(cluster: Cluster, { name }: Interrupted): Promise<void> {
   print('Stopped. The data is kept; `kuorum up` starts the cluster again.');
 }
 
-async function startAll(cluster: Cluster): Promise<Running> {
-  const { layout } = cluster;
-  const { config } = layout;
-  const ranBefore = componentsOf(layout).every((component) => cluster.stateOf(component).pid !== undefined);
-  const interrupted = untilInterrupted();
+function printHeading({ config }: Plan['wanted']): void {
   const size = `${counted(config.replicas, 'replica')}, ${counted(config.nodes.count, 'node')}`;
-  print(`${pc.bold(config.name)}: ${size}, data in ${layout.dataDir}`);
-  const starting = cluster.start((component, what, ms) => {
+  print(`${pc.bold(config.name)}: ${size}, data in ${config.dataDir}`);
+}
+
+async function startAll(plan: Plan): Promise<Running> {
+  const cluster = new Cluster(layoutOf(plan.wanted.config));
+  const ranBefore = plan.stopped.length === 0;
+  const interrupted = untilInterrupted();
+  printHeading(plan.wanted);
+  const progress = (component: string, what: string, ms: number): void =>
     print(`  ${pc.green('✓')} ${component.padEnd(14)}${what.padEnd(12)}${pc.dim(`${(ms / 1000).toFixed(2)} s`)}`);
-  });
+  const starting = cluster.run(plan, { progress, say: print, signal: interrupted.signal });
   const aborted = new Promise<undefined>((done) => interrupted.signal.addEventListener('abort', () => done(undefined)));
   const faults = await Promise.race([starting, aborted]);
   if (faults === undefined) {
@@ -105,8 +111,8 @@ async function startAll(cluster: Cluster): Promise<Running> {
   return { cluster, interrupted, ranBefore, faults };
 }
 
-/** Checks what the user wants, and writes it as the cluster's configuration. */
-async function prepare(options: UpOptions, place: FoundFolder, dataDir: string): Promise<Cluster> {
+/** Checks what the user wants, and returns the steps to get there. */
+async function planFor(options: UpOptions, place: FoundFolder, dataDir: string): Promise<Plan> {
   const { config, origin, notes } = wantedFor(options, place, dataDir);
   for (const note of notes) print(note);
   const components = componentOptionsOf(config);
@@ -114,9 +120,23 @@ async function prepare(options: UpOptions, place: FoundFolder, dataDir: string):
     const { checkClusterFlags } = await import('../components/cluster-flags.ts');
     for (const note of await checkClusterFlags(layoutOf(config), components)) print(note);
   }
-  const cluster = await Cluster.prepare(await onWantedPorts(config, options), print);
-  noteOrigin(dataDir, origin);
-  return cluster;
+  return Cluster.plan({ config: await onWantedPorts(config, options), origin }, print);
+}
+
+/** Prints the steps. It takes no lock, because that is a file. */
+async function dryRun(options: UpOptions, place: FoundFolder): Promise<void> {
+  const original = originalOf(place.folder);
+  let steps = [
+    `copy the cluster of ${dirname(original ?? '')}, of which this project is a copy, then plan the other steps`,
+  ];
+  if (original === undefined) {
+    refuse(clusterFolderFault(place.folder));
+    const plan = await planFor(options, place, dataDirFor(place));
+    printHeading(plan.wanted);
+    steps = plan.steps.map(stepText);
+  }
+  for (const [i, step] of steps.entries()) print(`${String(i + 1).padStart(4)}. ${step}`);
+  print('Dry run: nothing was changed');
 }
 
 export async function up(options: UpOptions): Promise<void> {
@@ -124,7 +144,8 @@ export async function up(options: UpOptions): Promise<void> {
   // if the terminal closes, this process must still stop the cluster
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const place = folderToStart(options);
-  const start = async (dataDir: string): Promise<Running> => startAll(await prepare(options, place, dataDir));
+  if (options.dryRun === true) return dryRun(options, place);
+  const start = async (dataDir: string): Promise<Running> => startAll(await planFor(options, place, dataDir));
   const { cluster, interrupted, ranBefore, faults } = await withClusterFolder(place, start, print, patienceMs);
   if (faults === undefined) process.exit(0);
   const { layout } = cluster;

@@ -11,7 +11,7 @@ import { clusterFolderFault, refuse } from '../folders/refuse-folder.ts';
 import { isOfCluster } from '../layout/layout.ts';
 import { loadState } from '../layout/state.ts';
 import type { Say } from '../membership/set-aside.ts';
-import { everyComponent, stateOf } from '../processes/processes.ts';
+import { runningComponents } from '../processes/processes.ts';
 import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } from '../project/links.ts';
 import { hasLostProject, noteOrigin, originOf, originalOf } from '../project/origin.ts';
 import { freeDataDir, hasStateHome, rememberCluster } from '../project/state-home.ts';
@@ -43,7 +43,7 @@ async function copyCluster(folder: string, original: string, say: Say): Promise<
   const copy = async (): Promise<void> => {
     if (dataBehind(folder) !== from) return; // another command has done it
     const layout = loadState(from);
-    if (everyComponent(layout).some((name) => stateOf(layout, name).pid !== undefined)) {
+    if (runningComponents(layout).length > 0) {
       throw new UserError(
         `this project is a copy of ${dirname(original)}, whose cluster is running. To copy that cluster, stop it with ` +
           `\`kuorum down --data-dir ${shellQuote(original)}\`. To begin with an empty one, run \`kuorum reset\` here`,

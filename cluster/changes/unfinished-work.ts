@@ -30,10 +30,13 @@ export async function doWork(layout: Layout, work: Work, say: Say): Promise<void
   await perform(layout, work, say);
 }
 
+export const unfinishedWork = (layout: Layout): Work | undefined =>
+  existsSync(fileOf(layout)) ? (JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Work) : undefined;
+
 /** Finishes the work of a killed command. Call it while no other command changes the cluster. */
 export async function finishWork(layout: Layout, say: Say): Promise<void> {
-  if (!existsSync(fileOf(layout))) return;
-  const work = JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Work;
+  const work = unfinishedWork(layout);
+  if (work === undefined) return;
   say(`finishing \`kuorum ${work.kind}\`, which was interrupted`);
   await perform(layout, work, say);
 }

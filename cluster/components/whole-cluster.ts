@@ -3,7 +3,7 @@ import type { Layout } from '../layout/layout.ts';
 import { writeKubeconfig } from '../pki/kubeconfig-file.ts';
 import { adminClient } from '../pki/admin-client.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
-import { ensureFirstObjects } from '../start/first-objects.ts';
+import { ensureFirstObjects } from '../objects/first-objects.ts';
 import { startNode } from './node.ts';
 import { startReplica } from './replica.ts';
 import type { ReplicaOptions } from './replica.ts';

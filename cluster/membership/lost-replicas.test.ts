@@ -8,7 +8,7 @@ import { beginStart } from '../start/start-one.ts';
 import { saveState } from '../layout/state.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { checkMajorityLeft, lostReplicas, noteStarted } from './lost-replicas.ts';
-import { setReplicaRole } from './replica-roles.ts';
+import { setReplicaRole, votersOf } from './replica-roles.ts';
 
 function newCluster(t: Test, replicas = 3): Layout {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-lost-'));
@@ -73,7 +73,7 @@ for (const [name, replicas, removed, lost, isLeft] of majorities) {
     noteStarted(layout);
     for (const n of removed) setReplicaRole(layout, `replica-${n}`, 'removed');
     lose(layout, ...lost);
-    const check = (): void => checkMajorityLeft(layout, lostReplicas(layout));
+    const check = (): void => checkMajorityLeft(layout, lostOf(layout), votersOf(layout));
     if (isLeft) t.doesNotThrow(check);
     else t.throws(check, { name: 'UserError', message: /lost their data.*`kuorum recover`.*`kuorum restore FILE`/ });
     t.end();

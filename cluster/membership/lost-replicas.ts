@@ -9,14 +9,18 @@ import { replicaRoles } from './replica-roles.ts';
 /** True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and which a restored one has before its log. */
 export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
 
-/** Records the replicas that have a log now, and returns all that ever had one. */
-export function noteStarted(layout: Layout): readonly string[] {
+/** Returns the replicas that have or ever had a log. */
+export function everStarted(layout: Layout): readonly string[] {
   const have = layout.replicas.filter(hasLog).map(({ name }) => name);
-  const noted = startedReplicas(layout.dataDir);
   // an older version created the cluster without this record. If one replica has a log, all had one
-  const before = noted ?? (have.length > 0 ? layout.replicas.map(({ name }) => name) : []);
-  const started = [...new Set([...before, ...have])];
-  if (started.length !== noted?.length) saveState(layout.config, started);
+  const before = startedReplicas(layout.dataDir) ?? (have.length > 0 ? layout.replicas.map(({ name }) => name) : []);
+  return [...new Set([...before, ...have])];
+}
+
+/** Records `everStarted`, and returns it. */
+export function noteStarted(layout: Layout): readonly string[] {
+  const started = everStarted(layout);
+  if (started.length !== startedReplicas(layout.dataDir)?.length) saveState(layout.config, started);
   return started;
 }
 
@@ -28,8 +32,7 @@ const hasLostStore = ({ dataDir }: Layout, { dir }: ReplicaPlace): boolean =>
  * Returns members whose log is gone. They would vote without regard to their earlier promises. If 1 and 2 of
  * three have acknowledged a write, and 2 returns empty, it may elect 3, which has never seen that write.
  */
-export function lostReplicas(layout: Layout): ReplicaPlace[] {
-  const started = noteStarted(layout);
+export function lostReplicas(layout: Layout, started = noteStarted(layout)): ReplicaPlace[] {
   const roles = replicaRoles(layout);
   return layout.replicas.filter(
     (replica) =>
@@ -45,12 +48,10 @@ export const lossText = ({ name, dir }: ReplicaPlace): string =>
   `member with \`kuorum replace ${name}\``;
 
 /** Throws if the remaining replicas are no majority. */
-export function checkMajorityLeft(layout: Layout, lost: readonly ReplicaPlace[]): void {
-  const roles = replicaRoles(layout);
-  const members = layout.replicas.filter(({ name }) => roles[name] === undefined).length;
-  if (lost.length === 0 || lost.length < members / 2) return;
+export function checkMajorityLeft({ dataDir }: Layout, lost: readonly string[], voters: readonly string[]): void {
+  if (lost.length === 0 || lost.length < voters.length / 2) return;
   throw new UserError(
-    `${lost.map(({ name }) => name).join(', ')} of ${members} replicas in ${layout.dataDir} lost their data. The others are no ` +
+    `${lost.join(', ')} of ${voters.length} replicas in ${dataDir} lost their data. The others are no ` +
       'majority, so nothing was started. Bring the data back, recover what survives (`kuorum recover`), ' +
       'restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)',
   );

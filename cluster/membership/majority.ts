@@ -1,13 +1,11 @@
 import type { Layout } from '../layout/layout.ts';
 import { stateOf } from '../processes/processes.ts';
-import { replicaRoles } from './replica-roles.ts';
+import { votersOf } from './replica-roles.ts';
 
 /** Names the replicas to start so that the store can work. Undefined if a majority runs. */
 export function missingMajority(layout: Layout): string | undefined {
-  const roles = replicaRoles(layout);
-  const members = layout.replicas.filter(({ name }) => roles[name] === undefined);
-  const idle = members.filter(({ name }) => stateOf(layout, name).state !== 'running');
+  const members = votersOf(layout);
+  const idle = members.filter((name) => stateOf(layout, name).state !== 'running');
   if (idle.length < members.length / 2) return undefined;
-  const names = idle.map(({ name }) => name).join(', ');
-  return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${names}`;
+  return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${idle.join(', ')}`;
 }

@@ -21,6 +21,12 @@ export function replicaRoles(layout: Layout): ReplicaRoles {
   }
 }
 
+/** Returns the names of the ordinary members. */
+export function votersOf(layout: Layout): string[] {
+  const roles = replicaRoles(layout);
+  return layout.replicas.map(({ name }) => name).filter((name) => roles[name] === undefined);
+}
+
 /** Undefined makes the replica an ordinary member. */
 export function setReplicaRole(layout: Layout, replica: string, role: ReplicaRole | undefined): void {
   const { [replica]: _, ...others } = replicaRoles(layout);

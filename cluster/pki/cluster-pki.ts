@@ -14,7 +14,8 @@ const caDays = 3650;
  * There are three authorities, because clients of the API server must not have access to the store, and only the API servers
  * may tell an extension API server the user of a request.
  */
-export type CaName = 'ca' | 'etcd-ca' | 'front-proxy-ca';
+const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
+export type CaName = (typeof caNames)[number];
 
 interface Leaf {
   readonly ca: CaName;
@@ -107,62 +108,74 @@ function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject
   return from > machineTimeMs(systemClock) || left < (to - from) / 3 || missing || !certificate.verify(ca.publicKey);
 }
 
-async function ensureCa(dir: string, name: CaName, clusterName: string, isDurable: boolean): Promise<KeyPair> {
-  if (!existsSync(join(dir, `${name}.crt`))) {
-    const { createCa } = await import('./certificate.ts');
-    await writePair(dir, name, await createCa(`${clusterName}-${name}`, caDays), isDurable);
-  }
+/** Returns undefined if the authority does not exist yet. */
+function readCa(dir: string, name: CaName): KeyPair | undefined {
+  if (!existsSync(join(dir, `${name}.crt`))) return undefined;
   const pair = readPair(dir, name);
-  if (certificateOf(pair) === undefined) {
-    throw new UserError(
-      `${join(dir, `${name}.crt`)} or its key is damaged. Restore both files from a backup, or delete the cluster with \`kuorum reset\``,
-    );
-  }
+  if (certificateOf(pair) !== undefined) return pair;
+  throw new UserError(
+    `${join(dir, `${name}.crt`)} or its key is damaged. Restore both files from a backup, or delete the cluster with \`kuorum reset\``,
+  );
+}
+
+async function ensureCa(dir: string, name: CaName, clusterName: string, isDurable: boolean): Promise<KeyPair> {
+  const known = readCa(dir, name);
+  if (known !== undefined) return known;
+  const { createCa } = await import('./certificate.ts');
+  const pair = await createCa(`${clusterName}-${name}`, caDays);
+  await writePair(dir, name, pair, isDurable);
   return pair;
 }
 
 /** Creates the keys for service accounts' tokens. They never change, because all tokens would become invalid. */
-function ensureTokenKeys(dir: string, isDurable: boolean): boolean {
-  const [keyFile, publicFile] = [join(dir, 'sa.key'), join(dir, 'sa.pub')];
-  const isNew = !existsSync(keyFile);
-  if (isNew) {
+function ensureTokenKeys(dir: string, isDurable: boolean): void {
+  const keyFile = join(dir, 'sa.key');
+  if (!existsSync(keyFile)) {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     writeWholeSync(keyFile, privateKey.export({ type: 'pkcs8', format: 'pem' }), { isDurable });
   }
-  // a full disk or a power failure may have spoiled the second file
-  if (isNew || !statSync(publicFile, { throwIfNoEntry: false })?.size) {
-    const publicKey = createPublicKey(readFileSync(keyFile));
-    writeWholeSync(publicFile, publicKey.export({ type: 'spki', format: 'pem' }), { mode: 0o644, isDurable });
-  }
-  return isNew;
+  const publicKey = createPublicKey(readFileSync(keyFile)).export({ type: 'spki', format: 'pem' });
+  writeWholeSync(join(dir, 'sa.pub'), publicKey, { mode: 0o644, isDurable });
 }
 
-/**
- * Creates missing certificates and renews old ones. Returns the names of the new ones. With `isDurable`, the files are durable
- * when it resolves.
- */
-export async function ensurePki(layout: Layout, isDurable = true): Promise<string[]> {
+/** Returns the names of the certificates that are missing or need renewal, and `sa` for the keys of tokens. Writes nothing. */
+export function dueCertificates(layout: Layout): string[] {
+  const dir = layout.pkiDir;
+  const cas = new Map(caNames.map((name) => [name, readCa(dir, name)]));
+  const isGood = (name: string, { ca, subject }: Leaf): boolean => {
+    const authority = cas.get(ca);
+    if (authority === undefined || !existsSync(join(dir, `${name}.crt`))) return false;
+    const current = certificateOf(readPair(dir, name));
+    return current !== undefined && !needsRenewal(current, new X509Certificate(authority.cert), subject);
+  };
+  const leaves = Object.entries(leavesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
+  // a full disk or a power failure may have spoiled the second file
+  const hasTokenKeys =
+    existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;
+  return hasTokenKeys ? leaves : [...leaves, 'sa'];
+}
+
+/** Creates missing certificates and renews old ones. Returns their names. With `isDurable`, the files are durable when it resolves. */
+export async function ensurePki(
+  layout: Layout,
+  isDurable = true,
+  due: readonly string[] = dueCertificates(layout),
+): Promise<readonly string[]> {
+  if (due.length === 0) return due;
   const { pkiDir: dir, config } = layout;
   makeFolderSync(dir, 0o700);
-  const [ca, etcdCa, frontProxyCa] = await Promise.all([
-    ensureCa(dir, 'ca', config.name, isDurable),
-    ensureCa(dir, 'etcd-ca', config.name, isDurable),
-    ensureCa(dir, 'front-proxy-ca', config.name, isDurable),
-  ]);
-  const cas: Record<CaName, KeyPair> = { ca, 'etcd-ca': etcdCa, 'front-proxy-ca': frontProxyCa };
-  const isGood = (name: string, { ca, subject }: Leaf): boolean => {
-    if (!existsSync(join(dir, `${name}.crt`))) return false;
-    const current = certificateOf(readPair(dir, name));
-    return current !== undefined && !needsRenewal(current, new X509Certificate(cas[ca].cert), subject);
-  };
-  const missing = Object.entries(leavesOf(layout)).filter(([name, leaf]) => !isGood(name, leaf));
+  const cas = await Promise.all(caNames.map((name) => ensureCa(dir, name, config.name, isDurable)));
   // Node.js' thread pool generates the keys and signs
-  const issue = async ([name, { ca, subject }]: (typeof missing)[number]): Promise<string> => {
+  const issue = async ([name, { ca, subject }]: [string, Leaf]): Promise<void> => {
     const { issueCertificate } = await import('./certificate.ts');
-    await writePair(dir, name, await issueCertificate(cas[ca], subject, config.tls.certificateDays), isDurable);
-    return name;
+    const pair = await issueCertificate(cas[caNames.indexOf(ca)]!, subject, config.tls.certificateDays);
+    await writePair(dir, name, pair, isDurable);
   };
-  const written = await Promise.all(missing.map(issue));
-  if (ensureTokenKeys(dir, isDurable)) written.push('sa');
-  return written;
+  await Promise.all(
+    Object.entries(leavesOf(layout))
+      .filter(([name]) => due.includes(name))
+      .map(issue),
+  );
+  if (due.includes('sa')) ensureTokenKeys(dir, isDurable);
+  return due;
 }

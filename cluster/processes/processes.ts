@@ -78,6 +78,10 @@ export function everyComponent(layout: Layout): string[] {
   return [...new Set([...componentsOf(layout), ...started])];
 }
 
+/** Returns the components that have a process, paused or not. */
+export const runningComponents = (layout: Layout): string[] =>
+  everyComponent(layout).filter((component) => stateOf(layout, component).pid !== undefined);
+
 function openLog(layout: Layout, component: string): number {
   makeFolderSync(layout.logDir, 0o700);
   const path = logFileOf(layout, component);

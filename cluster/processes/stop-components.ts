@@ -6,11 +6,17 @@ import type { Layout } from '../layout/layout.ts';
 import { stateOf, stopProcesses, untilGone } from './processes.ts';
 import { groundOf } from './real-nodes.ts';
 
+const defaultGraceMs = 10_000;
+
 /**
  * Stops components, and kills those that still run after `graceMs`. Nodes end with all their processes, and the last node with the namespaces
  * around all nodes.
  */
-export async function stopComponents(layout: Layout, components: readonly string[], graceMs = 10_000): Promise<void> {
+export async function stopComponents(
+  layout: Layout,
+  components: readonly string[],
+  graceMs = defaultGraceMs,
+): Promise<void> {
   const ground = groundOf(layout);
   // paused containers could not end
   const paused = components.filter((name) => ground.firstOf(name).pid !== undefined && isPaused(layout, name));
@@ -29,6 +35,12 @@ export async function stopComponents(layout: Layout, components: readonly string
   const others = components.filter((name) => !names.includes(name));
   await stopProcesses(layout, others, graceMs);
   await Promise.all(components.map((name) => ground.firstOf(name).kill()));
+  await endUnusedNamespaces(layout, graceMs);
+}
+
+/** Ends the router and the namespaces around all nodes, unless a node runs in them. */
+export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGraceMs): Promise<void> {
+  const ground = groundOf(layout);
   if (layout.nodes.some(({ name }) => ground.firstOf(name).pid !== undefined)) return;
   await stopProcesses(layout, [boundaryName], graceMs);
   await ground.end();

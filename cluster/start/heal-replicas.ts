@@ -19,10 +19,10 @@ import { setAside } from '../membership/set-aside.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { StoreAdmin } from '../membership/store-admin.ts';
 import { adminClient } from '../pki/admin-client.ts';
-import { logBytesOf, notedDamageOf, stateOf, stopProcesses } from '../processes/processes.ts';
+import { notedDamageOf, stateOf, stopProcesses } from '../processes/processes.ts';
 import { describeMember } from '../status/describe.ts';
 import { ensureMember, memberOf } from './join-replica.ts';
-import { beginStart, endStart } from './start-one.ts';
+import { beginStart, endStart, runningStart } from './start-one.ts';
 import type { Start } from './start-one.ts';
 
 /** Runs a step while no other command changes the cluster. The long waits are outside, so that users can start and stop replicas. */
@@ -83,10 +83,7 @@ async function removeDamaged(layout: Layout, say: Say): Promise<void> {
 async function startLearner(layout: Layout, replica: ReplicaPlace): Promise<Start | undefined> {
   const { name } = replica;
   if (!isRejoining(layout, name)) return undefined;
-  if (stateOf(layout, name).pid !== undefined) {
-    const logBytes = logBytesOf(layout, name);
-    return { component: name, atMs: systemClock.monotonicMs(), logBytes, begun: Promise.resolve() };
-  }
+  if (stateOf(layout, name).pid !== undefined) return runningStart(layout, name);
   if (!existsSync(replica.dir)) await checkOthersAreHealthy(layout);
   await ensureMember(layout, replica);
   return beginStart(layout, name);

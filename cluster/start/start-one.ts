@@ -2,9 +2,9 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { checkMajorityLeft, lossText, lostReplicas } from '../membership/lost-replicas.ts';
 import { missingMajority } from '../membership/majority.ts';
-import { replicaRoles } from '../membership/replica-roles.ts';
+import { replicaRoles, votersOf } from '../membership/replica-roles.ts';
 import { adminClient } from '../pki/admin-client.ts';
-import { nodeReadiness } from './node-readiness.ts';
+import { nodeReadiness } from './readiness.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
@@ -27,8 +27,14 @@ export interface Start {
   readonly begun: Promise<void>;
 }
 
+/** Lets the caller wait for a component that runs already. */
+export function runningStart(layout: Layout, component: string): Start {
+  const logBytes = logBytesOf(layout, component);
+  return { component, atMs: systemClock.monotonicMs(), logBytes, begun: Promise.resolve() };
+}
+
 export function startNow(layout: Layout, component: string): Start {
-  const start = { component, atMs: systemClock.monotonicMs(), logBytes: logBytesOf(layout, component) };
+  const start = runningStart(layout, component);
   const begun = startComponent(layout, component);
   begun.catch(() => {}); // the caller handles the error
   return { ...start, begun };
@@ -71,7 +77,11 @@ export async function beginStart(layout: Layout, component: string): Promise<Sta
   const lost = lostReplicas(layout);
   const own = lost.find(({ name }) => name === component);
   if (own !== undefined) {
-    checkMajorityLeft(layout, lost);
+    checkMajorityLeft(
+      layout,
+      lost.map(({ name }) => name),
+      votersOf(layout),
+    );
     throw new UserError(lossText(own));
   }
   if (replicaRoles(layout)[component] === 'removed') {

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -33,6 +33,16 @@ async function exists(kubeconfig: string, name: string): Promise<boolean> {
   const answer = await rest.request('GET', `${configMaps}/${name}`);
   rest.close();
   return answer.status === 200;
+}
+
+/** Returns the steps of `kuorum up --dry-run`, and checks that no file in `folder` has changed. */
+async function dryRun(t: Test, args: readonly string[], folder: string): Promise<string> {
+  const files = (): unknown[] =>
+    readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => [name, statSync(join(folder, name)).mtimeMs]);
+  const before = files();
+  const { code, stdout } = await kuorum([...args, '--dry-run']);
+  t.strictSame([code, files()], [0, before], 'a dry run changes no file');
+  return stdout;
 }
 
 function checkStatusFields(t: Test, status: ClusterStatus, dataDir: string): void {
@@ -75,6 +85,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
   await t.test(
     'prints a line a component, the kubeconfig and three commands; Ctrl-C stops every process',
     async (t) => {
+      t.match(await dryRun(t, upArguments, dataDir), /1\. save the settings of a new cluster\n[^]* start replica-1\n/);
       const up = new Foreground(upArguments);
       t.teardown(() => up.stop('SIGKILL'));
       await up.printed(/replicas 1\/1.*leader replica-1.*nodes 1\/1 ready/);
@@ -119,6 +130,8 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
   });
 
   await t.test('the next `up` keeps the data and the flags of the first one', async (t) => {
+    const edited = await dryRun(t, ['up', '--data-dir', dataDir, '--nodes', '2'], dataDir);
+    t.match(edited, /save the changed settings: nodes\.count\n.* make 2 certificates: node-2, node-2-server\n/);
     await cluster.run('up', '--detach');
     t.ok(await exists(kubeconfig, 'before-ctrl-c'));
     t.same(

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { ensureDefaultStorageClass } from '../../cluster/start/default-storage-class.ts';
+import { ensureDefaultStorageClass } from '../../cluster/objects/default-storage-class.ts';
 import { kubectlBinaries } from '../testing/local-cluster.ts';
 import { startOneProcess } from '../testing/one-process.ts';
 import { createNamespace, ShellSession } from '../testing/shell-session.ts';

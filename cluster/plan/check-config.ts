@@ -2,31 +2,27 @@ import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../base/counted.ts';
 import { refuseFault } from '../../base/finding.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { finishWork } from '../changes/unfinished-work.ts';
 import { checkIpv6 } from '../config/check-kernel.ts';
 import { checkNetworks } from '../config/check-networks.ts';
-import { changedKeys, valuesOf } from '../config/config-keys.ts';
-import type { ClusterConfig } from '../config/config-schema.ts';
 import { nodesApartMax } from '../config/network-ranges.ts';
 import { readKubeletConfiguration } from '../layout/kubelet-configuration.ts';
-import { boundaryName, componentsOf, layoutOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { checkPorts } from '../processes/ports.ts';
-import { keepSchedulerFile, readSchedulerFile } from '../layout/scheduler-configuration.ts';
-import { checkSameCluster, findState, saveState } from '../layout/state.ts';
+import { readSchedulerFile } from '../layout/scheduler-configuration.ts';
+import { checkSameCluster } from '../layout/state.ts';
 import type { Say } from '../membership/set-aside.ts';
-import { everyComponent, stateOf } from '../processes/processes.ts';
 import { checkMachinePaths } from '../processes/real-nodes.ts';
-import { stopComponents } from '../processes/stop-components.ts';
 import { chooseRuntime } from '../runtime/choose-runtime.ts';
-import { checkLoopback } from './loopback.ts';
+import { checkLoopback } from '../start/loopback.ts';
 
-/** Returns the changed keys of cluster.yaml that running processes read only at their start. */
-const keysForRestart = (running: ClusterConfig, wanted: ClusterConfig): string[] =>
-  changedKeys(valuesOf(running), valuesOf(wanted)).filter((key) => key !== 'nodes.count' && key !== 'nodes.groups');
-
-/** Checks a configuration before the first write. It does not check an existing cluster's settings again. */
-async function checkConfig(config: ClusterConfig, existing: Layout | undefined, say: Say): Promise<void> {
+/**
+ * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a failed try does not fix
+ * the ports. It does not check an existing cluster's settings again.
+ */
+export async function checkConfig(layout: Layout, existing: Layout | undefined, say: Say): Promise<void> {
+  const { config } = layout;
+  if (existing) checkSameCluster(existing, config);
+  refuseFault(await checkLoopback());
   const { count, runtime } = config.nodes;
   if (readKubeletConfiguration(config) !== undefined && count > nodesApartMax) {
     say(
@@ -60,33 +56,5 @@ async function checkConfig(config: ClusterConfig, existing: Layout | undefined, 
   // check a named runtime for a new cluster, or if it replaces another one
   const isNew = existing?.config.nodes.runtime !== runtime;
   if (isNew && count > 0 && runtime !== 'auto') await chooseRuntime(runtime);
-}
-
-/**
- * Writes the configuration for a cluster's start. Refuses settings that do not fit the machine or the existing cluster
- * before the first write, so that a failed try does not fix the ports.
- */
-export async function prepareCluster(config: ClusterConfig, say: Say): Promise<Layout> {
-  const wanted = layoutOf(config);
-  const existing = findState(config.dataDir);
-  if (existing) checkSameCluster(existing, config);
-  refuseFault(await checkLoopback());
-  await checkConfig(config, existing, say);
-  await checkPorts(wanted, existing !== undefined);
-  const running = everyComponent(wanted).filter((component) => stateOf(wanted, component).pid !== undefined);
-  const changed = existing === undefined ? [] : keysForRestart(existing.config, config);
-  if (changed.length > 0 && running.length > 0) {
-    say(
-      `Running components keep their old settings (${changed.join(', ')}). To apply the new ones, run \`kuorum down\` and \`kuorum up\``,
-    );
-  }
-  if (existing) await finishWork(existing, say);
-  const layout = saveState(config);
-  keepSchedulerFile(layout);
-  // stop nodes that the cluster no longer has
-  const components = [...componentsOf(layout), boundaryName];
-  const surplus = running.filter((component) => !components.includes(component));
-  await stopComponents(layout, surplus);
-  if (surplus.length > 0) say(`Stopped ${surplus.join(', ')}, because the number of nodes was reduced`);
-  return layout;
+  await checkPorts(layout, existing !== undefined);
 }

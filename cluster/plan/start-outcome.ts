@@ -1,4 +1,4 @@
-import { messageOf } from '../../base/user-error.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
 
 /** Called when a component is ready, with its name, its role and the time that it took. */
 export type Progress = (component: string, what: string, ms: number) => void;
@@ -29,6 +29,12 @@ export class StartOutcome {
       this.faults.set(component, `${messageOf(error)}\n    ${next}`);
       if (!this.#worksWithout()) throw error;
     }
+  }
+
+  /** Counts a paused component as failed. */
+  addPaused(component: string): Promise<void> {
+    const paused = Promise.reject(new UserError(`${component} is paused`));
+    return this.add(component, 'was running', paused, `let it continue with \`kuorum resume ${component}\``);
   }
 
   #worksWithout(): boolean {

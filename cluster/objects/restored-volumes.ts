@@ -8,13 +8,16 @@ import type { KubeClient } from '../../client/types.ts';
 import { copyAsRoot, removeAsRoot } from '../../node/namespaces/container-files.ts';
 import { makeFolderSync } from '../../base/make-folder.ts';
 import type { Layout } from '../layout/layout.ts';
-import type { Progress } from './start-outcome.ts';
 
 /**
  * A backup has the objects of volumes, but not their files. If it was restored into another folder, this copies the volumes from where
  * they were made. Nodes report the volumes that are not there either.
  */
-export async function copyRestoredVolumes(client: KubeClient, layout: Layout, progress: Progress): Promise<void> {
+export async function copyRestoredVolumes(
+  client: KubeClient,
+  layout: Layout,
+  copied: (from: string, ms: number) => void,
+): Promise<void> {
   const folder = join(layout.dataDir, 'node-volumes');
   for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {
     const [name = '', from = ''] = [metadata?.name, spec?.hostPath?.path];
@@ -29,6 +32,6 @@ export async function copyRestoredVolumes(client: KubeClient, layout: Layout, pr
     if (existsSync(partial)) await removeAsRoot([partial]);
     await copyAsRoot([`${from}/.`], partial);
     renameSync(partial, to);
-    progress('volume', `copied from ${from} `, systemClock.monotonicMs() - began);
+    copied(from, systemClock.monotonicMs() - began);
   }
 }

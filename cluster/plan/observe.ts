@@ -1,0 +1,53 @@
+import { unfinishedWork } from '../changes/unfinished-work.ts';
+import type { Work } from '../changes/unfinished-work.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import type { Layout } from '../layout/layout.ts';
+import { isRestored } from '../layout/state.ts';
+import { isRejoining } from '../membership/damage.ts';
+import { everStarted, lostReplicas } from '../membership/lost-replicas.ts';
+import { replicaRoles } from '../membership/replica-roles.ts';
+import type { ReplicaRole } from '../membership/replica-roles.ts';
+import { dueCertificates } from '../pki/cluster-pki.ts';
+import { hasBoundary } from '../processes/own-components.ts';
+import { everyComponent, stateOf } from '../processes/processes.ts';
+import type { RunState } from '../processes/processes.ts';
+
+/** `lost`: a voter whose log is gone. `heals`: its damaged member was removed, and the new one does not vote yet. */
+export type Membership = ReplicaRole | 'lost' | 'heals';
+
+/** What this machine has of a cluster. */
+export interface Observed {
+  /** the configuration of the last start; undefined if there is no cluster */
+  readonly stored: ClusterConfig | undefined;
+  readonly unfinished: Work | undefined;
+  /** by component, also for former nodes. Absent components are stopped */
+  readonly processes: Readonly<Record<string, RunState>>;
+  /** by replica. Absent replicas are ordinary voters */
+  readonly members: Readonly<Record<string, Membership>>;
+  /** true if a replica has ever had a log */
+  readonly hasStarted: boolean;
+  /** true if the stores come from a backup */
+  readonly isRestored: boolean;
+  /** true if a node has run real containers, whose pods need the router */
+  readonly needsRouter: boolean;
+  /** the certificates that are missing or need renewal */
+  readonly dueCertificates: readonly string[];
+}
+
+/** Reads the state of the cluster that `layout` describes, and writes nothing. */
+export function observe(layout: Layout, stored: ClusterConfig | undefined): Observed {
+  const started = everStarted(layout);
+  const members: Record<string, Membership> = { ...replicaRoles(layout) };
+  for (const name of Object.keys(members)) if (isRejoining(layout, name)) members[name] = 'heals';
+  for (const { name } of lostReplicas(layout, started)) members[name] = 'lost';
+  return {
+    stored,
+    unfinished: stored && unfinishedWork(layout),
+    processes: Object.fromEntries(everyComponent(layout).map((name) => [name, stateOf(layout, name).state])),
+    members,
+    hasStarted: started.length > 0,
+    isRestored: isRestored(layout.dataDir),
+    needsRouter: hasBoundary(layout),
+    dueCertificates: dueCertificates(layout),
+  };
+}

@@ -1,0 +1,125 @@
+import t from 'tap';
+import { parseClusterConfig } from '../config/cluster-config.ts';
+import type { Observed } from './observe.ts';
+import { plan } from './plan.ts';
+import type { Wanted } from './plan.ts';
+import { stepText } from './steps.ts';
+
+const configOf = (text: string) => ({ ...parseClusterConfig(text, 'cluster.yaml'), dataDir: '/data' });
+const config = configOf('nodes: {count: 1}');
+const all = ['replica-1', 'replica-2', 'replica-3', 'front', 'node-1'];
+const except = (...names: string[]) => all.filter((name) => !names.includes(name));
+const run = (names: string[]) => Object.fromEntries(names.map((name) => [name, 'running' as const]));
+
+const stopped: Observed = {
+  stored: config,
+  unfinished: undefined,
+  processes: {},
+  members: {},
+  hasStarted: true,
+  isRestored: false,
+  needsRouter: false,
+  dueCertificates: [],
+};
+const absent = { stored: undefined, hasStarted: false, dueCertificates: ['admin', 'sa'] };
+
+const kubeconfig = 'keep the kubeconfig up to date';
+const unchanged = ['keep the settings', kubeconfig];
+const start = (names: string[]) => names.map((name) => `start ${name}`);
+const wait = (names: string[]) => `wait until these are ready: ${names.join(', ')}`;
+const healAny = 'heal any replica that finds its data damaged';
+const objects = "create the cluster's own objects where they are missing";
+const inApi = [objects, 'match the Node objects with nodes.count and nodes.groups'];
+const volumes = 'copy the volumes that the restored backup names and this cluster lacks';
+const [saveNew, certificates] = ['save the settings of a new cluster', 'make 2 certificates: admin, sa'];
+const noHealing = configOf('{healReplicas: false, nodes: {count: 1}}');
+
+const cases: Record<string, [observed: Partial<Observed>, steps: string[], wanted?: Wanted]> = {
+  'a new cluster': [absent, [saveNew, certificates, kubeconfig, ...start(all), wait(all), objects]],
+  'a new cluster from a snapshot': [
+    absent,
+    [saveNew, 'fill the store from a.db', certificates, kubeconfig, ...start(all), wait(all), ...inApi, volumes],
+    { config, snapshot: 'a.db' },
+  ],
+  'a stopped cluster': [{}, [...unchanged, ...start(all), wait(all), healAny, ...inApi]],
+  'a running cluster': [{ processes: run(all) }, [...unchanged, wait(all), ...inApi]],
+  'a stopped node, a stopped router and a paused replica': [
+    { processes: { ...run(except('node-1')), 'replica-2': 'paused' }, needsRouter: true },
+    [
+      ...unchanged,
+      ...start(['node-1', 'boundary']),
+      wait(['replica-1', 'replica-2 (paused)', 'replica-3', 'front', 'node-1', 'boundary']),
+      ...inApi,
+    ],
+  ],
+  'fewer nodes': [
+    { stored: configOf('nodes: {count: 2}'), processes: run([...all, 'node-2', 'boundary']), needsRouter: true },
+    [
+      'stop node-2, because the number of nodes was reduced',
+      'save the changed settings: nodes.count',
+      kubeconfig,
+      wait(all),
+      ...inApi,
+    ],
+  ],
+  'a lost replica': [
+    { processes: run(except('replica-2')), members: { 'replica-2': 'lost' } },
+    [
+      ...unchanged,
+      'do not start replica-2, because it has lost its data',
+      wait(except('replica-2')),
+      'heal replica-2',
+      ...inApi,
+    ],
+  ],
+  'a lost replica, with healing turned off': [
+    { stored: noHealing, processes: run(except('replica-2')), members: { 'replica-2': 'lost' } },
+    [...unchanged, 'do not start replica-2, because it has lost its data', wait(except('replica-2')), ...inApi],
+    { config: noHealing },
+  ],
+  'an interrupted healing': [
+    { processes: run(except('replica-3')), members: { 'replica-3': 'heals' } },
+    [...unchanged, wait(except('replica-3')), 'heal replica-3', ...inApi],
+  ],
+  'a replica that joins and a removed one': [
+    { processes: run(['replica-1', 'front', 'node-1']), members: { 'replica-2': 'joins', 'replica-3': 'removed' } },
+    [
+      ...unchanged,
+      wait(['replica-1', 'front', 'node-1']),
+      'add replica-2 as a learner, start it and promote it',
+      ...inApi,
+    ],
+  ],
+  'a restored cluster': [
+    { hasStarted: false, isRestored: true },
+    [...unchanged, ...start(all), wait(all), ...inApi, volumes],
+  ],
+  'an interrupted restore, whose replicas look lost': [
+    { unfinished: { kind: 'restore' }, members: { 'replica-1': 'lost', 'replica-2': 'lost' } },
+    ['finish the interrupted `kuorum restore`, then plan the other steps'],
+  ],
+};
+
+for (const [name, [observed, steps, wanted = { config }]] of Object.entries(cases)) {
+  void t.test(`plan for ${name}`, (t) => {
+    t.strictSame(plan(wanted, { ...stopped, ...observed }).steps.map(stepText), steps);
+    t.end();
+  });
+}
+
+void t.test('plan refuses to start if a majority has lost its data', (t) => {
+  const members = { 'replica-1': 'lost', 'replica-3': 'lost' } as const;
+  t.throws(() => plan({ config }, { ...stopped, members }), /replica-1, replica-3 of 3 replicas in \/data lost/);
+  t.end();
+});
+
+void t.test('plan names the settings that running components do not apply', (t) => {
+  const wanted = { config: configOf('{healReplicas: false, nodes: {count: 2}}') };
+  const running = plan(wanted, { ...stopped, processes: run(all) });
+  t.strictSame(running.notes, [
+    'Running components keep their old settings (healReplicas). To apply the new ones, run `kuorum down` and `kuorum up`',
+  ]);
+  t.strictSame(running.stopped, ['node-2']);
+  t.strictSame(plan(wanted, stopped).notes, []);
+  t.end();
+});

@@ -1,0 +1,148 @@
+import { systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/user-error.ts';
+import type { KubeClient } from '../../client/types.ts';
+import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
+import { finishWork } from '../changes/unfinished-work.ts';
+import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
+import type { Layout, ReplicaPlace } from '../layout/layout.ts';
+import { keepSchedulerFile } from '../layout/scheduler-configuration.ts';
+import { loadState, saveState } from '../layout/state.ts';
+import { everStarted, lossText } from '../membership/lost-replicas.ts';
+import type { Say } from '../membership/set-aside.ts';
+import { ensureFirstObjects, untilAnswered } from '../objects/first-objects.ts';
+import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
+import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
+import { adminClient } from '../pki/admin-client.ts';
+import { ensurePki } from '../pki/cluster-pki.ts';
+import { stateOf } from '../processes/processes.ts';
+import { endUnusedNamespaces, stopComponents } from '../processes/stop-components.ts';
+import { noteOrigin } from '../project/origin.ts';
+import { healReplicas, replicasToHeal } from '../start/heal-replicas.ts';
+import { joinReplica } from '../start/join-replica.ts';
+import { readinessChecks } from '../start/readiness.ts';
+import { runningStart, startNow, untilReady } from '../start/start-one.ts';
+import type { Start } from '../start/start-one.ts';
+import { observe } from './observe.ts';
+import { plan } from './plan.ts';
+import type { Plan } from './plan.ts';
+import { StartOutcome } from './start-outcome.ts';
+import type { Progress } from './start-outcome.ts';
+import type { Awaited, Step } from './steps.ts';
+
+export interface RunOptions {
+  readonly progress?: Progress;
+  readonly say?: Say;
+  /** ends the run before its next step */
+  readonly signal?: AbortSignal;
+}
+
+/** What the steps of one run share. */
+interface Run {
+  readonly layout: Layout;
+  readonly isNew: boolean;
+  readonly progress: Progress;
+  readonly say: Say;
+  readonly outcome: StartOutcome;
+  readonly starts: Map<string, Start>;
+  /** connects at its first use, when the certificates exist */
+  readonly client: () => KubeClient;
+}
+
+const quiet = (): void => {};
+const replicaNamed = ({ replicas }: Layout, name: string): ReplicaPlace => replicas.find((each) => each.name === name)!;
+
+async function untilAllReady({ layout, outcome, starts, client }: Run, components: readonly Awaited[]): Promise<void> {
+  const readiness = readinessChecks(layout, client());
+  const wait = ({ component, was }: Awaited): Promise<void> => {
+    if (was === 'paused') return outcome.addPaused(component);
+    const start = starts.get(component) ?? runningStart(layout, component);
+    const ready = untilReady(layout, start, () => readiness(component));
+    return outcome.add(component, was === 'running' ? 'was running' : 'ready', ready);
+  };
+  await Promise.all(components.map(wait));
+}
+
+/** Heals damaged replicas. If that fails, adds the reason to their faults. */
+async function heal({ layout, outcome: { faults } }: Run, report: (name: string, what: string) => void): Promise<void> {
+  const damaged = replicasToHeal(layout);
+  const obstacle = await healReplicas(layout, quiet).catch(messageOf);
+  for (const name of damaged) {
+    if (replicasToHeal(layout).includes(name)) {
+      faults.set(name, `${faults.get(name) ?? `${name} is damaged`}\n    it cannot heal yet: ${obstacle ?? ''}`);
+    } else {
+      faults.delete(name);
+      report(name, 'healed');
+    }
+  }
+}
+
+async function perform(step: Step, run: Run): Promise<unknown> {
+  const { layout, outcome, client, say, progress } = run;
+  const began = systemClock.monotonicMs();
+  const report = (name: string, what: string): void => progress(name, what, systemClock.monotonicMs() - began);
+  switch (step.do) {
+    case 'finish':
+      return finishWork(loadState(layout.dataDir), say);
+    case 'stop':
+      await stopComponents(layout, step.components);
+      return say(`Stopped ${step.components.join(', ')}, because the number of nodes was reduced`);
+    case 'save':
+      saveState(layout.config, everStarted(layout));
+      keepSchedulerFile(layout);
+      if (step.origin !== undefined) noteOrigin(layout.dataDir, step.origin);
+      removeLeftCgroups();
+      return endUnusedNamespaces(layout); // the next node makes new ones, with the new settings
+    case 'load-snapshot':
+      return (await import('../snapshots/snapshot-file.ts')).beginWithSnapshotFile(layout.config, step.file);
+    case 'certificates':
+      await ensurePki(layout, true, step.names);
+      return report('certificates', `made ${step.names.length}`);
+    case 'kubeconfig':
+      return renewKubeconfigs(layout);
+    case 'start':
+      return run.starts.set(step.component, startNow(layout, step.component));
+    case 'skip-lost':
+      return outcome.faults.set(step.replica, lossText(replicaNamed(layout, step.replica)));
+    case 'wait':
+      return untilAllReady(run, step.components);
+    case 'heal':
+      return heal(run, report);
+    case 'join':
+      return outcome.add(step.replica, 'joined', joinReplica(layout, replicaNamed(layout, step.replica), quiet));
+    case 'objects':
+      return ensureFirstObjects(client(), layout, run.isNew);
+    case 'nodes':
+      return untilAnswered(() => ensureWantedNodes(client(), layout.config));
+    case 'copy-volumes':
+      return copyRestoredVolumes(client(), layout, (from, ms) => progress('volume', `copied from ${from} `, ms));
+  }
+}
+
+/**
+ * Performs the steps in order. If the cluster does not work, stops the components that it has started, and rejects. Otherwise resolves with
+ * a text for each faulty component, which names the next step.
+ */
+export async function runPlan(layout: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
+  const { progress = quiet, say = quiet, signal } = options;
+  const { isNew, voters } = planned;
+  const servers = layout.replicas.map(({ apiUrl }) => apiUrl);
+  let connected: KubeClient | undefined;
+  const client = (): KubeClient => (connected ??= adminClient(layout, servers, 'kuorum-up'));
+  const outcome = new StartOutcome({ members: voters, isNew, progress });
+  const run: Run = { layout, isNew, progress, say, outcome, starts: new Map(), client };
+  try {
+    for (const step of planned.steps) {
+      signal?.throwIfAborted();
+      await perform(step, run);
+    }
+  } catch (error) {
+    // do not stop components that have ended by themselves, so that the status still shows why
+    const started = planned.stopped.filter((name) => stateOf(layout, name).pid !== undefined);
+    if (started.length > 0) await stopComponents(layout, started);
+    throw error;
+  } finally {
+    await connected?.close();
+  }
+  if (planned.steps.at(-1)?.do !== 'finish') return [...outcome.faults.values()];
+  return runPlan(layout, plan(planned.wanted, observe(layout, loadState(layout.dataDir).config)), options);
+}
