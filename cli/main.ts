@@ -1,5 +1,5 @@
 import { UserError } from '../base/user-error.ts';
-import { errorForPeople } from '../cluster/lifecycle/machine-error.ts';
+import { errorForPeople } from '../cluster/process.ts';
 import { createProgram } from './program.ts';
 
 /** Runs the command line. */

@@ -1,9 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { componentEnvironment } from '../cluster/processes/component-environment.ts';
-import { lastWords } from '../cluster/processes/last-words.ts';
-import { ownProgram } from '../cluster/layout/own-program.ts';
+import { componentEnvironment, exitMessage, ownProgram } from '../cluster/process.ts';
 import type { Answer, HostCalls, Request, Warning } from './messages.ts';
 import { warn } from './testkit/check-options.ts';
 
@@ -19,7 +17,7 @@ const linesRead = 50;
 /** A cluster that was told to end may have deleted its folder, and the log with it. */
 function reasonIn(logFile: string): string {
   const lines = existsSync(logFile) ? readFileSync(logFile, 'utf8').trimEnd().split('\n') : [];
-  return lastWords(lines.slice(-linesRead)) ?? 'its log shows no error';
+  return exitMessage(lines.slice(-linesRead)) ?? 'its log shows no error';
 }
 
 /** The process of a cluster. It ends when this one does, and does not keep it from ending. */

@@ -5,27 +5,20 @@ import { createLog } from '../base/log.ts';
 import { UserError } from '../base/user-error.ts';
 import { ApiError } from '../client/types.ts';
 import type { KubeClient } from '../client/types.ts';
-import { Cluster } from '../cluster/cluster.ts';
-import type { ClusterConfig, Layout, Plan } from '../cluster/cluster.ts';
-import { dieLoudly } from '../cluster/lifecycle/process-life.ts';
+import { Cluster, PeerNetwork, adminClient, ensurePki, onReservedPorts, withChoices } from '../cluster/cluster.ts';
+import type { Plan } from '../cluster/cluster.ts';
+import { findState, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
+import type { ClusterConfig, Layout } from '../cluster/files.ts';
 import {
-  componentOptionsVariable,
-  type ComponentOptions,
-  type FlagReader,
-} from '../cluster/components/component-options.ts';
-import { fitsOneProcess, runWholeCluster } from '../cluster/components/whole-cluster.ts';
-import { parseClusterConfig } from '../cluster/config/cluster-config.ts';
-import { withChoices } from '../cluster/config/with-choices.ts';
-import { ensurePki } from '../cluster/pki/cluster-pki.ts';
-import { adminClient } from '../cluster/pki/admin-client.ts';
-import { onReservedPorts } from '../cluster/processes/reserve-ports.ts';
-import { layoutOf } from '../cluster/layout/layout.ts';
-import { findState, saveState } from '../cluster/layout/state.ts';
-import { errorForPeople } from '../cluster/lifecycle/machine-error.ts';
-import { PeerNetwork } from '../cluster/faults/peer-network.ts';
-import { beginWithSnapshotFile, saveSnapshotFile } from '../cluster/snapshots/snapshot-file.ts';
-import { Snapshots } from '../cluster/snapshots/snapshots.ts';
-import type { StoredState } from '../cluster/snapshots/stored-state.ts';
+  Snapshots,
+  beginWithSnapshotFile,
+  fitsOneProcess,
+  runWholeCluster,
+  saveSnapshotFile,
+} from '../cluster/host.ts';
+import type { StoredState } from '../cluster/host.ts';
+import { componentOptionsVariable, dieLoudly, errorForPeople } from '../cluster/process.ts';
+import type { ComponentOptions, FlagReader } from '../cluster/process.ts';
 import { applyObjects } from './apply-objects.ts';
 import type { Answer, HostCalls, HostOptions, Place, Request, Warning } from './messages.ts';
 import { readManifests } from './read-manifests.ts';
@@ -85,8 +78,8 @@ class HostedCluster implements HostCalls {
       const settings = components.flags && (await this.#readFlags(layout, components, createLog('cluster')));
       await runWholeCluster(layout, { controllers: components.controllers, ...settings });
     } else await this.#startProcesses(await Cluster.plan({ config, snapshot: options.snapshot }), components);
-    const { kubeconfig, frontUrl } = this.#layout;
-    return { kubeconfig, server: frontUrl };
+    const { kubeconfig, balancerUrl } = this.#layout;
+    return { kubeconfig, server: balancerUrl };
   }
 
   /** Starts a cluster whose replicas read these choices from their environment. */
@@ -192,7 +185,7 @@ class HostedCluster implements HostCalls {
   }
 
   #connect(onWarning: (text: string) => void): KubeClient {
-    return adminClient(this.#known, [this.#known.frontUrl], 'kuorum-library', onWarning);
+    return adminClient(this.#known, [this.#known.balancerUrl], 'kuorum-library', onWarning);
   }
 
   get #known(): Layout {
@@ -201,10 +194,10 @@ class HostedCluster implements HostCalls {
   }
 
   get #snapshots(): Snapshots {
-    const { frontUrl, replicas } = this.#known;
+    const { balancerUrl, replicas } = this.#known;
     const running = (): string[] =>
       replicas.filter(({ name }) => this.#several.stateOf(name).state === 'running').map(({ apiUrl }) => apiUrl);
-    this.#opened ??= new Snapshots(this.#known, this.#processes === undefined ? () => [frontUrl] : running);
+    this.#opened ??= new Snapshots(this.#known, this.#processes === undefined ? () => [balancerUrl] : running);
     return this.#opened;
   }
 

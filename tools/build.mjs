@@ -18,7 +18,7 @@ const dist = join(root, 'dist');
 const { wholeProgram, helpProgram, etcdProgram, apiserverProgram, controllersProgram, dashboardProgram } = runBundle;
 /** Programs of threads and of one process, and the package's library. Without the rest of the code they are smaller and start sooner. */
 const parts = {
-  'boundary.cjs': 'cluster/components/boundary-main.ts',
+  'boundary.cjs': 'cluster/components/router-main.ts',
   'apiserver-thread.cjs': 'apiserver/thread-program/thread-main.ts',
   'control-loops.cjs': 'cluster/control-loops/thread.ts',
   'log-export.cjs': 'cluster/log-export/thread.ts',

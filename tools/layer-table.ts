@@ -92,6 +92,27 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   tools: ['api'],
 };
 
+/**
+ * The only files of cluster/ that cli/, library/ and chaos/ may import. After the four entries come modules that few commands need, and
+ * that would slow the start of the others.
+ */
+export const clusterEntries: readonly string[] = [
+  'cluster.ts',
+  'files.ts',
+  'process.ts',
+  'host.ts',
+  'components/local-component.ts',
+  'components/replica.ts',
+  'runtime/node-trial.ts',
+  'faults/fault-server.ts',
+  'pki/certificate.ts',
+  'layout/store-flags.ts',
+  'layout/scheduler-configuration.ts',
+  'balancer/sockets/ask-nameservers.ts',
+  'balancer/sockets/pull-socket.ts',
+  'balancer/sockets/cluster-socket.ts',
+];
+
 /** Folders that import no `node:*`: pure logic. */
 export const pure: readonly string[] = ['raft/core', 'store/mvcc', 'store/auth', 'api', 'sim/check'];
 
@@ -112,7 +133,7 @@ export const rooms: Readonly<Record<string, readonly string[]>> = {
     'runtime',
     'kubeconfig',
     'processes',
-    'front',
+    'balancer',
     'membership',
     'status',
     'changes',
@@ -120,6 +141,7 @@ export const rooms: Readonly<Record<string, readonly string[]>> = {
     'objects',
     'snapshots',
     'plan',
+    'control',
     'control-loops',
     'monitoring',
     'log-export',

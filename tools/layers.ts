@@ -1,7 +1,7 @@
 /** Checks that folders import each other in the order of layer-table.ts, and nothing in a circle. Run: npm run layers */
 import { readFileSync } from 'node:fs';
 import { fileCircles, folderCircles, importsOf, isTestFile, sources, type Import } from './import-graph.ts';
-import { mayImport, pure, rooms } from './layer-table.ts';
+import { clusterEntries, mayImport, pure, rooms } from './layer-table.ts';
 
 const folders = Object.keys(mayImport).sort((a, b) => b.length - a.length);
 const folderOf = (file: string): string | undefined => folders.find((folder) => file.startsWith(`${folder}/`));
@@ -32,6 +32,9 @@ function problemOf({ file, specifier, target }: Import): string | undefined {
   if (isTestFile(file)) return undefined;
   const allowed = mayImport[home] ?? [];
   if (folder === home) return roomProblemOf(file, target);
+  const needsEntry = folder === 'cluster' && !['bench', 'e2e', 'tools'].includes(home);
+  if (needsEntry && !clusterEntries.includes(target.slice('cluster/'.length)))
+    return `${target} is no entry of cluster/; import it through cluster/cluster.ts`;
   if (folder === 'base' || allowed.includes('*') || allowed.includes(folder)) return undefined;
   return `${home}/ may not import ${folder}/ (${specifier})`;
 }

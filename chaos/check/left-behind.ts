@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Layout } from '../../cluster/layout/layout.ts';
-import { groundOf } from '../../cluster/processes/real-nodes.ts';
+import { namespacesOf } from '../../cluster/cluster.ts';
+import type { Layout } from '../../cluster/files.ts';
 
 const textOf = (read: () => string): string => {
   try {
@@ -22,7 +22,7 @@ export function leftBehind(layout: Layout): string[] {
   const mounts = readFileSync('/proc/self/mountinfo', 'utf8')
     .split('\n')
     .filter((line) => line.split(' ')[4]?.startsWith(`${dataDir}/`));
-  const { cgroup } = groundOf(layout);
+  const { cgroup } = namespacesOf(layout);
   const roots = ['/sys/fs/cgroup', ...readdirSync('/sys/fs/cgroup').map((name) => join('/sys/fs/cgroup', name))];
   return [
     ...processes.map((pid) => `process ${pid} is left`),

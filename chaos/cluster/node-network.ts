@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
-import { groundOf } from '../../cluster/processes/real-nodes.ts';
+import { namespacesOf } from '../../cluster/cluster.ts';
+import type { Layout } from '../../cluster/files.ts';
 import type { FirstProcess } from '../../node/namespaces/first-process.ts';
 
 /** The nftables table with the rules that cut a node off. */
@@ -16,7 +16,7 @@ export class NodeNetwork {
   readonly #apiPort: number;
 
   constructor(layout: Layout, node: string) {
-    this.#first = groundOf(layout).firstOf(node);
+    this.#first = namespacesOf(layout).firstOf(node);
     this.#apiPort = layout.config.port;
   }
 

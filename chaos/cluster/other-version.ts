@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { ownProgram } from '../../cluster/layout/own-program.ts';
+import { ownProgram } from '../../cluster/process.ts';
 
 const run = promisify(execFile);
 

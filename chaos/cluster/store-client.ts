@@ -1,8 +1,8 @@
 import { credentials, status as grpcStatus } from '@grpc/grpc-js';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Layout, ReplicaPlace } from '../../cluster/layout/layout.ts';
-import { readPair } from '../../cluster/pki/cluster-pki.ts';
+import { readPair } from '../../cluster/cluster.ts';
+import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { EtcdCalls, type Fields } from '../../store/etcd/testing/etcd-calls.ts';
 
 export interface StoreStream<Req extends object, Res> {

@@ -1,4 +1,4 @@
-import type { LinkMode } from '../../cluster/faults/link-proxy.ts';
+import type { LinkMode } from '../../cluster/cluster.ts';
 import { othersThan, victimOf } from './injector.ts';
 import type { Inject, Strike } from './injector.ts';
 

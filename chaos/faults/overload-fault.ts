@@ -1,5 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import { callMember } from '../../cluster/membership/call-member.ts';
+import { callMember } from '../../cluster/cluster.ts';
 import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';

@@ -1,7 +1,7 @@
 import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Random } from '../../base/random.ts';
-import { describeMember } from '../../cluster/status/describe.ts';
+import { describeMember } from '../../cluster/cluster.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { bytesOf } from './etcd-wire.ts';

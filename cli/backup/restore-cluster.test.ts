@@ -10,7 +10,7 @@ import type { MetaRecord } from '../../store/etcd/machine/store-state.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { takeSnapshot } from '../../store/etcd/testing/test-snapshot.ts';
-import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
+import { withClusterLock } from '../../cluster/changes/cluster-lock.ts';
 import { restoreCluster } from './restore-cluster.ts';
 
 t.setTimeout(300_000);
@@ -44,7 +44,7 @@ void t.test(
     writeFileSync(file, 'name: lost\nreplicas: 3\ndataDir: data\n');
     const dataDir = join(folder, 'data');
     const replicas = [1, 2, 3].map((n) => join(dataDir, `replica-${n}`));
-    const { restoring } = await aloneAtWork(dataDir, async () => {
+    const { restoring } = await withClusterLock(dataDir, async () => {
       const restoring = restoreCluster(backup, { file, bumpRevision: 1000 });
       await sleep(300);
       t.notOk(existsSync(join(dataDir, 'cluster.json')), 'it waits until no other command is at work');

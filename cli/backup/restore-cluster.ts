@@ -4,18 +4,18 @@ import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { type Restored, restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { UserError } from '../../base/user-error.ts';
 import { counted } from '../../base/counted.ts';
-import { withClusterFolder } from '../../cluster/changes/cluster-folder.ts';
+import {
+  doWork,
+  finishWork,
+  restoredDirOf,
+  runningComponents,
+  wantedFor,
+  withClusterFolder,
+} from '../../cluster/cluster.ts';
+import { checkBackupFile, findFolder, findState, noteOrigin, saveState } from '../../cluster/files.ts';
+import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
-import { runningComponents } from '../../cluster/processes/processes.ts';
-import { findState, saveState } from '../../cluster/layout/state.ts';
 import { storeFlagsOf } from '../../cluster/layout/store-flags.ts';
-import { doWork, finishWork } from '../../cluster/changes/unfinished-work.ts';
-import { noteOrigin } from '../../cluster/project/origin.ts';
-import { findFolder } from '../choice/data-dir.ts';
-import { wantedFor } from '../choice/wanted-config.ts';
-import { checkBackupFile } from '../../cluster/folders/refuse-folder.ts';
-import { restoredDirOf } from '../../cluster/changes/restored-stores.ts';
 import { fromLogText, inWords } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {

@@ -3,7 +3,7 @@ import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { parseInitialCluster } from '../etcd/member-settings.ts';
-import { checkBackupFile } from '../../cluster/folders/refuse-folder.ts';
+import { checkBackupFile } from '../../cluster/files.ts';
 import { saveSnapshot } from './save-snapshot.ts';
 import { statusText } from './status-text.ts';
 import type { StoreAddress } from './store-connection.ts';

@@ -8,7 +8,7 @@ import { pemTls } from '../../wire/grpc/tls.ts';
 import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { findState } from '../../cluster/layout/state.ts';
+import { findState } from '../../cluster/files.ts';
 
 /** The address and credentials for a store's client port. */
 export interface StoreAddress {

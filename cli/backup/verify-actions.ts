@@ -8,12 +8,10 @@ import type { StoreState } from '../../store/etcd/machine/store-state.ts';
 import { UserError } from '../../base/user-error.ts';
 import { counted } from '../../base/counted.ts';
 import { colors as pc } from '../colors.ts';
-import type { Layout, ReplicaPlace } from '../../cluster/layout/layout.ts';
-import { findState } from '../../cluster/layout/state.ts';
+import { replicaRoles } from '../../cluster/cluster.ts';
+import { betterPlace, etcdFolderOf, findState } from '../../cluster/files.ts';
+import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
-import { etcdFolderOf } from '../../cluster/folders/folder-content.ts';
-import { betterPlace } from '../../cluster/folders/refuse-folder.ts';
-import { replicaRoles } from '../../cluster/membership/replica-roles.ts';
 import { inWords } from './snapshot-actions.ts';
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);

@@ -1,6 +1,5 @@
-import { changeCluster as change } from '../../cluster/changes/cluster-lock.ts';
-import type { Layout } from '../../cluster/cluster.ts';
-import { renewLinks } from '../../cluster/project/links.ts';
+import { changeCluster as change, renewLinks } from '../../cluster/cluster.ts';
+import type { Layout } from '../../cluster/files.ts';
 
 /** Prints to standard error, because work that another command left is not part of this command's output. */
 export const notice = (line: string): void => void process.stderr.write(`kuorum: ${line}\n`);

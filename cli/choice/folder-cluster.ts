@@ -1,8 +1,6 @@
 import { existsSync } from 'node:fs';
-import type { Layout } from '../../cluster/cluster.ts';
-import { loadState } from '../../cluster/layout/state.ts';
-import { dataDirOf } from './data-dir.ts';
-import type { ClusterPlace } from './data-dir.ts';
+import { dataDirOf, loadState } from '../../cluster/files.ts';
+import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 
 /** Returns the cluster in this folder, if there is one. */
 export function folderCluster(place: ClusterPlace): Layout | undefined {

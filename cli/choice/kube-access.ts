@@ -5,8 +5,8 @@ import { KubeconfigError } from '../../client/kubeconfig.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { UsersCluster } from '../../client/users-kubeconfig.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
-import { dataDirOf } from './data-dir.ts';
-import type { ClusterPlace } from './data-dir.ts';
+import { dataDirOf } from '../../cluster/files.ts';
+import type { ClusterPlace } from '../../cluster/files.ts';
 
 export interface KubeAccess extends ClusterPlace {
   readonly kubeconfig?: string;

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import type { RestoreFlags } from '../backup/snapshot-actions.ts';
 import type { StoreAddress, StoreOptions } from '../backup/store-connection.ts';
 import { UserError } from '../../base/user-error.ts';
-import { homePath } from '../../cluster/config/home-path.ts';
-import { dataDirOf, dataDirText } from '../choice/data-dir.ts';
+import { dataDirOf, homePath } from '../../cluster/files.ts';
+import { dataDirText } from '../choice/data-dir.ts';
 import { readDuration } from '../flags/flags.ts';
 
 /** Far more than the revisions that Kubernetes' clients can have seen since the backup. */

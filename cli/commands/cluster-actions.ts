@@ -1,18 +1,23 @@
 import { readFileSync } from 'node:fs';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
-import { Cluster } from '../../cluster/cluster.ts';
-import { kubeconfigPaths } from '../../cluster/kubeconfig/kubeconfig-place.ts';
-import { mergeKubeconfig } from '../../cluster/kubeconfig/merged-contexts.ts';
-import { loadState } from '../../cluster/layout/state.ts';
-import { healingText, healingsOf, isRejoining } from '../../cluster/membership/damage.ts';
-import { noteStarted } from '../../cluster/membership/lost-replicas.ts';
-import { missingMajority } from '../../cluster/membership/majority.ts';
-import { isInFleet } from '../../cluster/processes/fleet.ts';
-import { ownComponents } from '../../cluster/processes/own-components.ts';
-import { renewLinks } from '../../cluster/project/links.ts';
-import { healReplicas, replicasToHeal } from '../../cluster/start/heal-replicas.ts';
-import { beginStart, endStart } from '../../cluster/start/start-one.ts';
+import {
+  Cluster,
+  beginStart,
+  endStart,
+  healReplicas,
+  healingText,
+  healingsOf,
+  isInFleet,
+  isRejoining,
+  mergeKubeconfig,
+  missingMajority,
+  noteStarted,
+  ownComponents,
+  renewLinks,
+  replicasToHeal,
+} from '../../cluster/cluster.ts';
+import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
 import { statusText } from '../status/status-text.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);

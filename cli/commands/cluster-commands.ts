@@ -1,13 +1,14 @@
 import type { Command } from 'commander';
 import type * as ClusterActions from './cluster-actions.ts';
 import type { KubeconfigOptions } from './cluster-actions.ts';
-import { dataDirOf, withCluster } from '../choice/data-dir.ts';
-import type { ClusterPlace } from '../choice/data-dir.ts';
+import type { UpOptions } from '../../cluster/cluster.ts';
+import { dataDirOf } from '../../cluster/files.ts';
+import type { ClusterPlace } from '../../cluster/files.ts';
+import { withCluster } from '../choice/data-dir.ts';
 import type { DoctorOptions } from '../doctor/doctor.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import { registerLogs } from './logs-command.ts';
 import { registerTop } from './top-command.ts';
-import type { UpOptions } from '../choice/wanted-config.ts';
 
 interface Simple {
   readonly usage: string;

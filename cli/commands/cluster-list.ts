@@ -1,10 +1,8 @@
 import { dirname } from 'node:path';
 import { counted } from '../../base/counted.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { loadState } from '../../cluster/layout/state.ts';
-import { runningComponents } from '../../cluster/processes/processes.ts';
-import { hasLostProject, originOf } from '../../cluster/project/origin.ts';
-import { forgetGoneClusters, knownClusters } from '../../cluster/project/state-home.ts';
+import { forgetGoneClusters, knownClusters, runningComponents } from '../../cluster/cluster.ts';
+import { hasLostProject, loadState, originOf } from '../../cluster/files.ts';
 import { ask, canAsk } from '../ask.ts';
 import { alignColumns } from '../status/status-text.ts';
 import { deleteCluster } from './reset.ts';
@@ -29,7 +27,7 @@ interface Entry {
 function entryOf(dataDir: string): Entry {
   try {
     const layout = loadState(dataDir);
-    const { config, frontUrl: server, kubeconfig } = layout;
+    const { config, balancerUrl: server, kubeconfig } = layout;
     const { links } = originOf(dataDir);
     return {
       name: config.name,

@@ -6,7 +6,7 @@ import { apiserverHelp } from '../apiserver/help.ts';
 import { readApiserverFlags } from '../apiserver/read-flags.ts';
 import { etcdHelp } from '../etcd/help.ts';
 import { readSettings } from '../etcd/read-settings.ts';
-import type { FlagReader } from '../../cluster/components/component-options.ts';
+import type { FlagReader } from '../../cluster/process.ts';
 import { addFlags } from '../flags/flags.ts';
 import { foreignNames, type ForeignFlag } from '../flags/foreign-flag.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';

@@ -2,10 +2,9 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UserError } from '../../base/user-error.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
-import type { Layout } from '../../cluster/cluster.ts';
+import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
 import type { Dashboard } from '../../dashboard/proxy/dashboard.ts';
-import type { ClusterPlace } from '../choice/data-dir.ts';
 import { folderCluster } from '../choice/folder-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
@@ -63,7 +62,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   const paths = chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, isNamed ? {} : process.env);
   const { config, context, namespace } = loadUsersCluster(paths, flags.context);
   // the kubeconfig may point to another cluster than that of the folder
-  const isOwn = own !== undefined && config.servers[0] === own.frontUrl;
+  const isOwn = own !== undefined && config.servers[0] === own.balancerUrl;
   const replicas = isOwn ? clusterReplicas(own.dataDir, flags.teach === true) : undefined;
   if (flags.teach === true && !isOwn)
     throw new UserError('--teach needs a cluster that `kuorum up` runs on this machine');

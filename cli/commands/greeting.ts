@@ -1,13 +1,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/message-of.ts';
-import { exportSettingsOf } from '../../cluster/log-export/export-settings.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
+import { exportSettingsOf, nodeNotes, runtimeNoteOf, serviceUrlOf } from '../../cluster/cluster.ts';
+import type { Layout } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
-import { serviceUrlOf } from '../../cluster/front/names/names-port.ts';
-import { runtimeNoteOf } from '../../cluster/runtime/choose-runtime.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
-import { nodeNotes } from '../../cluster/runtime/node-notes.ts';
 
 /** Returns how a user calls this command. A checkout or a package from npx is not in the shell's PATH. */
 export function commandName(program = process.argv[1] ?? ''): string {

@@ -1,7 +1,7 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
 import { UserError } from '../../base/user-error.ts';
-import { dataDirOf } from '../choice/data-dir.ts';
+import { dataDirOf } from '../../cluster/files.ts';
 import { version } from '../../base/version.ts';
 import { complete, completionScripts } from './completion.ts';
 import { examples } from './describe-command.ts';
@@ -28,8 +28,7 @@ const foreignWords =
   'apply cluster clusters create delete destroy export get init load ls new node profile update-context';
 
 async function printCompletions(program: Command, words: readonly string[]): Promise<void> {
-  const { findState } = await import('../../cluster/layout/state.ts');
-  const { componentsOf } = await import('../../cluster/layout/layout.ts');
+  const { componentsOf, findState } = await import('../../cluster/files.ts');
   const components = (): string[] => {
     const layout = findState(dataDirOf({}));
     return layout === undefined ? [] : componentsOf(layout);

@@ -1,14 +1,19 @@
 import { UserError } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
-import { Cluster } from '../../cluster/cluster.ts';
-import { describeMember } from '../../cluster/status/describe.ts';
-import type { Layout, ReplicaPlace } from '../../cluster/layout/layout.ts';
-import { stateOf } from '../../cluster/processes/processes.ts';
-import { loadState } from '../../cluster/layout/state.ts';
+import {
+  Cluster,
+  StoreAdmin,
+  describeMember,
+  hexId,
+  joinReplica,
+  memberOf,
+  removeReplica,
+  replicaRoles,
+  stateOf,
+} from '../../cluster/cluster.ts';
+import { loadState } from '../../cluster/files.ts';
+import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { alignColumns } from '../status/status-text.ts';
-import { joinReplica, memberOf, removeReplica } from '../../cluster/start/join-replica.ts';
-import { replicaRoles } from '../../cluster/membership/replica-roles.ts';
-import { hexId, StoreAdmin } from '../../cluster/membership/store-admin.ts';
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 

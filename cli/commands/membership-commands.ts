@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
-import { dataDirOf, dataDirText, withCluster } from '../choice/data-dir.ts';
-import type { ClusterPlace } from '../choice/data-dir.ts';
+import { dataDirOf } from '../../cluster/files.ts';
+import type { ClusterPlace } from '../../cluster/files.ts';
+import { dataDirText, withCluster } from '../choice/data-dir.ts';
 import type * as MembershipActions from './membership-actions.ts';
 
 interface MemberCommand {

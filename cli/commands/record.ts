@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { loadState } from '../../cluster/layout/state.ts';
+import { loadState } from '../../cluster/files.ts';
 import { recordCluster } from '../recording/record-cluster.ts';
 
 export async function record(dataDir: string, file: string): Promise<void> {

@@ -2,19 +2,27 @@ import { rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isSameFile } from '../../base/same-file.ts';
 import { UserError } from '../../base/user-error.ts';
-import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
-import { Cluster } from '../../cluster/cluster.ts';
-import { deleteLeftFolders } from '../../cluster/folders/left-files.ts';
-import { dataBehind, hasCluster, linkTarget } from '../../cluster/folders/linked-folder.ts';
-import { removeMerged } from '../../cluster/kubeconfig/merged-contexts.ts';
-import { loadStateOrDefaults } from '../../cluster/layout/state.ts';
-import { removeFolder, removeLinks } from '../../cluster/project/links.ts';
-import { originOf, originalOf } from '../../cluster/project/origin.ts';
-import { forgetGoneClusters } from '../../cluster/project/state-home.ts';
+import {
+  Cluster,
+  deleteLeftFolders,
+  forgetGoneClusters,
+  removeFolder,
+  removeLinks,
+  removeMerged,
+  withClusterLock,
+} from '../../cluster/cluster.ts';
+import {
+  dataBehind,
+  findFolder,
+  hasCluster,
+  linkTarget,
+  loadStateOrDefaults,
+  originOf,
+  originalOf,
+} from '../../cluster/files.ts';
+import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
-import { findFolder } from '../choice/data-dir.ts';
-import type { ClusterPlace } from '../choice/data-dir.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -24,7 +32,7 @@ export async function deleteCluster(folder: string): Promise<void> {
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(dataBehind(each), dataDir),
   );
-  const { config } = await aloneAtWork(dataDir, async () => {
+  const { config } = await withClusterLock(dataDir, async () => {
     const layout = loadStateOrDefaults(dataDir);
     const cluster = new Cluster(layout);
     await cluster.stop(undefined, 2000);

@@ -5,7 +5,7 @@ import { messageOf } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
-import { loadState } from '../../cluster/layout/state.ts';
+import { loadState } from '../../cluster/files.ts';
 import { problemsText } from '../../dashboard/why/problems-text.ts';
 import { readCluster } from '../../dashboard/why/read-cluster.ts';
 import { startCluster } from '../../library/start-cluster.ts';

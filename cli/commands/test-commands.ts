@@ -1,7 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { dataDirOf, withCluster } from '../choice/data-dir.ts';
-import type { ClusterPlace } from '../choice/data-dir.ts';
+import { dataDirOf } from '../../cluster/project/find-folder.ts';
+import { withCluster } from '../choice/data-dir.ts';
+import type { ClusterPlace } from '../../cluster/project/find-folder.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { RunOptions } from './run.ts';

@@ -3,23 +3,26 @@ import { counted } from '../../base/counted.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { UserError } from '../../base/user-error.ts';
-import { dataDirFor, withClusterFolder } from '../../cluster/changes/cluster-folder.ts';
-import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
-import { Cluster, stepText } from '../../cluster/cluster.ts';
-import type { Plan } from '../../cluster/cluster.ts';
-import { clusterFolderFault, refuse } from '../../cluster/folders/refuse-folder.ts';
-import { componentOptionsOf } from '../../cluster/components/component-options.ts';
-import { notifyReady } from '../../cluster/lifecycle/notify-systemd.ts';
-import { layoutOf } from '../../cluster/layout/layout.ts';
-import { isStoppedByCommand } from '../../cluster/processes/processes.ts';
-import { originalOf } from '../../cluster/project/origin.ts';
-import { switchHint } from '../../cluster/runtime/choose-runtime.ts';
+import {
+  Cluster,
+  dataDirFor,
+  folderToStart,
+  isStoppedByCommand,
+  notifyReady,
+  onWantedPorts,
+  stepText,
+  switchHint,
+  wantedFor,
+  withClusterFolder,
+  withClusterLock,
+} from '../../cluster/cluster.ts';
+import type { Plan, UpOptions } from '../../cluster/cluster.ts';
+import { clusterFolderFault, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
+import type { FoundFolder } from '../../cluster/files.ts';
+import { componentOptionsOf } from '../../cluster/process.ts';
 import { colors as pc } from '../colors.ts';
 import { statusLine } from '../status/status-line.ts';
 import { greeting } from './greeting.ts';
-import type { FoundFolder } from '../choice/data-dir.ts';
-import { folderToStart, onWantedPorts, wantedFor } from '../choice/wanted-config.ts';
-import type { UpOptions } from '../choice/wanted-config.ts';
 
 const statusPeriodMs = 2000;
 /** Long enough for the start of a cluster by another `up`. */
@@ -165,6 +168,6 @@ export async function up(options: UpOptions): Promise<void> {
     process.exit(0);
   }
   const stop = (): Promise<void> => stopAll(cluster, interrupted);
-  await aloneAtWork(layout.dataDir, stop).catch(stop); // stop even if another command is changing the cluster
+  await withClusterLock(layout.dataDir, stop).catch(stop); // stop even if another command is changing the cluster
   process.exit(0);
 }

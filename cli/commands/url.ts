@@ -5,13 +5,10 @@ import { endpointSlices, ingresses, services } from '../../client/resources.ts';
 import { keyOf } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { stateOf } from '../../cluster/processes/processes.ts';
-import { loadState } from '../../cluster/layout/state.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
-import { nodesOf } from '../../cluster/front/cluster-socket.ts';
-import { namesPortOf } from '../../cluster/front/names/names-port.ts';
-import { serviceUrls } from '../../cluster/front/services/service-urls.ts';
-import { silenceOf } from '../../cluster/front/services/silence.ts';
+import { namesPortOf, serviceUrls, silenceOf, stateOf } from '../../cluster/cluster.ts';
+import { loadState } from '../../cluster/files.ts';
+import type { Layout } from '../../cluster/files.ts';
+import { nodesOf } from '../../cluster/balancer/sockets/cluster-socket.ts';
 import { closest } from '../../base/suggest.ts';
 
 const askTimeoutMs = 10_000;

@@ -74,7 +74,7 @@ function summary(
 /** Returns the problems of the replicas, if `kuorum up` runs the cluster on this machine. */
 async function ownProblems(flags: WhyFlags, server: string | undefined): Promise<Scope['more']> {
   const own = folderCluster(flags);
-  return own !== undefined && own.frontUrl === server
+  return own !== undefined && own.balancerUrl === server
     ? replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas)
     : [];
 }

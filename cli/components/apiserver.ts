@@ -8,8 +8,8 @@ import { servingTlsFrom } from '../apiserver/serving-settings.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { logFormatOf } from '../log-format.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
-import type { Part } from '../../cluster/lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import type { Part } from '../../cluster/process.ts';
 
 const debugVerbosity = 4;
 

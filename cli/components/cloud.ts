@@ -13,7 +13,7 @@ import { electionFrom } from './election.ts';
 import { foreignCloudFlags } from './foreign-cloud-flags.ts';
 import { noteIgnored } from './note-ignored.ts';
 import { rangeSource } from './node-ranges.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
 
 /** Loads the provider's file. Its errors are shown as the user's, because they are not faults of this program. */
 async function providerOf(file: string): Promise<ProviderFactory> {

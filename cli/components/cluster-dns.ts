@@ -11,10 +11,11 @@ import { DnsMetrics } from '../../node/dns/dns-metrics.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
-import { askNameservers, nameserversIn } from '../../cluster/front/ask-nameservers.ts';
+import { askNameservers, nameserversIn } from '../../cluster/balancer/sockets/ask-nameservers.ts';
 import { componentLog } from '../log-format.ts';
 import { clientOf } from './controllers.ts';
-import { dieLoudly, liveUntilSignal, type Part } from '../../cluster/lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import type { Part } from '../../cluster/process.ts';
 
 function placeFrom(flag: string, text: string, port?: number): Target {
   const place = isIP(text) > 0 && port !== undefined ? { host: text, port } : parseTarget(text);

@@ -12,7 +12,7 @@ import { electionFrom } from './election.ts';
 import { schedulerSettings } from './scheduler-settings.ts';
 import { readPem } from '../flags/read-pem.ts';
 import { componentLog } from '../log-format.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
 
 /** Returns the client for `--kubeconfig`. */
 export const clientFrom = (values: FlagValues, userAgent: string): KubeClient =>

@@ -14,8 +14,8 @@ import { connectUnix, socketIn } from '../../base/unix-socket.ts';
 import { FirstProcess, begin, serve } from '../../node/namespaces/first-process.ts';
 import { launchers } from '../../node/namespaces/launchers.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { servePulls } from '../../cluster/front/pull-socket.ts';
-import { liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
+import { servePulls } from '../../cluster/balancer/sockets/pull-socket.ts';
+import { liveUntilSignal } from '../../cluster/process.ts';
 
 /** The connections from a runtime in its own namespaces to this machine's network. */
 export interface Outside {

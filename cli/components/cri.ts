@@ -8,7 +8,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';
 import { outside, placesOfUser, runCriAsUser } from './cri-as-user.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
 
 function endpointFrom(text: string): `unix://${string}` {
   if (text.startsWith('unix:///')) return text as `unix://${string}`;

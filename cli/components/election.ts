@@ -1,4 +1,4 @@
-import { newIdentity } from '../../cluster/control-loops/new-identity.ts';
+import { newIdentity } from '../../cluster/process.ts';
 import type { FlagValues } from '../flags/flags.ts';
 
 export function electionFrom(values: FlagValues) {

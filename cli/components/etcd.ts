@@ -7,10 +7,10 @@ import { memberSettings } from '../etcd/member-settings.ts';
 import type { Settings } from '../etcd/read-settings.ts';
 import { tlsFrom } from '../etcd/tls-settings.ts';
 import { placeLog } from '../etcd/wal-dir.ts';
-import { memberFolderFault, refuse, unusedData } from '../../cluster/folders/refuse-folder.ts';
+import { memberFolderFault, refuse, unusedData } from '../../cluster/files.ts';
+import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
 import { memberPlatformWithFaults } from '../../cluster/faults/fault-server.ts';
 import { logFormatOf } from '../log-format.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
 
 /** etcd's levels that Kuorum does not distinguish. */
 const logLevels: Readonly<Record<string, string>> = { dpanic: 'fatal', panic: 'fatal' };

@@ -14,7 +14,7 @@ import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts
 import { UserError } from '../../base/user-error.ts';
 import { writeWhole } from '../../base/write-whole.ts';
 import type { FlagValues } from '../flags/flags.ts';
-import type { Part } from '../../cluster/lifecycle/process-life.ts';
+import type { Part } from '../../cluster/process.ts';
 
 const userAgent = 'kuorum-kubelet';
 

@@ -13,8 +13,8 @@ import { kubeletClient, servingCertificate } from './kubelet-identity.ts';
 import { kubeletSettings } from './kubelet-settings.ts';
 import { readPem } from '../flags/read-pem.ts';
 import { componentLog } from '../log-format.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
-import type { Part } from '../../cluster/lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import type { Part } from '../../cluster/process.ts';
 
 /** Reads `embedded`, `oci`, or a socket with or without its scheme. */
 export function runtimeEndpoint(text: string): KubeletOptions['runtimeEndpoint'] {

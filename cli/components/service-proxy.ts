@@ -2,7 +2,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';
 import { serveHealth } from '../../node/proxy/health-servers.ts';
 import { clientOf } from './controllers.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
 import { foreignProxyFlags } from './foreign-proxy-flags.ts';
 import { noteIgnored } from './note-ignored.ts';
 import { proxySettings } from './proxy-settings.ts';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { kubeconfigPaths } from '../../cluster/kubeconfig/kubeconfig-place.ts';
+import { kubeconfigPaths } from '../../cluster/files.ts';
 
 /**
  * Chooses the cluster: a named kubeconfig, then $KUBECONFIG, then the cluster of this folder, and last kubectl's own file. So

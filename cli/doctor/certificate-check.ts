@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
+import type { Layout } from '../../cluster/files.ts';
 import { fault, ok, warning } from '../../base/finding.ts';
 import type { Finding } from '../../base/finding.ts';
 

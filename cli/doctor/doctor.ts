@@ -1,20 +1,26 @@
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
-import { findState } from '../../cluster/layout/state.ts';
-import { componentsOf, layoutOf } from '../../cluster/layout/layout.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
-import { stateOf } from '../../cluster/processes/processes.ts';
+import {
+  checkData,
+  checkLoopback,
+  checkPorts,
+  checkProcesses,
+  checkRanges,
+  checkRuntime,
+  dataDirFor,
+  folderToStart,
+  stateOf,
+  wantedFor,
+} from '../../cluster/cluster.ts';
+import type { UpOptions } from '../../cluster/cluster.ts';
+import { componentsOf, findState, layoutOf } from '../../cluster/files.ts';
+import type { Layout } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
-import { dataDirFor } from '../../cluster/changes/cluster-folder.ts';
-import { folderToStart, wantedFor } from '../choice/wanted-config.ts';
-import type { UpOptions } from '../choice/wanted-config.ts';
 import { counted } from '../../base/counted.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
-import { checkData, checkPorts, checkProcesses, checkRanges, checkRuntime } from './cluster-checks.ts';
 import { faultOf, ok } from '../../base/finding.ts';
 import type { Finding } from '../../base/finding.ts';
 import { checkFolder } from './folder-check.ts';
-import { checkLoopback } from '../../cluster/start/loopback.ts';
 import * as machine from './machine-checks.ts';
 
 export interface DoctorOptions extends UpOptions {

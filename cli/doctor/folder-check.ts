@@ -2,7 +2,7 @@ import { closeSync, existsSync, fsyncSync, mkdtempSync, openSync, rmSync, statfs
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/user-error.ts';
-import { machineErrorText } from '../../cluster/lifecycle/machine-error.ts';
+import { machineErrorText } from '../../cluster/process.ts';
 import { fault, faultOf, ok, warning } from '../../base/finding.ts';
 import type { Finding } from '../../base/finding.ts';
 

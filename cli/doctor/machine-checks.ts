@@ -4,7 +4,7 @@ import { freemem } from 'node:os';
 import { promisify } from 'node:util';
 import { serverVersion } from '../../apiserver/discovery/version.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { machineErrorText } from '../../cluster/lifecycle/machine-error.ts';
+import { machineErrorText } from '../../cluster/process.ts';
 import { fault, faultOf, ok, warning } from '../../base/finding.ts';
 import type { Finding } from '../../base/finding.ts';
 

@@ -2,7 +2,7 @@ import { makeFolderSync } from '../../base/make-folder.ts';
 import { existsSync, lstatSync, mkdirSync, readlinkSync, realpathSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { logFolderFault, refuse } from '../../cluster/folders/refuse-folder.ts';
+import { logFolderFault, refuse } from '../../cluster/files.ts';
 
 /**
  * Puts the log into a separate folder. `<data-dir>/raft/wal` becomes a link to it, so that all programs that read a data directory

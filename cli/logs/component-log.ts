@@ -6,9 +6,8 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { readableLine } from '../../base/readable-log.ts';
 import { UserError } from '../../base/user-error.ts';
 import { colors } from '../colors.ts';
-import { ownComponents } from '../../cluster/processes/own-components.ts';
-import { logFileOf } from '../../cluster/processes/processes.ts';
-import { loadState } from '../../cluster/layout/state.ts';
+import { logFileOf, ownComponents } from '../../cluster/cluster.ts';
+import { loadState } from '../../cluster/files.ts';
 import { sinceSecondsOf, textFilter } from './line-filter.ts';
 import type { LineFilter } from './line-filter.ts';
 

@@ -1,8 +1,7 @@
 import { didYouMean } from '../../base/suggest.ts';
 import { UserError } from '../../base/user-error.ts';
-import { loadState } from '../../cluster/layout/state.ts';
-import { ownComponents } from '../../cluster/processes/own-components.ts';
-import { dataDirOf } from '../choice/data-dir.ts';
+import { ownComponents } from '../../cluster/cluster.ts';
+import { dataDirOf, loadState } from '../../cluster/files.ts';
 import { componentLog } from './component-log.ts';
 import { printPodLogs } from './pod-logs.ts';
 import type { PodLogsFlags } from './pod-logs.ts';

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { version } from '../../base/version.ts';
-import { adminClient } from '../../cluster/pki/admin-client.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
+import { adminClient } from '../../cluster/cluster.ts';
+import type { Layout } from '../../cluster/files.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { saveSnapshot } from '../backup/save-snapshot.ts';
 import { storeAddress } from '../backup/store-connection.ts';
@@ -53,9 +53,9 @@ export async function recordCluster(
   file: string,
   failure: Pick<About, 'command' | 'exitCode'> = {},
 ): Promise<void> {
-  const { config, frontUrl } = layout;
+  const { config, balancerUrl } = layout;
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-recording-'));
-  const client = adminClient(layout, [frontUrl], 'kuorum-record');
+  const client = adminClient(layout, [balancerUrl], 'kuorum-record');
   try {
     const [store, logs] = await Promise.all([saveStore(layout, folder), podLogs(client).catch(() => [])]);
     const nowMs = systemClock.nowMs();

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import type { ClusterConfig } from '../../cluster/cluster.ts';
+import type { ClusterConfig } from '../../cluster/files.ts';
 import { encodeHeader, endOfArchive, paddingOf } from '../../node/images/tar-format.ts';
 import { TarParser } from '../../node/images/tar-parser.ts';
 

@@ -6,14 +6,11 @@ import { UserError } from '../../base/user-error.ts';
 import { socketIn } from '../../base/unix-socket.ts';
 import { customResourceDefinitions } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { runWholeCluster } from '../../cluster/components/whole-cluster.ts';
-import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
-import { saveState } from '../../cluster/layout/state.ts';
+import { adminClient, ensurePki, onReservedPorts } from '../../cluster/cluster.ts';
+import { parseClusterConfig, saveState } from '../../cluster/files.ts';
+import type { Layout } from '../../cluster/files.ts';
+import { runWholeCluster } from '../../cluster/host.ts';
 import { storeFlagsOf } from '../../cluster/layout/store-flags.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
-import { adminClient } from '../../cluster/pki/admin-client.ts';
-import { ensurePki } from '../../cluster/pki/cluster-pki.ts';
-import { onReservedPorts } from '../../cluster/processes/reserve-ports.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
@@ -83,7 +80,7 @@ export async function startReplayed({ folder, dataDir, about, port, revision }: 
   mkdirSync(layout.logDir, { recursive: true });
   const log = createLog('cluster', 'info', [join(layout.logDir, 'cluster.log')]);
   await runWholeCluster(layout, { controllers: false, apiServer }, log);
-  const client = adminClient(layout, [layout.frontUrl], 'kuorum-replay');
+  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-replay');
   try {
     await withoutConversion(client);
   } finally {

@@ -8,7 +8,7 @@ import { readSurvivor } from '../../store/etcd/member/member.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { aloneAtWork } from '../../cluster/changes/cluster-lock.ts';
+import { withClusterLock } from '../../cluster/changes/cluster-lock.ts';
 import { saveState } from '../../cluster/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
 import { recover } from './recover.ts';
@@ -67,7 +67,7 @@ void t.test('recover waits until no other command changes the cluster', async (t
   saveState({ ...parseClusterConfig('', 'cluster.yaml'), dataDir });
   t.capture(process.stdout, 'write', () => true);
   let ended = false;
-  const { recovering } = await aloneAtWork(dataDir, async () => {
+  const { recovering } = await withClusterLock(dataDir, async () => {
     const recovering = recover([dataDir], true)
       .catch(messageOf)
       .finally(() => (ended = true));

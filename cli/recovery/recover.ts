@@ -6,14 +6,10 @@ import { type Survivor, forceNewCluster, holdsMember, readSurvivor } from '../..
 import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
-import type { Layout, ReplicaPlace } from '../../cluster/layout/layout.ts';
-import { stateOf } from '../../cluster/processes/processes.ts';
-import { findState } from '../../cluster/layout/state.ts';
+import { doWork, lostReplicas, noteStarted, replicaRoles, stateOf } from '../../cluster/cluster.ts';
+import { betterPlace, findState } from '../../cluster/files.ts';
+import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
-import { doWork } from '../../cluster/changes/unfinished-work.ts';
-import { betterPlace } from '../../cluster/folders/refuse-folder.ts';
-import { lostReplicas, noteStarted } from '../../cluster/membership/lost-replicas.ts';
-import { replicaRoles } from '../../cluster/membership/replica-roles.ts';
 import { planRecovery } from './recovery-plan.ts';
 import type { Finding } from './recovery-plan.ts';
 

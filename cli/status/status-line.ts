@@ -1,6 +1,6 @@
 import { colors as pc } from '../colors.ts';
 import { pullsText } from './image-text.ts';
-import type { ClusterStatus } from '../../cluster/status/cluster-status.ts';
+import type { ClusterStatus } from '../../cluster/cluster.ts';
 
 /** Returns the versions of each part, from the longest to the shortest. '' omits the part. */
 function partsOf(status: ClusterStatus): readonly (readonly string[])[] {

@@ -1,15 +1,8 @@
 import { grouped } from '../../base/grouped.ts';
-import { healingText } from '../../cluster/membership/damage.ts';
+import { healingText, nodeNotes } from '../../cluster/cluster.ts';
+import type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { pullLine } from './image-text.ts';
-import { nodeNotes } from '../../cluster/runtime/node-notes.ts';
-import type {
-  ClusterStatus,
-  LeaderChange,
-  NodeStatus,
-  ProcessStatus,
-  ReplicaStatus,
-} from '../../cluster/status/cluster-status.ts';
 
 const mebibytes = (bytes: number): string => `${(bytes / 1048576).toFixed(bytes < 10_485_760 ? 1 : 0)} MiB`;
 const orDash = (value: string | number | null): string => (value === null || value === '' ? '-' : String(value));

@@ -12,17 +12,11 @@ import { isOfCluster } from '../layout/layout.ts';
 import { loadState } from '../layout/state.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { runningComponents } from '../processes/processes.ts';
+import type { ClusterFolder } from '../project/find-folder.ts';
 import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } from '../project/links.ts';
 import { hasLostProject, noteOrigin, originOf, originalOf } from '../project/origin.ts';
 import { freeDataDir, hasStateHome, rememberCluster } from '../project/state-home.ts';
-import { aloneAtWork, changeCluster } from './cluster-lock.ts';
-
-/** The folder by which the user knows a cluster. */
-export interface ClusterFolder {
-  readonly folder: string;
-  /** true for a project's `.kuorum`, false for a folder that the user has named */
-  readonly isDefault: boolean;
-}
+import { withClusterLock, changeCluster } from './cluster-lock.ts';
 
 /** True if `.kuorum` has data already, or the user has made it a link or a mount. */
 const keepsData = (folder: string): boolean =>
@@ -107,7 +101,7 @@ export async function withClusterFolder<T>(
   const waiting = (pid: number): void => say(`Waiting for another \`kuorum\` command to finish (process ${pid})`);
   if (isLinked) makeFolderSync(dataDir, 0o700);
   try {
-    return await aloneAtWork(dataDir, inFolder, waitMs, waiting);
+    return await withClusterLock(dataDir, inFolder, waitMs, waiting);
   } finally {
     if (!hasCluster(dataDir)) for (const each of [dataDir, folder]) removeFolder(each);
   }

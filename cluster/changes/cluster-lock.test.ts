@@ -2,26 +2,26 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { aloneAtWork, changeCluster } from './cluster-lock.ts';
+import { withClusterLock, changeCluster } from './cluster-lock.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-alone-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
-void t.test('aloneAtWork: a second command waits for the first, then fails with its process ID', async (t) => {
+void t.test('withClusterLock: a second command waits for the first, then fails with its process ID', async (t) => {
   const done: string[] = [];
   let end = (): void => {};
   const ended = new Promise<void>((resolve) => (end = resolve));
   const begun = new Promise<void>((begin) => {
-    void aloneAtWork(dir, async () => {
+    void withClusterLock(dir, async () => {
       begin();
       await ended;
       done.push('first');
     });
   });
   await begun;
-  const second = aloneAtWork(dir, () => Promise.resolve(done.push('second')), 600_000);
+  const second = withClusterLock(dir, () => Promise.resolve(done.push('second')), 600_000);
   await t.rejects(
-    aloneAtWork(dir, () => Promise.resolve(done.push('third')), 0),
+    withClusterLock(dir, () => Promise.resolve(done.push('third')), 0),
     {
       name: 'UserError',
       message: new RegExp(
@@ -36,9 +36,9 @@ void t.test('aloneAtWork: a second command waits for the first, then fails with 
   t.same(readdirSync(dir), [], 'nothing stays behind');
 });
 
-void t.test('aloneAtWork takes over a dead process’ lock', async (t) => {
+void t.test('withClusterLock takes over a dead process’ lock', async (t) => {
   writeFileSync(join(dir, `lock.${2 ** 22 - 1}.1.0123456789abcdef`), '');
-  t.equal(await aloneAtWork(dir, () => Promise.resolve('done'), 0), 'done');
+  t.equal(await withClusterLock(dir, () => Promise.resolve('done'), 0), 'done');
   t.same(readdirSync(dir), []);
 });
 

@@ -44,7 +44,7 @@ async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): P
  * Does `work` while no other command changes the cluster in `dataDir`. Otherwise two commands could both see that a replica
  * does not run, and start it twice. It takes over the lock of a dead process.
  */
-export async function aloneAtWork<T>(
+export async function withClusterLock<T>(
   dataDir: string,
   work: () => Promise<T>,
   waitMs = patienceMs,
@@ -58,10 +58,10 @@ export async function aloneAtWork<T>(
   }
 }
 
-/** Like `aloneAtWork`, for an existing cluster. It first finishes the work of an interrupted command, and reports that to `say`. */
+/** Like `withClusterLock`, for an existing cluster. It first finishes the work of an interrupted command, and reports that to `say`. */
 export async function changeCluster<T>(dataDir: string, change: (layout: Layout) => Promise<T>, say: Say): Promise<T> {
   loadState(dataDir); // check first, because the lock would create a missing folder
-  return aloneAtWork(dataDir, async () => {
+  return withClusterLock(dataDir, async () => {
     await finishWork(loadState(dataDir), say);
     return change(loadState(dataDir));
   });

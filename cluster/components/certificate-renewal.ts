@@ -25,7 +25,7 @@ async function renew({ dataDir }: Layout, log: Log): Promise<void> {
   }
 }
 
-/** Renews the certificates of a running cluster. Only the front does this, because there is one. */
+/** Renews the certificates of a running cluster. Only the balancer does this, because there is one. */
 export function certificateRenewal(layout: Layout, log: Log, everyMs = periodMs): Part {
   let renewing: Promise<void> | undefined;
   const cancel = systemClock.every(everyMs, () => {

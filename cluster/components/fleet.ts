@@ -16,7 +16,7 @@ const leasesInGrace = 2;
 /** Starts all nodes of a large simulated cluster. */
 export async function runFleet(layout: Layout, log: Log): Promise<Part[]> {
   const client = createKubeClient({
-    servers: [layout.frontUrl, ...layout.replicas.map((replica) => replica.apiUrl)],
+    servers: [layout.balancerUrl, ...layout.replicas.map((replica) => replica.apiUrl)],
     // a node's own user could only change that node
     ...(await renewedPair(layout, 'admin', log, 'ca')),
     userAgent: 'kuorum-nodes',

@@ -15,7 +15,7 @@ import { hasProc } from '../../base/process-table.ts';
 import { loadState } from '../layout/state.ts';
 import { machineErrorText } from '../lifecycle/machine-error.ts';
 import { installClockFault } from '../faults/clock-fault.ts';
-import type { NamedServices } from '../front/names/serve-names.ts';
+import type { NamedServices } from '../balancer/names/serve-names.ts';
 import { exportedKinds } from '../log-export/export-settings.ts';
 import { auditLogOf } from '../log-export/log-names.ts';
 import { certificateRenewal } from './certificate-renewal.ts';
@@ -42,14 +42,14 @@ function folderGuard(layout: Layout): Part {
 }
 
 /** Connects nodes with their own network to this machine, in both directions. Only Linux has such nodes. */
-async function boundarySockets(layout: Layout, log: Log): Promise<Part[]> {
+async function routerSockets(layout: Layout, log: Log): Promise<Part[]> {
   if (!hasProc) return [];
-  const { serveCluster } = await import('../front/cluster-socket.ts');
-  const { serveOutward } = await import('../front/outward-socket.ts');
-  const { serveResolver } = await import('../front/resolver-socket.ts');
-  const { servePulls } = await import('../front/pull-socket.ts');
-  const { servePorts } = await import('../front/port-socket.ts');
-  const { portReservation, serviceDialer } = await import('../front/dial-service.ts');
+  const { serveCluster } = await import('../balancer/sockets/cluster-socket.ts');
+  const { serveOutward } = await import('../balancer/sockets/outward-socket.ts');
+  const { serveResolver } = await import('../balancer/sockets/resolver-socket.ts');
+  const { servePulls } = await import('../balancer/sockets/pull-socket.ts');
+  const { servePorts } = await import('../balancer/sockets/port-socket.ts');
+  const { portReservation, serviceDialer } = await import('../balancer/sockets/dial-service.ts');
   const parts: Part[] = [];
   for (const [name, serve] of Object.entries({
     cluster: serveCluster,
@@ -66,18 +66,18 @@ async function boundarySockets(layout: Layout, log: Log): Promise<Part[]> {
     }
   }
   if (hasNodeNetwork(layout)) {
-    const { Uplink } = await import('../front/uplink.ts');
+    const { Uplink } = await import('../balancer/sockets/uplink.ts');
     const uplink = new Uplink(layout, log);
     parts.push({ name: 'uplink', stop: () => uplink.stop() });
   }
   return parts;
 }
 
-/** Serves Services and Ingresses by their names under .localhost. If the port fails, the front still works. */
+/** Serves Services and Ingresses by their names under .localhost. If the port fails, the balancer still works. */
 async function namesPort(layout: Layout, log: Log): Promise<Part[]> {
-  const { serveNamesPort } = await import('../front/names/names-port.ts');
+  const { serveNamesPort } = await import('../balancer/names/names-port.ts');
   const load = async (port: number): Promise<NamedServices> => {
-    const { startNames } = await import('../front/names/start-names.ts');
+    const { startNames } = await import('../balancer/names/start-names.ts');
     return startNames(layout, port, log);
   };
   try {
@@ -97,12 +97,12 @@ async function runNode(layout: Layout, node: NodePlace, inNode: boolean): Promis
   await liveUntilSignal([folderGuard(layout), logBound(layout, node.name, log), ...parts], log, podsEndMs);
 }
 
-async function runFront(layout: Layout): Promise<void> {
+async function runBalancer(layout: Layout): Promise<void> {
   const log = createLog('front');
   dieLoudly(log);
-  const { startFront } = await import('../front/front.ts');
+  const { startBalancer } = await import('../balancer/balancer.ts');
   const names = await namesPort(layout, log);
-  const front = await startFront({
+  const balancer = await startBalancer({
     host: '127.0.0.1',
     port: layout.config.port,
     ...(hasProc && { socket: socketIn(layout.runDir, 'front') }), // only Linux has nodes with their own network
@@ -122,9 +122,9 @@ async function runFront(layout: Layout): Promise<void> {
     ...startLogExport(layout, log),
     certificateRenewal(layout, log),
     ...(process.env['KUORUM_FRONT_HEALS'] === undefined ? [] : [replicaHealer(layout, log)]),
-    { name: 'front', stop: () => front.stop() },
+    { name: 'front', stop: () => balancer.stop() },
     ...names,
-    ...(await boundarySockets(layout, log)),
+    ...(await routerSockets(layout, log)),
   ];
   await liveUntilSignal(parts, log);
 }
@@ -176,7 +176,7 @@ export async function runLocalComponent(
   const layout = loadState(dataDir);
   const node = layout.nodes.find((n) => n.name === name);
   try {
-    if (name === 'front') await runFront(layout);
+    if (name === 'front') await runBalancer(layout);
     else if (name === fleetName) await runManyNodes(layout);
     else if (node !== undefined) await runNode(layout, node, inNode);
     else await runReplica(layout, name, readFlags);

@@ -24,7 +24,7 @@ export async function serviceProxyOf(
   const { startServiceProxy } = await import('../../node/proxy/service-proxy.ts');
   const own = log.child({ part: 'proxy' });
   const client = createKubeClient({
-    servers: [layout.frontUrl],
+    servers: [layout.balancerUrl],
     ...(await renewedPair(layout, 'kube-proxy', own, 'ca')),
     userAgent: `kuorum-proxy/${name}`,
   });

@@ -65,10 +65,10 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
   const { createKubeClient } = await import('../../client/kube-client.ts');
   const { ClientMetrics } = await import('../../client/client-metrics.ts');
   const { startKubelet } = await import('../../node/kubelet/kubelet.ts');
-  const boundary = inNode ? [await boundaryOf(layout, node)] : [];
+  const router = inNode ? [await routerOf(layout, node)] : [];
   const requests = new ClientMetrics();
   const client = createKubeClient({
-    servers: [layout.frontUrl, ...(inNode ? [] : layout.replicas.map((r) => r.apiUrl))],
+    servers: [layout.balancerUrl, ...(inNode ? [] : layout.replicas.map((r) => r.apiUrl))],
     ...(await renewedPair(layout, node.name, log, 'ca')),
     userAgent: `kuorum-kubelet/${node.name}`,
     metrics: requests,
@@ -100,7 +100,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     log,
   });
   const parts = [
-    ...boundary,
+    ...router,
     ...(proxy === undefined ? [] : [proxy]),
     { name: 'client', stop: () => client.close() },
     { name: 'kubelet', stop: () => kubelet.stop() },
@@ -109,8 +109,8 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
 }
 
 /** Connects this process' network, which is the node's, to this machine. */
-async function boundaryOf({ runDir, config }: Layout, { name }: NodePlace): Promise<Part> {
+async function routerOf({ runDir, config }: Layout, { name }: NodePlace): Promise<Part> {
   const { startNodeBoundary } = await import('../../node/router/node-router.ts');
-  const boundary = await startNodeBoundary({ runDir, name, apiPort: config.port });
-  return { name: 'boundary', stop: () => boundary.stop() };
+  const router = await startNodeBoundary({ runDir, name, apiPort: config.port });
+  return { name: 'boundary', stop: () => router.stop() };
 }

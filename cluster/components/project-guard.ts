@@ -1,5 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
-import { aloneAtWork } from '../changes/cluster-lock.ts';
+import { withClusterLock } from '../changes/cluster-lock.ts';
 import type { Layout } from '../layout/layout.ts';
 import { loadState } from '../layout/state.ts';
 import type { Part } from '../lifecycle/process-life.ts';
@@ -9,7 +9,7 @@ import { hasLostProject } from '../project/origin.ts';
 
 const checkMs = 2000;
 
-/** Stops the cluster when its project is deleted or moved, so that it does not keep its ports unseen. It runs in the front. */
+/** Stops the cluster when its project is deleted or moved, so that it does not keep its ports unseen. It runs in the balancer. */
 export function projectGuard({ dataDir }: Layout): Part {
   let cancel = (): void => {};
   const failed = new Promise<Error>((fail) => {
@@ -22,7 +22,7 @@ export function projectGuard({ dataDir }: Layout): Part {
       await new Promise(() => {}); // keep the lock until this process has ended
     };
     const check = async (): Promise<void> => {
-      if (hasLostProject(dataDir)) await aloneAtWork(dataDir, stopAll);
+      if (hasLostProject(dataDir)) await withClusterLock(dataDir, stopAll);
     };
     let checking: Promise<void> | undefined;
     cancel = systemClock.every(checkMs, () => {

@@ -19,7 +19,7 @@ const hasWork = (layout: Layout): boolean =>
       : notedDamageOf(layout, name) !== undefined && damageToHeal(loadState(layout.dataDir), name) !== undefined,
   );
 
-/** Heals replicas that find damage while they run, or that had no healthy majority at their start. Only the front does this. */
+/** Heals replicas that find damage while they run, or that had no healthy majority at their start. Only the balancer does this. */
 export function replicaHealer(layout: Layout, log: Log): Part {
   const { dataDir } = layout;
   const ending = new AbortController();

@@ -134,7 +134,7 @@ async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServer
 }
 
 /**
- * Returns the connections to the nodes. Nodes with real containers have their own network, and the front connects it with this machine's. Pods reach all
+ * Returns the connections to the nodes. Nodes with real containers have their own network, and the balancer connects it with this machine's. Pods reach all
  * API servers at one address, and API servers reach nodes, pods and Services through a proxy.
  */
 function networkOf(layout: Layout): Pick<ApiServerOptions, 'egress' | 'advertiseAddress' | 'advertisePort'> {

@@ -12,14 +12,17 @@ import type { ReplicaOptions } from './replica.ts';
 export const fitsOneProcess = ({ config, replicas, fleet }: Layout): boolean =>
   replicas.length === 1 && fleet.length === 0 && (config.nodes.count === 0 || config.nodes.runtime === 'embedded');
 
-/** Gives the front's port to the API server, because there is no front. */
-function withoutFront(layout: Layout): Layout {
+/** Gives the balancer's port to the API server, because there is no balancer. */
+function withoutBalancer(layout: Layout): Layout {
   const { port } = layout.config;
-  return { ...layout, replicas: layout.replicas.map((each) => ({ ...each, apiPort: port, apiUrl: layout.frontUrl })) };
+  return {
+    ...layout,
+    replicas: layout.replicas.map((each) => ({ ...each, apiPort: port, apiUrl: layout.balancerUrl })),
+  };
 }
 
 async function makeFirstObjects(layout: Layout): Promise<void> {
-  const client = adminClient(layout, [layout.frontUrl], 'kuorum-up');
+  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-up');
   try {
     await ensureFirstObjects(client, layout, true);
   } finally {
@@ -28,7 +31,7 @@ async function makeFirstObjects(layout: Layout): Promise<void> {
 }
 
 /**
- * Runs a whole cluster in this process, which takes half the processor time of several. For clusters that are deleted at their end.
+ * Runs a whole cluster in this process, which takes half the CPU time of several. For clusters that are deleted at their end.
  * Resolves when its API is ready; the nodes join a moment later.
  */
 export async function runWholeCluster(
@@ -36,7 +39,7 @@ export async function runWholeCluster(
   options: Omit<ReplicaOptions, 'isDurable' | 'beforeControllers'> = {},
   log = createLog('cluster'),
 ): Promise<void> {
-  const layout = withoutFront(several);
+  const layout = withoutBalancer(several);
   await ensurePki(layout, false);
   writeKubeconfig(layout, false);
   const [replica] = layout.replicas;

@@ -134,7 +134,7 @@ export function renewEntry(source: string, entry: KubeconfigEntry): string {
   return write(document, source);
 }
 
-/** Removes the entry from `source` if it still leads to the same cluster. */
+/** Removes the entry from `source` if it still points to the same cluster. */
 export function removeEntry(source: string, { name, authority }: Pick<KubeconfigEntry, 'name' | 'authority'>): string {
   const document = read(source);
   const clusters = listOf(document, 'clusters');

@@ -53,7 +53,7 @@ function entryOf(layout: Layout, name: string): KubeconfigEntry {
   };
 }
 
-async function changePatiently(file: string, change: (source: string) => string): Promise<boolean> {
+async function changeWhenUnlocked(file: string, change: (source: string) => string): Promise<boolean> {
   const deadline = systemClock.monotonicMs() + lockPatienceMs;
   for (;;) {
     try {
@@ -86,7 +86,7 @@ export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Prom
     if (holder === undefined) continue;
     throw new UserError(`${path}: "${name}" is ${holder} there. Give this cluster another name with --context NAME`);
   }
-  await changePatiently(file, (source) => mergeEntry(source, entry));
+  await changeWhenUnlocked(file, (source) => mergeEntry(source, entry));
   const rest = mergedInto(layout).filter((known) => known.file !== file || known.name !== name);
   writeWholeSync(layout.mergedFile, `${JSON.stringify([...rest, { file, name }], null, 2)}\n`);
   return { file, name };
@@ -116,7 +116,7 @@ export async function removeMerged(layout: Layout): Promise<string[]> {
     if (!existsSync(file)) continue;
     try {
       const { authority } = entryOf(layout, name);
-      await changePatiently(file, (source) => removeEntry(source, { name, authority }));
+      await changeWhenUnlocked(file, (source) => removeEntry(source, { name, authority }));
     } catch (error) {
       problems.push(`the context ${name} stays in ${file}: ${messageOf(error)}`);
     }

@@ -39,7 +39,7 @@ export interface Layout {
   readonly pkiDir: string;
   readonly logDir: string;
   readonly runDir: string;
-  readonly frontUrl: string;
+  readonly balancerUrl: string;
   /** the addresses at which real pods and nodes reach the API servers */
   readonly apiAddresses: readonly string[];
   /** the addresses of the Service `kubernetes` */
@@ -91,8 +91,8 @@ export const addressesAt = (ranges: string, number: number): string[] =>
 /** The component that runs all nodes of a large simulated cluster. */
 export const fleetName = 'nodes';
 
-/** The component that connects real pods with the API, names and addresses outside. */
-export const boundaryName = 'boundary';
+/** The component that connects real pods with the API, names and addresses outside. Its name is a released one. */
+export const routerName = 'boundary';
 /** The domain of Services' and pods' names. */
 export const clusterDomain = 'cluster.local';
 
@@ -110,7 +110,7 @@ export function layoutOf(config: ClusterConfig): Layout {
     pkiDir: join(dataDir, 'pki'),
     logDir: join(dataDir, 'logs'),
     runDir: join(dataDir, 'run'),
-    frontUrl: `https://${host}:${config.port}`,
+    balancerUrl: `https://${host}:${config.port}`,
     apiAddresses: addressesAt(config.network.nodeCidr, 1),
     apiServiceAddresses: addressesAt(config.network.serviceCidr, 1),
     dnsServiceAddresses: addressesAt(config.network.serviceCidr, 10),
@@ -128,7 +128,7 @@ export function layoutOf(config: ClusterConfig): Layout {
   };
 }
 
-/** Returns all processes of a cluster in the order of their start: the replicas, the nodes, and the front. */
+/** Returns all processes of a cluster in the order of their start: the replicas, the nodes, and the balancer. */
 export const componentsOf = (layout: Layout): string[] => [
   ...layout.replicas.map((r) => r.name),
   'front',

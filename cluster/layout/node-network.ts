@@ -7,7 +7,7 @@ export const prefersOci = ({ config, dataDir }: Pick<Layout, 'config' | 'dataDir
   config.nodes.runtime === 'oci' || (config.nodes.runtime === 'auto' && autoRuntimeOf(dataDir) === 'oci');
 
 /**
- * True if nodes may have their own network, which this machine reaches only through the front. The front
+ * True if nodes may have their own network, which this machine reaches only through the balancer. The balancer
  * also finds nodes with simulated pods. Only Linux has such nodes.
  */
 export const hasNodeNetwork = (layout: Pick<Layout, 'config' | 'dataDir'>): boolean =>

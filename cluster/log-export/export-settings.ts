@@ -100,7 +100,7 @@ function tlsOf(setting: (name: string) => string | undefined): ExportSettings['t
   return Object.fromEntries(files);
 }
 
-/** Returns which logs are exported; none if the settings are wrong, which the front reports. */
+/** Returns which logs are exported; none if the settings are wrong, which the balancer reports. */
 export function exportedKinds(otlp: ClusterConfig['otlp'], environment: Environment): readonly LogKind[] {
   try {
     return exportSettingsOf(otlp, environment)?.kinds ?? [];

@@ -49,7 +49,7 @@ interface Batch {
   readonly groups: LogGroup[];
   readonly positions: Map<string, Position>;
   bytes: number;
-  /** true if a log goes on after what was read */
+  /** true if a log has more than was read */
   isCut: boolean;
 }
 

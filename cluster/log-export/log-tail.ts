@@ -53,7 +53,7 @@ interface Place {
 }
 
 /**
- * Returns where reading goes on. The last file may have been renamed, and a later rotation compresses it. Logs of components are copied and
+ * Returns where reading continues. The last file may have been renamed, and a later rotation compresses it. Logs of components are copied and
  * then emptied.
  */
 function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Place {

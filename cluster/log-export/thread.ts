@@ -1,4 +1,4 @@
-/** A thread of the front that sends the cluster's logs to an OpenTelemetry Collector: see start-log-export.ts. */
+/** A thread of the balancer that sends the cluster's logs to an OpenTelemetry Collector: see start-log-export.ts. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -29,7 +29,7 @@ async function run(dataDir: string, signal: AbortSignal): Promise<void> {
   const settings = exportSettingsOf(layout.config.otlp, process.env);
   if (settings === undefined) return;
   const log = createLog('front').child({ part: 'log export' });
-  const client = adminClient(layout, [layout.frontUrl], 'kuorum-log-export');
+  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-log-export');
   const file = join(layout.logDir, 'exported.json');
   const progress = progressIn(file);
   const collector = new Collector(settings, systemClock, systemRandom);
@@ -53,5 +53,5 @@ async function run(dataDir: string, signal: AbortSignal): Promise<void> {
 }
 
 const abort = new AbortController();
-parentPort?.on('message', () => abort.abort(new Error('the front stops')));
+parentPort?.on('message', () => abort.abort(new Error('the balancer stops')));
 void run(workerData as string, abort.signal).then(() => process.exit());

@@ -28,7 +28,7 @@ export function kubeconfigFor(layout: Layout, name: string): string {
         {
           name: cluster,
           cluster: {
-            server: layout.frontUrl,
+            server: layout.balancerUrl,
             'certificate-authority-data': base64(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8')),
           },
         },
@@ -44,10 +44,10 @@ export function kubeconfigFor(layout: Layout, name: string): string {
 
 /** Writes the cluster's kubeconfig. An existing valid file stays, because users change its namespace and contexts. */
 export function writeKubeconfig(layout: Layout, isDurable = true): void {
-  const { kubeconfig, frontUrl, pkiDir } = layout;
+  const { kubeconfig, balancerUrl, pkiDir } = layout;
   const authority = base64(readFileSync(join(pkiDir, 'ca.crt'), 'utf8'));
   const { cert, key } = readPair(pkiDir, 'admin');
-  const needed = [`server: ${frontUrl}\n`, authority, base64(cert)];
+  const needed = [`server: ${balancerUrl}\n`, authority, base64(cert)];
   const present = existsSync(kubeconfig) ? readFileSync(kubeconfig, 'utf8') : '';
   if (!needed.every((part) => present.includes(part)))
     writeWholeSync(kubeconfig, kubeconfigFor(layout, 'admin'), { isDurable });

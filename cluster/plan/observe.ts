@@ -8,7 +8,7 @@ import { everStarted, lostReplicas } from '../membership/lost-replicas.ts';
 import { replicaRoles } from '../membership/replica-roles.ts';
 import type { ReplicaRole } from '../membership/replica-roles.ts';
 import { dueCertificates } from '../pki/cluster-pki.ts';
-import { hasBoundary } from '../processes/own-components.ts';
+import { hasRouter } from '../processes/own-components.ts';
 import { everyComponent, stateOf } from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
 
@@ -47,7 +47,7 @@ export function observe(layout: Layout, stored: ClusterConfig | undefined): Obse
     members,
     hasStarted: started.length > 0,
     isRestored: isRestored(layout.dataDir),
-    needsRouter: hasBoundary(layout),
+    needsRouter: hasRouter(layout),
     dueCertificates: dueCertificates(layout),
   };
 }

@@ -2,8 +2,8 @@ import t from 'tap';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { Observed } from './observe.ts';
 import { plan } from './plan.ts';
-import type { Wanted } from './plan.ts';
 import { stepText } from './steps.ts';
+import type { Wanted } from './wanted.ts';
 
 const configOf = (text: string) => ({ ...parseClusterConfig(text, 'cluster.yaml'), dataDir: '/data' });
 const config = configOf('nodes: {count: 1}');

@@ -1,22 +1,12 @@
 import { changedKeys, valuesOf } from '../config/config-keys.ts';
-import type { ClusterConfig } from '../config/config-schema.ts';
-import { boundaryName, componentsOf, layoutOf } from '../layout/layout.ts';
+import { routerName, componentsOf, layoutOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { canHeal } from '../membership/damage.ts';
 import { checkMajorityLeft } from '../membership/lost-replicas.ts';
 import type { RunState } from '../processes/processes.ts';
-import type { Origin } from '../project/origin.ts';
 import type { Membership, Observed } from './observe.ts';
 import type { Step } from './steps.ts';
-
-/** The cluster that a command or a program asks for. */
-export interface Wanted {
-  readonly config: ClusterConfig;
-  /** the file that the configuration comes from */
-  readonly origin?: Origin;
-  /** the snapshot with which a new cluster begins */
-  readonly snapshot?: string | undefined;
-}
+import type { Wanted } from './wanted.ts';
 
 export interface Plan {
   readonly wanted: Wanted;
@@ -43,8 +33,8 @@ const when = (condition: boolean, step: Step): Step[] => (condition ? [step] : [
 
 /** Starts the stopped components. Replicas without data follow when the others are ready. Removed ones stay down. */
 function processSteps(layout: Layout, observed: Observed): Step[] {
-  const hasStoppedRouter = observed.needsRouter && stateIn(observed, boundaryName) === 'stopped';
-  const components = [...componentsOf(layout), ...(hasStoppedRouter ? [boundaryName] : [])]
+  const hasStoppedRouter = observed.needsRouter && stateIn(observed, routerName) === 'stopped';
+  const components = [...componentsOf(layout), ...(hasStoppedRouter ? [routerName] : [])]
     .filter((component) => observed.members[component] === undefined)
     .map((component) => ({ component, was: stateIn(observed, component) }));
   const starts = components.filter(({ was }) => was === 'stopped').map(({ component }) => component);
@@ -81,7 +71,7 @@ export function plan(wanted: Wanted, observed: Observed): Plan {
   };
   if (unfinished !== undefined) return { ...facts, steps: [{ do: 'finish', work: unfinished.kind }] };
   checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
-  const surplus = running.filter((name) => name !== boundaryName && !components.includes(name));
+  const surplus = running.filter((name) => name !== routerName && !components.includes(name));
   const isRestored = observed.isRestored || snapshot !== undefined;
   const steps: Step[] = [
     ...when(surplus.length > 0, { do: 'stop', components: surplus }),

@@ -6,7 +6,7 @@ const cases: readonly [string, boolean, readonly string[], boolean][] = [
   ['one of three replicas', false, ['replica-2'], true],
   ['a replica and all nodes', false, ['replica-2', 'node-1', 'node-2'], true],
   ['a majority', false, ['replica-2', 'replica-3'], false],
-  ['the front', false, ['front'], false],
+  ['the balancer', false, ['front'], false],
   ['anything on the first start', true, ['node-1'], false],
 ];
 

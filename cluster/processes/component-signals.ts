@@ -1,13 +1,13 @@
 import { UserError } from '../../base/user-error.ts';
 import type { Layout } from '../layout/layout.ts';
 import { noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
-import { groundOf } from './real-nodes.ts';
+import { namespacesOf } from './real-nodes.ts';
 
 /** Sends signals to components. For a node with real containers, they go to all its processes. */
 
 /** Kills a component, and a node like a power cut. `kubeletOnly` keeps the containers running. Resolves with the process number when all processes have ended. */
 export async function killComponent(layout: Layout, component: string, kubeletOnly = false): Promise<number> {
-  const node = groundOf(layout).firstOf(component);
+  const node = namespacesOf(layout).firstOf(component);
   if (kubeletOnly && !layout.nodes.some(({ name }) => name === component)) {
     throw new UserError(`--kubelet-only needs a node, and ${component} is none`);
   }
@@ -23,10 +23,10 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
 }
 
 async function signalAll(layout: Layout, component: string, signal: 'SIGSTOP' | 'SIGCONT'): Promise<number> {
-  const node = groundOf(layout).firstOf(component);
+  const node = namespacesOf(layout).firstOf(component);
   if (node.pid === undefined) return signalComponent(layout, component, signal);
   const pid = stateOf(layout, component).pid ?? node.pid;
-  // send the signal inside the namespaces, where it also reaches other users' processes, but not the first process
+  // send the signal inside the namespaces, where it also reaches other users' processes, but not init
   await node.run('signal', `kill -${signal.slice('SIG'.length)} -1`);
   return pid;
 }

@@ -1,14 +1,14 @@
 import { runtimeOf } from '../runtime/choose-runtime.ts';
-import { boundaryName, componentsOf } from '../layout/layout.ts';
+import { routerName, componentsOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
 
 /** True if the cluster's pods need the process that connects them with the API, names and addresses outside. */
-export const hasBoundary = (layout: Layout): boolean =>
+export const hasRouter = (layout: Layout): boolean =>
   hasNodeNetwork(layout) && layout.nodes.some((node) => runtimeOf(node)?.endpoint === 'oci');
 
 /** Returns all components that commands can start, stop and signal. */
 export const ownComponents = (layout: Layout): string[] => [
   ...componentsOf(layout),
-  ...(hasBoundary(layout) ? [boundaryName] : []),
+  ...(hasRouter(layout) ? [routerName] : []),
 ];

@@ -4,8 +4,8 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync,
 import { dirname, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
-import { lastWords } from './last-words.ts';
-import { boundaryName, componentsOf, fleetName } from '../layout/layout.ts';
+import { exitMessage } from './exit-message.ts';
+import { routerName, componentsOf, fleetName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/process-table.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
@@ -98,13 +98,13 @@ export interface ComponentProgram {
 /** Flags that keep the heap of a process with thousands of small objects small, by frequent collections. */
 const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
 /**
- * V8's memory reducer collects the whole heap once more 100 s after the start. That costs each replica 0.3 s of processor time, and frees
+ * V8's memory reducer collects the whole heap once more 100 s after the start. That costs each replica 0.3 s of CPU time, and frees
  * little.
  */
 const steadyHeap = ['--no-memory-reducer'];
 
 function heapFlagsOf(component: string): readonly string[] {
-  if (component === fleetName || component === boundaryName) return smallHeap;
+  if (component === fleetName || component === routerName) return smallHeap;
   return component === 'front' ? [] : steadyHeap;
 }
 
@@ -116,7 +116,7 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
       process.execPath,
       ...flags,
       ...heapFlagsOf(component),
-      ...(component === boundaryName
+      ...(component === routerName
         ? [join(dirname(file), '..', 'dist', 'boundary.cjs'), layout.dataDir]
         : [file, 'component', component, '--data-dir', layout.dataDir]),
     ],
@@ -124,7 +124,7 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
       ...componentEnvironment,
       ...process.env,
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
-      // the front cannot start replicas whose environment it does not know
+      // the balancer cannot start replicas whose environment it does not know
       KUORUM_FRONT_HEALS: component === 'front' && layout.environment === undefined ? '1' : undefined,
       ...layout.environment?.[component],
     },
@@ -208,7 +208,7 @@ export function stopReasonOf(layout: Layout, component: string): string | undefi
   const run = readRun(layout, component);
   if (run === undefined) return existsSync(logFileOf(layout, component)) ? 'stopped by a command' : 'never started';
   if (run.killed === true) return 'killed with `kuorum kill`';
-  const words = lastWords(linesOfLastRun(layout, component, reasonLines));
+  const words = exitMessage(linesOfLastRun(layout, component, reasonLines));
   return `ended by itself: ${words ?? 'its log has no error, so it was probably killed or ran out of memory, or the machine restarted'}`;
 }
 

@@ -10,7 +10,7 @@ import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
-import { boundaryName } from '../layout/layout.ts';
+import { routerName } from '../layout/layout.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
 import { programFolders } from '../layout/own-program.ts';
 import { machineRangeOf } from '../layout/machine-range.ts';
@@ -20,7 +20,7 @@ import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf 
 import type { ComponentProgram } from './processes.ts';
 
 /** Returns the namespaces of nodes with real containers. A node's kubelet is one process among others there. */
-export function groundOf(layout: Layout): Ground {
+export function namespacesOf(layout: Layout): Ground {
   return new Ground({
     folder: join(layout.runDir, 'ground'),
     stateFile: layout.stateFile,
@@ -59,38 +59,38 @@ export function programText({ words, environment }: ComponentProgram, logFile: s
 }
 
 const [pollMs, pollsMax] = [5, 1000];
-const begunFileOf = ({ runDir }: Layout): string => join(runDir, `${boundaryName}.begun`);
+const begunFileOf = ({ runDir }: Layout): string => join(runDir, `${routerName}.begun`);
 
-/** Returns the shell program that runs the boundary process in the network around all nodes, and restarts it after each end. */
-const boundaryText = (layout: Layout): string => `again=false
+/** Returns the shell program that runs the router process in the network around all nodes, and restarts it after each end. */
+const routerText = (layout: Layout): string => `again=false
 while :; do
 (
 true >${shellQuote(begunFileOf(layout))}
 if $again; then sleep 1; fi
-${programText(programOf(layout, boundaryName), logFileOf(layout, boundaryName))}
+${programText(programOf(layout, routerName), logFileOf(layout, routerName))}
 )
 again=true
 done`;
 
-/** The current starts of boundary processes by the cluster's folder, because nodes that start together share one. */
-const boundaryStarts = new Map<string, Promise<void>>();
+/** The current starts of router processes by the cluster's folder, because nodes that start together share one. */
+const routerStarts = new Map<string, Promise<void>>();
 
-async function startBoundary(layout: Layout): Promise<void> {
-  if (stateOf(layout, boundaryName).pid !== undefined) return;
-  const { log, logBytes } = openLogToStart(layout, boundaryName);
+async function startRouter(layout: Layout): Promise<void> {
+  if (stateOf(layout, routerName).pid !== undefined) return;
+  const { log, logBytes } = openLogToStart(layout, routerName);
   closeSync(log);
   rmSync(begunFileOf(layout), { force: true });
-  const shell = await groundOf(layout).ensureService(boundaryName, boundaryText(layout));
-  noteStart(layout, boundaryName, shell, logBytes, true);
+  const shell = await namespacesOf(layout).ensureService(routerName, routerText(layout));
+  noteStart(layout, routerName, shell, logBytes, true);
   // the component counts as stopped until the shell has a child for it
   for (let polls = 0; polls < pollsMax && !existsSync(begunFileOf(layout)); polls++) await sleep(pollMs);
 }
 
-function ensureBoundary(layout: Layout): Promise<void> {
-  const begun = boundaryStarts.get(layout.dataDir);
+function ensureRouter(layout: Layout): Promise<void> {
+  const begun = routerStarts.get(layout.dataDir);
   if (begun !== undefined) return begun;
-  const begins = startBoundary(layout).finally(() => boundaryStarts.delete(layout.dataDir));
-  boundaryStarts.set(layout.dataDir, begins);
+  const begins = startRouter(layout).finally(() => routerStarts.delete(layout.dataDir));
+  routerStarts.set(layout.dataDir, begins);
   return begins;
 }
 
@@ -115,7 +115,7 @@ export function checkMachinePaths({ nodes }: Layout['config']): void {
 
 /** Starts a component in the background. It outlives this process. A node with real containers gets its namespaces. */
 export async function startComponent(layout: Layout, component: string): Promise<void> {
-  if (component === boundaryName) return ensureBoundary(layout);
+  if (component === routerName) return ensureRouter(layout);
   const node = layout.nodes.find(({ name }) => name === component);
   if (node !== undefined) keepKubeletConfiguration(layout, node);
   if (node !== undefined) checkMachinePaths(layout.config);
@@ -128,8 +128,8 @@ export async function startComponent(layout: Layout, component: string): Promise
   closeSync(log);
   mkdirSync(imagesFolder(), { recursive: true, mode: 0o700 });
   const { name, dir, addresses, podCidr } = node;
-  const ground = groundOf(layout);
-  const first = await ground
+  const namespaces = namespacesOf(layout);
+  const first = await namespaces
     .ensureNode({
       name,
       files: dir,
@@ -142,7 +142,7 @@ export async function startComponent(layout: Layout, component: string): Promise
     .catch((error: unknown) => {
       throw new UserError(messageOf(error), 1, { cause: error });
     });
-  await ensureBoundary(layout);
+  await ensureRouter(layout);
   const { words, environment } = programOf(layout, component);
   const inNode = {
     words: [...words, '--in-node'],

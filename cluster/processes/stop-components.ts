@@ -1,10 +1,10 @@
 import type { FirstProcess } from '../../node/namespaces/first-process.ts';
 import { resumeComponent } from './component-signals.ts';
 import { endOfPodsMs } from '../layout/kubelet-configuration.ts';
-import { boundaryName } from '../layout/layout.ts';
+import { routerName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { stateOf, stopProcesses, untilGone } from './processes.ts';
-import { groundOf } from './real-nodes.ts';
+import { namespacesOf } from './real-nodes.ts';
 
 const defaultGraceMs = 10_000;
 
@@ -17,12 +17,12 @@ export async function stopComponents(
   components: readonly string[],
   graceMs = defaultGraceMs,
 ): Promise<void> {
-  const ground = groundOf(layout);
+  const namespaces = namespacesOf(layout);
   // paused containers could not end
-  const paused = components.filter((name) => ground.firstOf(name).pid !== undefined && isPaused(layout, name));
+  const paused = components.filter((name) => namespaces.firstOf(name).pid !== undefined && isPaused(layout, name));
   await Promise.all(paused.map((name) => resumeComponent(layout, name)));
   const withoutKubelet = components.filter(
-    (name) => ground.firstOf(name).pid !== undefined && stateOf(layout, name).pid === undefined,
+    (name) => namespaces.firstOf(name).pid !== undefined && stateOf(layout, name).pid === undefined,
   );
   const nodes = layout.nodes.filter(({ name }) => components.includes(name));
   const podsMs = Math.max(0, ...nodes.map(endOfPodsMs));
@@ -30,23 +30,23 @@ export async function stopComponents(
   const names = nodes.map(({ name }) => name);
   await Promise.all([
     stopProcesses(layout, names, graceMs + podsMs),
-    ...withoutKubelet.map((name) => endContainers(ground.firstOf(name))),
+    ...withoutKubelet.map((name) => endContainers(namespaces.firstOf(name))),
   ]);
   const others = components.filter((name) => !names.includes(name));
   await stopProcesses(layout, others, graceMs);
-  await Promise.all(components.map((name) => ground.firstOf(name).kill()));
+  await Promise.all(components.map((name) => namespaces.firstOf(name).kill()));
   await endUnusedNamespaces(layout, graceMs);
 }
 
 /** Ends the router and the namespaces around all nodes, unless a node runs in them. */
 export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGraceMs): Promise<void> {
-  const ground = groundOf(layout);
-  if (layout.nodes.some(({ name }) => ground.firstOf(name).pid !== undefined)) return;
-  await stopProcesses(layout, [boundaryName], graceMs);
-  await ground.end();
+  const namespaces = namespacesOf(layout);
+  if (layout.nodes.some(({ name }) => namespaces.firstOf(name).pid !== undefined)) return;
+  await stopProcesses(layout, [routerName], graceMs);
+  await namespaces.end();
 }
 
-/** Sends SIGTERM to all processes, and waits up to 5 s until only the first process and this shell are left. */
+/** Sends SIGTERM to all processes, and waits up to 5 s until only init and this shell are left. */
 const askToEnd = `
 kill -TERM -1
 for _ in $(seq 50); do

@@ -112,7 +112,7 @@ export async function switchHint(layout: Layout): Promise<string | undefined> {
   if (!isOld || node === undefined || runtimeOf(node)?.endpoint !== 'embedded') return undefined;
   if ((await probeOci()).problem !== undefined) return undefined;
   return (
-    'This cluster was made when Kuorum simulated all containers, and goes on with that. ' +
+    'This cluster was made when Kuorum simulated all containers, and still simulates them. ' +
     'To run real ones: `kuorum down`, then `kuorum up --runtime oci`'
   );
 }

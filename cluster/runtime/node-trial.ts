@@ -54,14 +54,14 @@ async function loadRules(families: readonly IpFamily[]): Promise<RefusedRules[]>
   const podCidrs = families.map((family) => podRanges[family]);
   const options = { families, podCidrs, log: silentLog };
   const view = { nodeName: 'trial', zone: '', isSimulated: () => false, podCidrs };
-  const world = { services: [], service: () => undefined, slicesOf: () => [], view };
+  const noServices = { services: [], service: () => undefined, slicesOf: () => [], view };
   const ways: readonly (readonly [RefusedRules['program'], boolean, ServiceBackend])[] = [
     ['nft', hasNft(), new KernelServices({ ...options, run: runNft })],
     ['iptables', hasIptables(), new IptablesServices(options)],
   ];
   const refused: RefusedRules[] = [];
   for (const [program, , backend] of ways.filter(([, isThere]) => isThere)) {
-    const error = await errorOf(backend.write([], world));
+    const error = await errorOf(backend.write([], noServices));
     if (error === undefined) break;
     refused.push({ program, reason: error.split('\n')[0] ?? '' });
   }

@@ -1,5 +1,5 @@
 /**
- * Replaces the members of damaged replicas. Each step can repeat, so the front or the next command continues after an interruption:
+ * Replaces the members of damaged replicas. Each step can repeat, so the balancer or the next command continues after an interruption:
  *
  *     remove the members, move their data aside  ──▶  for one replica after another: add a learner, start it, promote it
  */

@@ -3,7 +3,7 @@ import type { Node } from '../../api/types/core-v1.ts';
 import { messageOf } from '../../client/api-errors.ts';
 import { nodes } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { boundaryName, fleetName } from '../layout/layout.ts';
+import { routerName, fleetName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { hasLog, noteStarted } from '../membership/lost-replicas.ts';
 import { haltsOf } from '../processes/fleet.ts';
@@ -53,7 +53,7 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
       isServed ||= problem === undefined;
       return problem;
     }
-    if (name === boundaryName) return undefined;
+    if (name === routerName) return undefined;
     // do not check the others before there is an API server, because checks would slow its start
     if (!isServed) return 'no API server is ready';
     if (name === 'front') return apiReadiness(layout, layout.config.port);

@@ -8,8 +8,8 @@ import { nodeReadiness } from './readiness.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
-import { frontReadiness } from './front-readiness.ts';
-import { lastWords } from '../processes/last-words.ts';
+import { balancerReadiness } from './balancer-readiness.ts';
+import { exitMessage } from '../processes/exit-message.ts';
 import type { Layout } from '../layout/layout.ts';
 import { lastLogLines, logBytesOf, logFileOf, stateOf } from '../processes/processes.ts';
 import { startComponent } from '../processes/real-nodes.ts';
@@ -44,7 +44,7 @@ export function startNow(layout: Layout, component: string): Start {
 function whyEnded(layout: Layout, { component, logBytes }: Start): UserError {
   const lines = lastLogLines(layout, component, 8, logBytes);
   const path = logFileOf(layout, component);
-  const words = lastWords(lines);
+  const words = exitMessage(lines);
   if (words !== undefined)
     return new UserError(`${words.startsWith(component) ? '' : `${component}: `}${words} (log: ${path})`);
   return new UserError(
@@ -101,7 +101,7 @@ export async function endStart(layout: Layout, start: Start): Promise<number> {
   const replica = layout.replicas.find(({ name }) => name === start.component);
   if (replica) return untilReady(layout, start, () => apiReadiness(layout, replica.apiPort));
   if (start.component === 'front') {
-    return untilReady(layout, start, () => frontReadiness(layout.config.port, stateOf(layout, 'front').pid));
+    return untilReady(layout, start, () => balancerReadiness(layout.config.port, stateOf(layout, 'front').pid));
   }
   // without an API server, nobody can tell when the node is ready
   const isNode = layout.nodes.some(({ name }) => name === start.component);

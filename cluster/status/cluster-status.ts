@@ -10,10 +10,10 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { leases, nodes } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { MemberDescription } from '../../store/etcd/services/describe.ts';
-import { serviceUrlOf } from '../front/names/names-port.ts';
+import { serviceUrlOf } from '../balancer/names/names-port.ts';
 import { describeMember } from './describe.ts';
 import { fleetNodeState } from '../processes/fleet.ts';
-import { boundaryName, fleetName } from '../layout/layout.ts';
+import { routerName, fleetName } from '../layout/layout.ts';
 import type { Layout, NodePlace, ReplicaPlace } from '../layout/layout.ts';
 import { residentBytesOf } from '../../base/process-table.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
@@ -24,7 +24,7 @@ import { runtimeNoteOf } from '../runtime/choose-runtime.ts';
 import { systemClock } from '../../base/clock.ts';
 import { damageToHeal, healingsOf, isRejoining } from '../membership/damage.ts';
 import type { Healing } from '../membership/damage.ts';
-import { hasBoundary } from '../processes/own-components.ts';
+import { hasRouter } from '../processes/own-components.ts';
 import { stateOf, stopReasonOf } from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
 
@@ -34,7 +34,7 @@ export interface ClusterStatus {
   readonly dataDir: string;
   readonly kubeconfig: string;
   readonly server: string;
-  /** the URL at which Services open by their names; null before the front's first start */
+  /** the URL at which Services open by their names; null before the balancer's first start */
   readonly serviceUrl: string | null;
   readonly front: ProcessStatus;
   /** the process that connects real pods with the API, names and addresses outside */
@@ -115,7 +115,7 @@ function agentFor(ca: string): Agent {
   return agent;
 }
 
-/** Asks /readyz of the API server at `port`, which may be the front's. Resolves with the answer's text if it is not ready. */
+/** Asks /readyz of the API server at `port`, which may be the balancer's. Resolves with the answer's text if it is not ready. */
 export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
   const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));
   return new Promise((resolve) => {
@@ -276,10 +276,10 @@ export async function clusterStatus(layout: Layout): Promise<ClusterStatus> {
     name: layout.config.name,
     dataDir: layout.dataDir,
     kubeconfig: layout.kubeconfig,
-    server: layout.frontUrl,
+    server: layout.balancerUrl,
     serviceUrl: serviceUrlOf(layout) ?? null,
     front: processStatus(layout, 'front'),
-    ...(hasBoundary(layout) && { boundary: processStatus(layout, boundaryName) }),
+    ...(hasRouter(layout) && { boundary: processStatus(layout, routerName) }),
     replicas,
     ...(layout.fleet.length > 0 && { fleet: processStatus(layout, fleetName) }),
     nodes:

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, rmSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -38,7 +38,10 @@ async function exists(kubeconfig: string, name: string): Promise<boolean> {
 /** Returns the steps of `kuorum up --dry-run`, and checks that no file in `folder` has changed. */
 async function dryRun(t: Test, args: readonly string[], folder: string): Promise<string> {
   const files = (): unknown[] =>
-    readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => [name, statSync(join(folder, name)).mtimeMs]);
+    readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => [
+      name,
+      lstatSync(join(folder, name)).mtimeMs,
+    ]);
   const before = files();
   const { code, stdout } = await kuorum([...args, '--dry-run']);
   t.strictSame([code, files()], [0, before], 'a dry run changes no file');

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { UserError } from '../../base/user-error.ts';
-import { ownProgram } from '../../cluster/layout/own-program.ts';
+import { ownProgram } from '../../cluster/process.ts';
 
 /** Runs `kuorum record`, which only failed tests need, so that the cluster's process does not load its code. */
 export function saveRecording(dataDir: string, target: string): Promise<void> {

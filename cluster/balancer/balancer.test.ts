@@ -1,0 +1,164 @@
+import { fork } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { Agent, request } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+import type { Test } from 'tap';
+import { sleep } from '../../base/clock.ts';
+import { silentLog } from '../../base/log.ts';
+import { connectUnix } from '../../base/unix-socket.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { processStateOf } from '../../base/process-table.ts';
+import { createCa, issueCertificate } from '../pki/certificate.ts';
+import { startBalancer } from './balancer.ts';
+
+const patienceMs = 60_000;
+/** more than the pings that were once taken for death */
+const longMs = 2000;
+const folder = mkdtempSync(join(tmpdir(), 'kuorum-front-'));
+t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+/** servers compute until it is there */
+const enough = join(folder, 'enough');
+const ca = await createCa('front-test', 1);
+const tls = await issueCertificate(ca, { commonName: 'server', names: ['127.0.0.1'], usages: ['server'] }, 1);
+
+interface Server {
+  readonly port: number;
+  readonly process: ChildProcess;
+}
+
+async function startServer(t: Test): Promise<Server> {
+  const child = fork(fileURLToPath(new URL('testing/busy-server.mjs', import.meta.url)), [enough], { execArgv: [] });
+  t.teardown(() => child.kill('SIGKILL'));
+  child.send(tls);
+  const [port] = (await once(child, 'message')) as [number];
+  return { port, process: child };
+}
+
+interface Answer {
+  readonly body: string;
+  readonly bytes: number;
+}
+
+/** GET over the agent's one connection; rejects where it is cut off. */
+function get(port: number, path: string, agent: Agent): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const sent = request({ host: '127.0.0.1', port, path, ca: ca.cert, agent }, (answer) => {
+      let [body, bytes] = ['', 0];
+      answer.on('data', (chunk: Buffer) => {
+        bytes += chunk.length;
+        if (body.length < 100) body += chunk.toString('latin1', 0, 100);
+      });
+      answer.on('end', () => resolve({ body, bytes }));
+      answer.on('error', reject);
+    });
+    sent.on('error', reject);
+    sent.end();
+  });
+}
+
+async function start(t: Test) {
+  const servers = [await startServer(t), await startServer(t)];
+  const backends = servers.map(({ port, process: { pid } }) => ({
+    port,
+    isPaused: () => processStateOf(pid ?? 0) === 'paused',
+    runs: () => processStateOf(pid ?? 0) === 'running',
+  }));
+  const socket = join(folder, 'front.sock');
+  const balancer = await startBalancer({ host: '127.0.0.1', port: 0, socket, backends, ca: ca.cert, log: silentLog });
+  t.teardown(() => balancer.stop());
+  const connection = (): Agent => {
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    t.teardown(() => agent.destroy());
+    return agent;
+  };
+  const ask = async (path: string, agent: Agent): Promise<Answer> => get(balancer.port, path, agent);
+  const serverOf = async (agent: Agent): Promise<Server> => {
+    const { body } = await ask('/pid', agent);
+    return servers.find(({ process: { pid } }) => String(pid) === body)!;
+  };
+  /** connections to both servers, the first one's first */
+  const spread = async (): Promise<[Agent, Agent]> => {
+    const found = new Map<Server, Agent>();
+    await eventually(
+      'both get connections',
+      async () => {
+        const agent = connection();
+        found.set(await serverOf(agent), agent);
+        return found.size === 2;
+      },
+      patienceMs,
+    );
+    return [found.get(servers[0]!)!, found.get(servers[1]!)!];
+  };
+  return { servers: servers as [Server, Server], connection, ask, serverOf, spread, socket };
+}
+
+void t.test(
+  'the balancer keeps connections to an API server that computes for seconds, and sends new ones elsewhere',
+  async (t) => {
+    const { servers, connection, ask, serverOf, spread } = await start(t);
+    const [busy] = await spread();
+    const answer = ask('/compute', busy);
+    await eventually(
+      'new connections go elsewhere',
+      async () => {
+        const places = [await serverOf(connection()), await serverOf(connection())];
+        return places.every((place) => place === servers[1]);
+      },
+      patienceMs,
+    );
+    await sleep(longMs);
+    writeFileSync(enough, '');
+    t.equal((await answer).body, 'computed');
+    t.equal(await serverOf(busy), servers[0], 'over the same connection');
+  },
+);
+
+void t.test(
+  'the balancer moves waiting clients away from a paused API server, and keeps quiet connections',
+  async (t) => {
+    const { servers, connection, ask, serverOf, spread } = await start(t);
+    const [waiting] = await spread();
+    const quiet = connection();
+    while ((await serverOf(quiet)) !== servers[0]) quiet.destroy();
+    servers[0].process.kill('SIGSTOP');
+    const cut = t.rejects(ask('/pid', waiting), 'a request that may never be answered');
+    const places = await Promise.all([0, 1, 2, 3].map(() => serverOf(connection())));
+    t.ok(
+      places.every((place) => place === servers[1]),
+      'no new client notices',
+    );
+    await cut;
+    servers[0].process.kill('SIGCONT');
+    t.equal(await serverOf(quiet), servers[0], 'over the same connection');
+  },
+);
+
+void t.test('the balancer passes on large answers completely, also through its unix socket', async (t) => {
+  const { servers, ask, connection, socket } = await start(t);
+  t.equal((await ask('/large', connection())).bytes, 100_000_000);
+  const createConnection = () => connectTls({ socket: connectUnix(socket), ca: ca.cert, host: '127.0.0.1' });
+  const [answer] = (await once(request({ createConnection, path: '/pid' }).end(), 'response')) as [IncomingMessage];
+  const pid = await text(answer);
+  t.ok(servers.some((server) => String(server.process.pid) === pid));
+});
+
+void t.test(
+  'the balancer ends connections to an API server that is gone, and tries the next one for new clients',
+  async (t) => {
+    const { servers, connection, ask, serverOf, spread } = await start(t);
+    const [orphan] = await spread();
+    const cut = t.rejects(ask('/never', orphan));
+    servers[0].process.kill('SIGKILL');
+    await cut;
+    for (let i = 0; i < 4; i++) t.equal(await serverOf(connection()), servers[1]);
+  },
+);

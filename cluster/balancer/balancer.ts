@@ -1,0 +1,116 @@
+import { createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import type { Log } from '../../base/log.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { listenUnix } from '../../base/unix-socket.ts';
+import { newBackend } from './backend.ts';
+import type { Backend, BackendPlace } from './backend.ts';
+import { chooseBackend } from './choose-backend.ts';
+import { PassedConnection } from './passed-connection.ts';
+import { Prober } from './prober.ts';
+import { releasedConnections } from './released-connections.ts';
+
+export interface BalancerOptions {
+  readonly host: string;
+  readonly port: number;
+  /** a unix socket for the nodes' own networks, which cannot reach `host` */
+  readonly socket?: string;
+  /** the API servers on `host` */
+  readonly backends: readonly BackendPlace[];
+  /** the PEM of the authority that must have signed the API servers' certificates */
+  readonly ca: string;
+  readonly log: Log;
+}
+
+export interface Balancer {
+  readonly port: number;
+  stop(): Promise<void>;
+}
+
+const connectionsMax = 10_000;
+
+/** Passes bytes between clients and live API servers. TLS remains between the two. */
+class TcpBalancer {
+  readonly #options: BalancerOptions;
+  readonly #backends: readonly Backend[];
+  readonly #server: Server;
+  /** the same server at the unix socket */
+  readonly #inner: Server;
+  #removeSocket = (): void => {};
+  #prober: Prober | undefined;
+  #next = 0;
+
+  constructor(options: BalancerOptions) {
+    this.#options = options;
+    this.#backends = options.backends.map(newBackend);
+    const newServer = (): Server => {
+      const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.#accept(client));
+      server.maxConnections = connectionsMax;
+      return server;
+    };
+    [this.#server, this.#inner] = [newServer(), newServer()];
+  }
+
+  async listen(): Promise<number> {
+    const { host, port, socket, ca, log } = this.#options;
+    await new Promise<void>((resolve, reject) => {
+      this.#server.once('error', reject);
+      this.#server.listen(port, host, () => {
+        this.#server.off('error', reject);
+        resolve();
+      });
+    });
+    if (socket !== undefined) await this.#listenInside(socket);
+    this.#prober = new Prober(this.#backends, { host, ca, onPinged: (backend) => this.#release(backend) });
+    const { port: bound } = this.#server.address() as { port: number };
+    log.info({ port: bound }, 'forwarding connections to the API servers');
+    return bound;
+  }
+
+  /** Listens at the unix socket. A failure is no error, because clients on the host do not need it, and some file systems have no sockets. */
+  async #listenInside(socket: string): Promise<void> {
+    try {
+      this.#removeSocket = await listenUnix(this.#inner, socket);
+    } catch (error) {
+      const { log } = this.#options;
+      log.warn(
+        { socket, error: messageOf(error) },
+        'cannot listen on the socket for nodes with a network of their own',
+      );
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#prober?.stop();
+    this.#removeSocket();
+    const closed = [this.#server, this.#inner].map((server) => new Promise((resolve) => server.close(resolve)));
+    for (const backend of this.#backends) for (const connection of backend.connections) connection.cut();
+    await Promise.all(closed);
+  }
+
+  #accept(client: Socket): void {
+    const waits = (): void => this.#prober?.hurry();
+    new PassedConnection(client, this.#options.host, waits).passTo(chooseBackend(this.#backends, this.#next++));
+  }
+
+  /** Moves clients of a silent API server to a better one. */
+  #release(backend: Backend): void {
+    const others = this.#backends.filter((other) => other.silences === 0);
+    if (backend.silences === 0 || others.length === 0) return;
+    const { moved, cut } = releasedConnections(backend);
+    for (const connection of moved) connection.passTo(chooseBackend(others, this.#next++));
+    for (const connection of cut) connection.cut();
+    if (cut.length === 0) return;
+    const { port, connections } = backend;
+    this.#options.log.warn(
+      { port, cut: cut.length, kept: connections.size },
+      'API server does not respond; closed connections so that clients reconnect elsewhere',
+    );
+  }
+}
+
+export async function startBalancer(options: BalancerOptions): Promise<Balancer> {
+  const balancer = new TcpBalancer(options);
+  const port = await balancer.listen();
+  return { port, stop: () => balancer.stop() };
+}

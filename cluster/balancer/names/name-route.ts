@@ -1,0 +1,151 @@
+/**
+ * Finds the target of a request to the port for names.
+ *
+ *     hello.default.localhost           →  Service hello, or the rules of Ingress hello
+ *     9090.hello.default.localhost      →  port 9090 of the Service; a port's name works, too
+ *     ingress.hello.default.localhost   →  the rules of Ingress hello, also if a Service has the name
+ *     shop.localhost                    →  the Ingress with that host
+ *     shop.example.com.localhost        →  the Ingress with the host shop.example.com
+ *     shop.example.com                  →  the same
+ *     localhost, 127.0.0.1              →  the rules without a host
+ */
+import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
+import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.ts';
+import { keyOf } from '../../../client/types.ts';
+import { aliasText } from '../services/silence.ts';
+import { httpsPortOf, portNamed, webPortOf } from '../services/web-port.ts';
+import { hasTls, ingressBackend, namesHost } from './ingress-backend.ts';
+
+export interface NamedObjects {
+  readonly services: readonly Service[];
+  readonly ingresses: readonly Ingress[];
+}
+
+export interface ServiceRoute {
+  readonly kind: 'service';
+  readonly service: Service;
+  readonly port: ServicePort;
+  /** the Host that the backend expects, if it differs from the client's */
+  readonly host?: string;
+  /** the name in the TLS handshake, by which an Ingress' controller chooses the certificate */
+  readonly serverName?: string;
+}
+
+export type NameRoute =
+  | ServiceRoute
+  /** refused because a web page can send this name only if its owner directs it to this machine */
+  | { readonly kind: 'refused' }
+  | { readonly kind: 'unknown' }
+  | { readonly kind: 'nowhere'; readonly why: string };
+
+const suffix = '.localhost';
+
+/** Returns `hello.default.localhost` for `Hello.default.localhost:6444`. Empty for a malformed header. */
+const hostName = (host = ''): string =>
+  /^([a-z\d._*-]+?|\[::1\])\.?(?::\d{1,5})?$/i.exec(host)?.[1]?.toLowerCase() ?? '';
+
+const isMachine = (name: string): boolean => /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/.test(name);
+
+/** Returns the name in a Host header. Undefined unless it means this machine, whatever a nameserver says. */
+export function localName(host: string | undefined): string | undefined {
+  const name = hostName(host);
+  return isMachine(name) || name.endsWith(suffix) ? name : undefined;
+}
+
+/** True for the port's own name, as opposed to that of a Service or an Ingress. */
+export const isPortItself = (host: string | undefined): boolean => isMachine(hostName(host));
+
+/**
+ * True if the request comes from a page of this machine, from one that an Ingress serves at `port`, or from no page. Other pages could misuse
+ * their visitors to reach Services.
+ */
+export function isLocalOrigin(origin: string | undefined, ingresses: readonly Ingress[], port: number): boolean {
+  if (origin === undefined) return true;
+  const host = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1] ?? '';
+  if (localName(host) !== undefined) return true;
+  return host.endsWith(`:${port}`) && ingresses.some((ingress) => namesHost(ingress, hostName(host)));
+}
+
+const addressesOf = ({ status }: Ingress | Service): string[] =>
+  (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []);
+
+/**
+ * Finds an Ingress' controller, which writes the address of its own Service into the status. That can take a minute, so the address in another
+ * Ingress of the class counts, too.
+ */
+function controllerOf({ spec, status }: Ingress, { services, ingresses }: NamedObjects): Service | undefined {
+  const { ingressClassName } = spec ?? {};
+  const ofClass = ingresses.filter((other) => ingressClassName && other.spec?.ingressClassName === ingressClassName);
+  const addresses = [{ status }, ...ofClass].map(addressesOf).find(({ length }) => length > 0) ?? [];
+  const owners = services.filter((service) => addressesOf(service).some((address) => addresses.includes(address)));
+  return owners.length === 1 ? owners[0] : undefined;
+}
+
+function backendRoute(ingress: Ingress, { service: named }: IngressBackend, services: readonly Service[]): NameRoute {
+  const nowhere = (why: string): NameRoute => ({ kind: 'nowhere', why: `Ingress ${keyOf(ingress)} ${why}` });
+  if (named === undefined) return nowhere('routes to an object that is not a Service, which only its controller knows');
+  const key = `${ingress.metadata?.namespace}/${named.name}`;
+  const service = services.find((each) => keyOf(each) === key);
+  if (service === undefined) return nowhere(`routes to Service ${key}, which does not exist`);
+  const id = String(named.port?.name ?? named.port?.number ?? '');
+  const port = portNamed(service, id);
+  return port ? { kind: 'service', service, port } : nowhere(`routes to port ${id} of Service ${key}, which it lacks`);
+}
+
+function ingressRoute(ingresses: readonly Ingress[], host: string, path: string, objects: NamedObjects): NameRoute {
+  const controller = ingresses.map((each) => controllerOf(each, objects)).find((service) => service !== undefined);
+  // controllers redirect from HTTP to HTTPS if a host has TLS
+  const isSecure = ingresses.some((each) => hasTls(each, host));
+  const port = controller && ((isSecure ? httpsPortOf(controller) : undefined) ?? webPortOf(controller));
+  if (controller && port)
+    return { kind: 'service', service: controller, port, serverName: isMachine(host) ? 'localhost' : host };
+  const found = ingressBackend(ingresses, host, path);
+  if (found !== undefined) return backendRoute(found.ingress, found.backend, objects.services);
+  const names = ingresses.map(keyOf).join(', ');
+  return { kind: 'nowhere', why: `no rule of Ingress ${names} is for the path ${path}` };
+}
+
+/** Returns the first host in an Ingress' rules, for which the Ingress' name stands. */
+const firstHostOf = ({ spec }: Ingress): string =>
+  (spec?.rules?.find(({ host }) => host)?.host ?? '').toLowerCase().replace(/^\*/, 'any');
+
+/** Follows the rules without a host, and default backends. Only a controller knows all its paths, so it gets those that match no rule. */
+function hostlessRoute(name: string, path: string, objects: NamedObjects): NameRoute {
+  const hostless = objects.ingresses.filter(
+    ({ spec }) => spec?.defaultBackend ?? spec?.rules?.some(({ host }) => !host),
+  );
+  const matching = ingressBackend(hostless, name, path)?.ingress;
+  const chosen = matching ?? hostless.find((ingress) => controllerOf(ingress, objects));
+  return chosen === undefined ? { kind: 'unknown' } : ingressRoute([chosen], name, path, objects);
+}
+
+/** `host` is the client's header. `path` has no query. */
+export function nameRoute(host: string | undefined, path: string, objects: NamedObjects): NameRoute {
+  const { services, ingresses } = objects;
+  const name = hostName(host);
+  const ofHost = ingresses.filter((ingress) => namesHost(ingress, name));
+  if (ofHost.length > 0) return ingressRoute(ofHost, name, path, objects);
+  if (isMachine(name)) return hostlessRoute(name, path, objects);
+  if (!name.endsWith(suffix)) return { kind: 'refused' };
+  const inner = name.slice(0, -suffix.length);
+  const labels = inner.split('.');
+  const key = labels.slice(-2).toReversed().join('/');
+  const service = services.find((each) => keyOf(each) === key);
+  const nameOf = ({ metadata }: Ingress): string => `${metadata?.name}.${metadata?.namespace}`;
+  const ingress = ingresses.find((each) => inner === `ingress.${nameOf(each)}` || (inner === nameOf(each) && !service));
+  if (service !== undefined && ingress === undefined && labels.length <= 3) {
+    const [id] = labels.slice(0, -2);
+    const port = id === undefined ? webPortOf(service) : portNamed(service, id);
+    if (port !== undefined) return { kind: 'service', service, port };
+    const lack = `Service ${key} has no TCP port${id === undefined ? '' : ` ${id}`}`;
+    return { kind: 'nowhere', why: aliasText(service) ?? lack };
+  }
+  const withHost = (route: NameRoute, own: string): NameRoute =>
+    route.kind === 'service' && own !== '' ? { ...route, host: own } : route;
+  if (ingress !== undefined) {
+    const own = firstHostOf(ingress);
+    return withHost(ingressRoute([ingress], own, path, objects), own);
+  }
+  const ofInner = ingresses.filter((each) => namesHost(each, inner));
+  return ofInner.length === 0 ? { kind: 'unknown' } : withHost(ingressRoute(ofInner, inner, path, objects), inner);
+}

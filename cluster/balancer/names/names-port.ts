@@ -1,0 +1,117 @@
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { Server } from 'node:http';
+import { join } from 'node:path';
+import { createServer as createTcpServer } from 'node:net';
+import type { Socket, Server as TcpServer } from 'node:net';
+import type { Log } from '../../../base/log.ts';
+import { writeWholeSync } from '../../../base/write-whole.ts';
+import type { Layout } from '../../layout/layout.ts';
+import type { NamedServices } from './serve-names.ts';
+
+interface PortFile {
+  /** the cluster's own port, which never changes */
+  readonly kept: number;
+  /** another port while another program uses the cluster's own */
+  readonly current: number;
+}
+
+const host = '127.0.0.1';
+/** Browsers try it first for `*.localhost`. */
+const hostV6 = '::1';
+const connectionsMax = 5000;
+const portFileOf = ({ runDir }: Pick<Layout, 'runDir'>): string => join(runDir, 'names-port');
+
+function readPorts(layout: Pick<Layout, 'runDir'>): PortFile | undefined {
+  try {
+    return JSON.parse(readFileSync(portFileOf(layout), 'utf8')) as PortFile;
+  } catch {
+    return undefined; // the balancer has never started
+  }
+}
+
+/** Returns the port for Services' names. Undefined before the balancer's first start. */
+export const namesPortOf = (layout: Pick<Layout, 'runDir'>): number | undefined => readPorts(layout)?.current;
+
+/** Returns the pattern of URLs for users: `http://NAME.NAMESPACE.localhost:6444`. */
+export function serviceUrlOf(layout: Pick<Layout, 'runDir'>): string | undefined {
+  const port = namesPortOf(layout);
+  return port === undefined ? undefined : `http://NAME.NAMESPACE.localhost:${port}`;
+}
+
+const listenAt = (server: Server, port: number): Promise<number> =>
+  new Promise((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(port, host, () => {
+      server.off('error', reject);
+      resolve((server.address() as { port: number }).port);
+    });
+  });
+
+/** Listens on the first free port after the API's, and keeps this port at later starts. */
+async function listen(layout: Layout, server: Server, log: Log): Promise<number> {
+  const before = readPorts(layout);
+  const wanted = before?.kept ?? layout.config.port + 1;
+  const current = await listenAt(server, wanted).catch((error: NodeJS.ErrnoException) => {
+    if (before !== undefined) log.warn({ port: wanted, error: error.code }, 'the port for names of Services is in use');
+    return listenAt(server, 0);
+  });
+  const kept = before?.kept ?? current;
+  if (before?.current !== current) writeWholeSync(portFileOf(layout), JSON.stringify({ kept, current }));
+  return current;
+}
+
+/** Lets `server` answer at the same port of ::1, too. Undefined if this machine has no IPv6, or another program uses the port. */
+const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer | undefined> =>
+  new Promise((resolve) => {
+    const second = createTcpServer((socket) => void server.emit('connection', socket));
+    second.maxConnections = connectionsMax;
+    second.once('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'EADDRINUSE') {
+        log.warn({ port }, `another program uses this port of ${hostV6}, so browsers may show it instead of Services`);
+      }
+      resolve(undefined);
+    });
+    second.listen({ port, host: hostV6, ipv6Only: true }, () => resolve(second));
+  });
+
+/** `load` starts the server at the first request. */
+export async function serveNamesPort(
+  layout: Layout,
+  log: Log,
+  load: (port: number) => Promise<NamedServices>,
+): Promise<{ stop(): Promise<void> }> {
+  let loaded: Promise<NamedServices> | undefined;
+  let port = 0;
+  const services = (): Promise<NamedServices> => (loaded ??= load(port));
+  const sockets = new Set<Socket>();
+  const server = createServer({ requestTimeout: 0 }, (request, response) => {
+    services().then(
+      (names) => names.serve(request, response),
+      () => response.destroy(),
+    );
+  });
+  server.maxConnections = connectionsMax;
+  server.on('connection', (socket: Socket) => {
+    sockets.add(socket);
+    socket.once('close', () => sockets.delete(socket));
+  });
+  server.on('upgrade', (request, client: Socket, head: Buffer) => {
+    services().then(
+      (names) => names.upgrade(request, client, head),
+      () => client.destroy(),
+    );
+  });
+  port = await listen(layout, server, log);
+  const second = await listenAtV6(server, port, log);
+  log.info({ port }, 'serving Services by their names');
+  return {
+    stop: async () => {
+      const closed = new Promise((resolve) => server.close(resolve));
+      second?.close();
+      for (const socket of sockets) socket.destroy();
+      await closed;
+      await loaded?.then((names) => names.stop()).catch(() => {});
+    },
+  };
+}

@@ -1,0 +1,198 @@
+import { mkdirSync } from 'node:fs';
+import { createServer, request } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, Server } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import type { AddressInfo, Socket } from 'node:net';
+import { join } from 'node:path';
+import type { TLSSocket } from 'node:tls';
+import t from 'tap';
+import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
+import { silentLog } from '../../../base/log.ts';
+import { createKubeClient } from '../../../client/kube-client.ts';
+import { endpointSlices, ingresses, services } from '../../../client/resources.ts';
+import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
+import { freePortBlock } from '../../../e2e/testing/ports.ts';
+import { dial } from '../../../node/router/dial.ts';
+import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
+import type { Layout } from '../../layout/layout.ts';
+import { createCa } from '../../pki/certificate.ts';
+import { namesPortOf, serveNamesPort } from './names-port.ts';
+import { NamedServices } from './serve-names.ts';
+
+interface Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+}
+
+async function textOf(stream: IncomingMessage): Promise<string> {
+  let text = '';
+  for await (const chunk of stream) text += String(chunk);
+  return text;
+}
+
+interface Question {
+  /** 127.0.0.1 by default */
+  readonly host?: string;
+  readonly method?: string;
+  readonly path?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+const ask = (port: number, host: string, options: Question = {}, body?: string): Promise<Answer> =>
+  new Promise((resolve, reject) => {
+    const headers = { host, ...options.headers };
+    const question = request({ host: '127.0.0.1', port, agent: false, ...options, headers }, (answer) => {
+      const { statusCode: status = 0, headers } = answer;
+      textOf(answer).then((text) => resolve({ status, headers, text }), reject);
+    });
+    question.on('error', reject);
+    question.end(body);
+  });
+
+const listening = (server: Server): Promise<number> =>
+  new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
+
+/** Tells what it was asked, and echoes what comes after an upgrade. */
+async function startBackend(): Promise<{ server: Server; port: number }> {
+  const server = createServer((question, answer) => {
+    void (async () => {
+      const body = await textOf(question);
+      const { method, url, headers } = question;
+      answer.writeHead(201, { 'set-cookie': ['a=1', 'b=2'] });
+      answer.end(JSON.stringify({ method, url, headers, body }));
+    })();
+  });
+  server.on('upgrade', (question, socket: Socket) => {
+    socket.write(
+      `HTTP/1.1 101 Switching Protocols\r\nupgrade: ${question.headers.upgrade}\r\nconnection: upgrade\r\n\r\n`,
+    );
+    socket.pipe(socket);
+  });
+  return { server, port: await listening(server) };
+}
+
+void t.test('Services open at their names under .localhost, but not for other sites’ pages', async (t) => {
+  const backend = await startBackend();
+  const { cert, key } = await createCa('controller', 1);
+  const controller = createSecureServer({ cert, key }, ({ socket, headers }, answer) => {
+    answer.end(`${(socket as TLSSocket).servername} ${headers.host}`);
+  });
+  const ports = new Map([
+    ['10.96.0.7', backend.port],
+    ['10.96.0.9', await listening(controller)],
+  ]);
+  const api = new FakeApiServer([services, ingresses, endpointSlices]);
+  const client = createKubeClient({ servers: [await api.listen()] });
+  const create = (name: string, clusterIP: string): unknown =>
+    client.resource(services).create({
+      metadata: { name, namespace: 'shop' },
+      spec: { type: 'ClusterIP', clusterIP, ports: [{ port: 80 }] },
+    });
+  await create('web', '10.96.0.7');
+  const runDir = join(t.testdir(), 'run');
+  mkdirSync(runDir);
+  const layout = { runDir, config: { port: await freePortBlock(1) } } as Layout;
+  const start = () =>
+    serveNamesPort(layout, silentLog, (port) => {
+      const dialed = ({ host = '' }: HostPort['to']): Promise<Socket> => {
+        const port = ports.get(host);
+        return port === undefined ? Promise.reject(new Error('refused')) : dial({ host: '127.0.0.1', port });
+      };
+      const nodes = () => [
+        { name: 'node-1', addresses: ['127.0.0.1'], podCidr: '10.244.1.0/24', kind: 'simulated' as const },
+      ];
+      return Promise.resolve(new NamedServices({ client, port, dial: dialed, nodes, log: silentLog }));
+    });
+  let balancer = await start();
+  t.teardown(async () => {
+    await balancer.stop();
+    await client.close();
+    await api.close();
+    backend.server.close();
+    controller.close();
+  });
+  const port = namesPortOf(layout) ?? 0;
+  t.equal(port, layout.config.port + 1);
+
+  const host = `web.shop.localhost:${port}`;
+  const posted = await ask(
+    port,
+    host,
+    { method: 'POST', path: '/a?b=c', headers: { 'x-own': '1', te: 'trailers' } },
+    'text',
+  );
+  t.equal(posted.status, 201);
+  t.same(posted.headers['set-cookie'], ['a=1', 'b=2']);
+  const { headers, ...rest } = JSON.parse(posted.text) as { headers: IncomingHttpHeaders };
+  t.same(rest, { method: 'POST', url: '/a?b=c', body: 'text' });
+  t.match(headers, { host, 'x-own': '1', 'x-forwarded-host': host, 'x-forwarded-for': '127.0.0.1' });
+  t.notOk('te' in headers, 'fields of the connection stay behind');
+
+  const echoed = await new Promise<string>((resolve, reject) => {
+    const question = request({ host: '127.0.0.1', port, headers: { host, upgrade: 'echo', connection: 'Upgrade' } });
+    question.on('error', reject).on('upgrade', (_answer, socket: Socket) => {
+      socket.once('data', (chunk) => {
+        resolve(String(chunk));
+        socket.destroy();
+      });
+      socket.write('hello');
+    });
+    question.end();
+  });
+  t.equal(echoed, 'hello', 'a WebSocket passes');
+  if (hasIpv6Loopback) t.equal((await ask(port, host, { host: '::1' })).status, 201, 'browsers try ::1 first');
+
+  const status = { loadBalancer: { ingress: [{ ip: '127.9.9.9' }] } };
+  await client.resource(services).create({
+    metadata: { name: 'controller', namespace: 'shop' },
+    spec: { type: 'LoadBalancer', clusterIP: '10.96.0.9', ports: [{ port: 80 }, { port: 443 }] },
+    status,
+  });
+  await client.resource(ingresses).create({
+    metadata: { name: 'secure', namespace: 'shop' },
+    spec: { tls: [{ hosts: ['secure.example'] }], rules: [{ host: 'secure.example' }] },
+    status,
+  });
+  const secure = await ask(port, 'secure.example.localhost');
+  t.equal(secure.text, 'secure.example secure.example', 'a controller gets requests for hosts with TLS by HTTPS');
+
+  for (const foreign of ['evil.example', 'web.shop.localhost.evil.example'])
+    t.equal((await ask(port, foreign)).status, 403, foreign);
+
+  const ofPage = { headers: { origin: 'https://evil.example' } };
+  t.equal((await ask(port, host, ofPage)).status, 403, 'pages of other sites cannot send requests');
+
+  await create('new', '10.96.0.8');
+  await client.resource(ingresses).create({
+    metadata: { name: 'odd', namespace: 'shop' },
+    spec: { rules: [{ host: '<script>&"', http: { paths: [] } }] },
+  });
+  const list = await ask(port, `nobody.shop.localhost:${port}`, { headers: { accept: 'text/html' } });
+  t.equal(list.status, 404);
+  t.match(list.text, `<a href="http://new.shop.localhost:${port}/">`);
+  t.notMatch(list.text, '<script>');
+  t.match(list.text, '&lt;script&gt;&amp;&quot;');
+
+  const endpoint = { addresses: ['10.244.1.2'], nodeName: 'node-1', conditions: { ready: true } };
+  const label = { 'kubernetes.io/service-name': 'new' };
+  await client.resource(endpointSlices).create({
+    metadata: { name: 'new-1', namespace: 'shop', labels: label },
+    addressType: 'IPv4',
+    endpoints: [endpoint],
+    ports: [{ port: 80 }],
+  });
+  const silent = await ask(port, 'new.shop.localhost');
+  t.equal(silent.status, 503);
+  t.match(silent.text, 'The pods of Service shop/new are simulated');
+
+  await balancer.stop();
+  const other = createServer();
+  await new Promise<void>((resolve) => other.listen(port, '127.0.0.1', resolve));
+  balancer = await start();
+  t.not(namesPortOf(layout), port, 'another program has the port');
+  await balancer.stop();
+  await new Promise((resolve) => other.close(resolve));
+  balancer = await start();
+  t.equal(namesPortOf(layout), port, 'the cluster has its port again');
+});

@@ -1,0 +1,57 @@
+import type { Service } from '../../../api/types/core-v1.ts';
+import type { Endpoint, EndpointSlice } from '../../../api/types/discovery-v1.ts';
+import { keyOf } from '../../../client/types.ts';
+import { halvesOf } from '../../../node/cri/pod-addresses.ts';
+import { addressesIn } from '../sockets/cluster-routes.ts';
+import type { ClusterNode } from '../sockets/cluster-routes.ts';
+
+/** Why a Service does not answer. `waiting` means that this may change by itself. */
+export interface Silence {
+  readonly kind: 'waiting' | 'simulated' | 'external';
+  readonly text: string;
+}
+
+/** True for a simulated pod. On a node with real containers, these have the upper half of its addresses. */
+function isSimulated({ addresses, nodeName }: Endpoint, nodes: readonly ClusterNode[]): boolean {
+  const node = nodes.find(({ name }) => name === nodeName);
+  if (node === undefined) return nodes.length === 0; // a fleet simulates all pods
+  if (node.kind !== 'real') return node.kind === 'simulated';
+  const [real, simulated] = halvesOf(node.podCidr);
+  return real !== simulated && addresses.some(addressesIn(simulated));
+}
+
+const selectorText = (selector: Readonly<Record<string, string>>): string =>
+  Object.entries(selector)
+    .map(([key, value]) => `${key}=${value}`)
+    .join(',');
+
+/** Returns why a Service cannot answer, regardless of its pods. */
+export function aliasText({ metadata, spec }: Service): string | undefined {
+  if (spec?.type !== 'ExternalName') return undefined;
+  return `Service ${keyOf({ metadata })} is an alias for ${spec.externalName}, which is outside of the cluster`;
+}
+
+/** Returns undefined if a ready pod can answer. `slices` belong to the Service. */
+export function silenceOf(
+  service: Service,
+  slices: readonly EndpointSlice[],
+  nodes: readonly ClusterNode[],
+): Silence | undefined {
+  const alias = aliasText(service);
+  if (alias !== undefined) return { kind: 'external', text: alias };
+  const { selector } = service.spec ?? {};
+  const name = `Service ${keyOf(service)}`;
+  const endpoints = slices.flatMap((slice) => slice.endpoints ?? []);
+  const ready = endpoints.filter(({ conditions }) => conditions?.ready !== false);
+  if (ready.some((endpoint) => !isSimulated(endpoint, nodes))) return undefined;
+  if (ready.length > 0) {
+    const why = 'so no program answers. `kuorum status` tells why';
+    return { kind: 'simulated', text: `the pods of ${name} are simulated, ${why}` };
+  }
+  if (endpoints.length > 0) return { kind: 'waiting', text: `no pod of ${name} is ready yet` };
+  const missing =
+    selector === undefined
+      ? 'it has no selector and no endpoints'
+      : `none with the labels ${selectorText(selector)} runs`;
+  return { kind: 'waiting', text: `${name} has no pods yet: ${missing}` };
+}

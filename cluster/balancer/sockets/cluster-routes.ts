@@ -1,0 +1,49 @@
+import { BlockList, isIPv6 } from 'node:net';
+import { familyItems } from '../../../base/ip-block.ts';
+
+/** A `real` node has its own network. An `external` one uses a runtime of this machine, which reaches its pods directly. */
+export type NodeKind = 'real' | 'simulated' | 'external';
+
+export interface ClusterNode {
+  readonly name: string;
+  /** one for each family */
+  readonly addresses: readonly string[];
+  /** a range for each family, with a comma between them */
+  readonly podCidr: string;
+  readonly kind: NodeKind;
+}
+
+/** Each is one range, or one for each family with a comma between them. */
+export interface ClusterRanges {
+  readonly podCidr: string;
+  readonly serviceCidr: string;
+  readonly nodeCidr: string;
+}
+
+/** How an API server reaches an address: through the first running node of a list, from this machine, or not at all. */
+export type ClusterRoute = { readonly nodes: readonly string[] } | 'machine' | { readonly refusal: string };
+
+/** Returns a function that finds addresses in `ranges`, each of which may have both families with a comma between them. It also finds IPv4 addresses in IPv6 form. */
+export function addressesIn(...ranges: readonly string[]): (address: string) => boolean {
+  const list = new BlockList();
+  for (const cidr of ranges.flatMap(familyItems)) {
+    const [net = '', bits] = cidr.split('/');
+    list.addSubnet(net, Number(bits), isIPv6(net) ? 'ipv6' : 'ipv4');
+  }
+  return (address) => list.check(address, isIPv6(address) ? 'ipv6' : 'ipv4');
+}
+
+export function routeTo(address: string, nodes: readonly ClusterNode[], ranges: ClusterRanges): ClusterRoute {
+  const owner = nodes.find((node) => node.kind === 'real' && node.addresses.includes(address));
+  if (owner !== undefined) return { nodes: [owner.name] };
+  const real = nodes.filter(({ kind }) => kind === 'real').map(({ name }) => name);
+  // each node can reach all Services and nodes
+  if (real.length > 0 && addressesIn(ranges.serviceCidr, ranges.nodeCidr)(address)) return { nodes: real };
+  const host = nodes.find(({ podCidr }) => addressesIn(podCidr)(address));
+  if (host?.kind === 'real') return { nodes: [host.name] };
+  if (host?.kind === 'simulated')
+    return { refusal: `the pods of ${host.name} are simulated: no process runs at ${address}` };
+  const isOfCluster = addressesIn(ranges.podCidr, ranges.serviceCidr, ranges.nodeCidr)(address);
+  const isMadeUp = isOfCluster && !nodes.some(({ kind }) => kind === 'external');
+  return isMadeUp ? { refusal: `${address} is an address of the cluster, and no node has it` } : 'machine';
+}

@@ -1,0 +1,72 @@
+import type { LookupAddress } from 'node:dns';
+import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
+import { stampOf } from '../../../base/file-stamp.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { socketIn } from '../../../base/unix-socket.ts';
+import { serveConnect } from '../../../node/router/connect-server.ts';
+import type { ConnectServer } from '../../../node/router/connect-server.ts';
+import { dial, DialError, dialThrough } from '../../../node/router/dial.ts';
+import type { Target } from '../../../base/connect-target.ts';
+import type { Layout } from '../../layout/layout.ts';
+import { loadState } from '../../layout/state.ts';
+import { runtimeOf } from '../../runtime/choose-runtime.ts';
+import { FirstConnection } from './first-connection.ts';
+import type { Way } from './first-connection.ts';
+import { routeTo } from './cluster-routes.ts';
+import type { ClusterNode } from './cluster-routes.ts';
+
+export function nodesOf(layout: Layout): ClusterNode[] {
+  return layout.nodes.map((node) => {
+    const endpoint = runtimeOf(node)?.endpoint ?? 'embedded';
+    const kind = endpoint === 'oci' ? 'real' : endpoint === 'embedded' ? 'simulated' : 'external';
+    return { ...node, kind };
+  });
+}
+
+/** Returns a function that reads the current layout, because `kuorum up` may add nodes. */
+export function latestLayout(first: Layout): () => Layout {
+  let [layout, stamp] = [first, ''];
+  return () => {
+    const now = stampOf([first.stateFile]);
+    if (now !== stamp) [layout, stamp] = [loadState(first.dataDir), now];
+    return layout;
+  };
+}
+
+async function addressesOf(host: string): Promise<LookupAddress[]> {
+  const family = isIP(host);
+  if (family !== 0) return [{ address: host, family }];
+  try {
+    return await lookup(host, { all: true });
+  } catch (error) {
+    throw new DialError(502, `no address is known for ${host}: ${messageOf(error)}`);
+  }
+}
+
+/** Returns the ways through the nodes in `names`. The last way needs no kubelet, because pods may outlive theirs. */
+const waysThrough = (layout: Layout, names: readonly string[], target: Target): Way[] =>
+  [...names, 'nodes'].map((node) => ({
+    node,
+    dial: () => dialThrough(socketIn(layout.runDir, node), target, `${node} is not running`),
+  }));
+
+/** Connects API servers to pods, Services and kubelets, whose addresses this machine cannot reach directly. */
+export function serveCluster(first: Layout): Promise<ConnectServer> {
+  const latest = latestLayout(first);
+  const connections = new FirstConnection();
+  return serveConnect({
+    socket: socketIn(first.runDir, 'cluster'),
+    dial: async ({ host, port }) => {
+      const layout = latest();
+      const [addresses, nodes] = [await addressesOf(host), nodesOf(layout)];
+      for (const { address } of addresses) {
+        const route = routeTo(address, nodes, layout.config.network);
+        if (route === 'machine') continue;
+        if ('refusal' in route) throw new DialError(403, route.refusal);
+        return connections.dial(waysThrough(layout, route.nodes, { host: address, port }));
+      }
+      return dial({ host, port }, addresses);
+    },
+  });
+}

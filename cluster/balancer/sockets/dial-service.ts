@@ -1,0 +1,52 @@
+import type { Socket } from 'node:net';
+import { socketIn } from '../../../base/unix-socket.ts';
+import { DialError, dialThrough } from '../../../node/router/dial.ts';
+import { addressFor } from '../../../node/ports/plan-host-ports.ts';
+import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
+import type { Layout } from '../../layout/layout.ts';
+import { stateOf } from '../../processes/processes.ts';
+import { latestLayout, nodesOf } from './cluster-socket.ts';
+import type { ClusterNode } from './cluster-routes.ts';
+import { FirstConnection } from './first-connection.ts';
+import type { Way } from './first-connection.ts';
+
+/** The most running nodes to try if they do not answer. */
+const attemptsMax = 3;
+
+/** Returns a function that is true for the replicas' ports, also while a replica is down. */
+export function portReservation(first: Layout): (port: number) => boolean {
+  const latest = latestLayout(first);
+  return (port) =>
+    latest().replicas.some(({ apiPort, clientPort, peerPort }) => [apiPort, clientPort, peerPort].includes(port));
+}
+
+/** Connects to the target of a port. With UDP, the result is a stream of datagrams. */
+export type DialService = (to: HostPort['to'], protocol?: 'UDP') => Promise<Socket>;
+
+/** Returns a function that connects to a Service's port through a running node, whose Service proxy chooses the pod. */
+export function serviceDialer(first: Layout): DialService {
+  const latest = latestLayout(first);
+  const connections = new FirstConnection();
+  return async (to, protocol) => {
+    const layout = latest();
+    const real = nodesOf(layout).filter(({ kind }) => kind === 'real');
+    if (real.length === 0) throw new DialError(502, 'no node runs real containers');
+    // only the node itself can reach its own address
+    const owner = real.find(({ addresses }) => addresses.includes(to.host ?? ''));
+    const nodes = owner === undefined ? real : [owner];
+    const running = nodes.filter(({ name }) => stateOf(layout, name).state === 'running');
+    const way = (node: ClusterNode, socket: string, absent: string): Way => ({
+      node: node.name,
+      dial: () => {
+        const target = { host: to.host ?? addressFor({ to }, node.addresses) ?? '', port: to.port };
+        return dialThrough(socketIn(layout.runDir, socket), target, absent, protocol === 'UDP' ? 'udp' : 'tcp');
+      },
+    });
+    return connections.dial(
+      running.length > 0
+        ? running.slice(0, attemptsMax).map((node) => way(node, node.name, `${node.name} is not running`))
+        : // kubelets may be gone, and their pods not
+          nodes.slice(0, attemptsMax).map((node) => way(node, 'nodes', 'no node runs')),
+    );
+  };
+}

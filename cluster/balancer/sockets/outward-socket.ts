@@ -1,0 +1,60 @@
+import { isIP, isIPv6 } from 'node:net';
+import { socketIn } from '../../../base/unix-socket.ts';
+import { serveConnect } from '../../../node/router/connect-server.ts';
+import type { ConnectServer } from '../../../node/router/connect-server.ts';
+import { dial, DialError } from '../../../node/router/dial.ts';
+import type { Layout } from '../../layout/layout.ts';
+import { addressesIn } from './cluster-routes.ts';
+import type { ClusterRanges } from './cluster-routes.ts';
+
+/** Ranges that pods must not reach: loopback, links (with the metadata services of clouds), multicast, and invalid destinations. */
+export const neverForPods = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/4', '240.0.0.0/4'];
+
+/** IPv6 addresses that route to an IPv4 address: mapped and compatible ones, and those of NAT64, 6to4 and Teredo. */
+const translated = [
+  '::/96',
+  '::ffff:0:0/96',
+  '::ffff:0:0:0/96',
+  '64:ff9b::/96',
+  '64:ff9b:1::/48',
+  '2002::/16',
+  '2001::/32',
+];
+/** The same for IPv6, with the clouds' metadata services. */
+const neverForPodsV6 = ['::/127', 'fe80::/10', 'fec0::/10', 'ff00::/8', 'fd00:ec2::254/128', 'fd20:ce::254/128'];
+export const closedV6 = [...neverForPodsV6, ...translated];
+
+/** Returns a function that tells why this machine must not connect to `host` for a pod. Undefined if it may. */
+export function outwardRefusal(ranges: ClusterRanges): (host: string) => string | undefined {
+  const isOfCluster = addressesIn(ranges.podCidr, ranges.serviceCidr, ranges.nodeCidr);
+  const isForbidden = addressesIn(...neverForPods, ...neverForPodsV6);
+  const isTranslated = addressesIn(...translated);
+  return (host) => {
+    // names could resolve to any address, and zones to this machine's links
+    if (isIP(host) === 0 || host.includes('%')) return `${host} is no address`;
+    if (isOfCluster(host)) return `${host} belongs to the cluster, which is not reached from outside`;
+    if (isForbidden(host)) return `pods must not connect to ${host}`;
+    return isIPv6(host) && isTranslated(host) ? `${host} stands for an IPv4 address: connect to that` : undefined;
+  };
+}
+
+/** Servers for development often listen on only one of them. */
+const localhost = [
+  { address: '127.0.0.1', family: 4 },
+  { address: '::1', family: 6 },
+];
+
+/** Connects pods to addresses outside the cluster, and to the shared ports of this machine. */
+export function serveOutward({ runDir, config, apiAddresses }: Layout): Promise<ConnectServer> {
+  const refusalOf = outwardRefusal(config.network);
+  return serveConnect({
+    socket: socketIn(runDir, 'outward'),
+    dial: (target) => {
+      const { host, port } = target;
+      const isShared = apiAddresses.includes(host) && config.network.sharedPorts.includes(port);
+      if (isShared) return dial({ host: 'localhost', port }, localhost);
+      const refusal = refusalOf(host);
+      return refusal === undefined ? dial(target) : Promise.reject(new DialError(403, refusal));
+    },
+  });
+}

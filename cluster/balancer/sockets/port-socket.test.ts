@@ -1,0 +1,124 @@
+import { createSocket } from 'node:dgram';
+import type { Socket as UdpSocket } from 'node:dgram';
+import { mkdirSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo, Server } from 'node:net';
+import { join } from 'node:path';
+import t from 'tap';
+import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
+import { socketIn } from '../../../base/unix-socket.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
+import { freePorts } from '../../../e2e/testing/ports.ts';
+import { serveConnect } from '../../../node/router/connect-server.ts';
+import { dial, dialThrough } from '../../../node/router/dial.ts';
+import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
+import { PortRequests } from '../../../node/ports/port-requests.ts';
+import { servePorts } from './port-socket.ts';
+
+const listening = (server: Server, port = 0): Promise<number> =>
+  new Promise((resolve) => server.listen(port, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
+
+/** The answer at a port of this machine; undefined if no server answers. */
+const said = (port: number, host = '127.0.0.1'): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    const socket = connect({ port, host });
+    let text = '';
+    socket.on('data', (chunk) => (text += String(chunk)));
+    socket.on('error', () => resolve(undefined));
+    socket.on('end', () => resolve(text));
+  });
+
+void t.test(
+  'the balancer opens and closes ports as asked, says which are taken, and keeps them between clients',
+  async (t) => {
+    const runDir = join(t.testdir(), 'run');
+    mkdirSync(runDir);
+    const service = createServer({ allowHalfOpen: true }, (client) => client.end('hello'));
+    const inside = await listening(service);
+    const other = createServer();
+    const taken = await listening(other);
+    t.teardown(() => [service, other].map((server) => server.close()));
+    const [first = 0, second = 0, reserved = 0] = await freePorts(3);
+    const options = {
+      dial: ({ port }: HostPort['to']) => dial({ host: '127.0.0.1', port }),
+      isReserved: (port: number) => port === reserved,
+    };
+    let balancer = await servePorts({ runDir }, options);
+    t.teardown(() => balancer.stop());
+    let losses = 0;
+    const newClient = (): PortRequests => {
+      const client = new PortRequests(socketIn(runDir, 'ports'), () => losses++);
+      t.teardown(() => client.close());
+      return client;
+    };
+    const client = newClient();
+    const to = { port: inside };
+
+    const refused = await client.ask([first, taken, reserved].map((port) => ({ port, to })));
+    t.same(refused, { [taken]: 'EADDRINUSE', [reserved]: 'EADDRINUSE' });
+    t.equal(await said(first), 'hello');
+    if (hasIpv6Loopback) t.equal(await said(first, '::1'), 'hello', 'also by IPv6');
+    t.same(await client.ask([{ port: second, to }]), {});
+    t.equal(await said(second), 'hello');
+    t.equal(await said(first), undefined, 'a port that is no longer wanted closes');
+    t.equal(await said(first, '::1'), undefined);
+
+    client.close();
+    await eventually('the client knows that its connection ended', () => losses === 1);
+    t.equal(await said(second), 'hello', 'ports outlive the client');
+    const next = newClient();
+    t.same(await next.ask([{ port: second, to: { port: taken } }]), {}, 'the next client changes where a port leads');
+    t.same(await next.ask([{ port: second, to }]), {});
+
+    await balancer.stop();
+    await eventually('the client knows that the balancer ended', () => losses === 2);
+    t.equal(await said(second), undefined);
+    await t.rejects(next.ask([]), { message: 'the balancer is not running' });
+    balancer = await servePorts({ runDir }, options);
+    t.same(await next.ask([{ port: second, to }]), {});
+    t.equal(await said(second), 'hello', 'the next balancer opens them again');
+  },
+);
+
+/** Returns the answer of a UDP port of this machine to this client. */
+const echoed = (client: UdpSocket, port: number, text: string): Promise<string> =>
+  new Promise((resolve) => {
+    client.once('message', (answer) => resolve(String(answer)));
+    client.send(text, port, '127.0.0.1');
+  });
+
+void t.test('the balancer passes datagrams to a node, and answers to their client', async (t) => {
+  const runDir = join(t.testdir(), 'run');
+  mkdirSync(runDir);
+  const service = createSocket('udp4');
+  service.on('message', (text, from) => service.send(`${String(text)} from ${from.port}`, from.port, from.address));
+  await new Promise<void>((resolve) => service.bind(0, '127.0.0.1', resolve));
+  const node = await serveConnect({ socket: socketIn(runDir, 'node-1'), dial, passesUdp: true });
+  const balancer = await servePorts(
+    { runDir },
+    {
+      dial: (to, protocol) =>
+        dialThrough(socketIn(runDir, 'node-1'), { host: '127.0.0.1', ...to }, '', protocol === 'UDP' ? 'udp' : 'tcp'),
+      isReserved: () => false,
+    },
+  );
+  const asker = new PortRequests(socketIn(runDir, 'ports'), () => {});
+  const clients = [createSocket('udp4'), createSocket('udp4')] as const;
+  t.teardown(async () => {
+    for (const socket of [...clients, service]) socket.close();
+    asker.close();
+    await balancer.stop();
+    await node.stop();
+  });
+  const [port = 0] = await freePorts(1);
+  t.same(await asker.ask([{ port, protocol: 'UDP', to: { port: service.address().port } }]), {});
+  const [first, second] = await Promise.all(clients.map((client, i) => echoed(client, port, `hello ${i}`)));
+  t.match([first, second], [/^hello 0 from \d+$/, /^hello 1 from \d+$/]);
+  t.equal(await echoed(clients[0], port, 'hello 0'), first, 'a client keeps its way');
+  t.equal(
+    (await asker.ask([{ port: service.address().port, protocol: 'UDP', to: { port } }]))[
+      `${service.address().port}/udp`
+    ],
+    'EADDRINUSE',
+  );
+});

@@ -1,0 +1,179 @@
+import { createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import { abort, joinSockets } from '../../../base/join-sockets.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { listenUnix, socketIn } from '../../../base/unix-socket.ts';
+import { parseJsonLines } from '../../../client/json-lines.ts';
+import { portId, tooManyPorts } from '../../../node/ports/plan-host-ports.ts';
+import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
+import { ownerOfNodes } from '../../../node/ports/port-requests.ts';
+import type { PortAnswer, PortRequest } from '../../../node/ports/port-requests.ts';
+import type { Layout } from '../../layout/layout.ts';
+import type { DialService } from './dial-service.ts';
+import { listenUdp } from './udp-port.ts';
+
+const host = '127.0.0.1';
+/** The address that programs try first for `localhost`. */
+const hostV6 = '::1';
+const portsMax = 1000;
+/** The most ports at nodes' addresses. They have a separate limit, because each NodePort needs one for each node. */
+const portsOfNodesMax = 4000;
+/** The most connections of all ports together. */
+const connectionsMax = 5000;
+const requestBytesMax = 4 * 1024 * 1024;
+
+interface OpenPort {
+  readonly owner: string;
+  readonly server: { close(): void };
+  wanted: HostPort;
+}
+
+export interface PortSocketOptions {
+  readonly dial: DialService;
+  /** returns true for the cluster's own ports, even while their process is down */
+  readonly isReserved: (port: number) => boolean;
+}
+
+/** Returns an id with the address, because a port may be open at several. */
+const placeOf = (port: HostPort): string => `${port.address ?? host} ${portId(port)}`;
+
+const listenTcp = (port: number, address: string, accept: (client: Socket) => void): Promise<Server> =>
+  new Promise((resolve, reject) => {
+    const server = createServer({ noDelay: true, allowHalfOpen: true }, accept);
+    server.on('error', reject);
+    server.listen({ port, host: address }, () => resolve(server));
+  });
+
+/** The ports of this machine that route to Services. */
+class OpenPorts {
+  readonly #options: PortSocketOptions;
+  readonly #portsMax: number;
+  readonly #ports = new Map<string, OpenPort>();
+  readonly #connections = new Set<Socket>();
+
+  constructor(options: PortSocketOptions, max: number) {
+    this.#options = options;
+    this.#portsMax = max;
+  }
+
+  /**
+   * Opens the wanted ports and closes the owner's others. Open connections stay. Resolves with the ports that could not be
+   * opened.
+   */
+  async set({ ports: wanted, owner = '' }: PortRequest): Promise<PortAnswer> {
+    const kept = new Set(wanted.map(placeOf));
+    for (const [place, open] of this.#ports) {
+      if (open.owner !== owner || kept.has(place)) continue;
+      open.server.close();
+      this.#ports.delete(place);
+    }
+    const refused: Record<string, string> = {};
+    for (const port of wanted) {
+      const code = await this.#ensure(port, owner);
+      if (code !== undefined) refused[portId(port)] = code;
+    }
+    return { refused };
+  }
+
+  stop(): void {
+    for (const { server } of this.#ports.values()) server.close();
+    for (const client of this.#connections) client.destroy();
+  }
+
+  /** Opens a port if necessary. Resolves with the error's code if that fails. */
+  async #ensure(wanted: HostPort, owner: string): Promise<string | undefined> {
+    const open = this.#ports.get(placeOf(wanted));
+    if (open?.owner === owner) {
+      open.wanted = wanted;
+      return undefined;
+    }
+    const { port, address = host, protocol } = wanted;
+    const isReserved = address === host && protocol !== 'UDP' && this.#options.isReserved(port);
+    if (open !== undefined || isReserved) return 'EADDRINUSE';
+    return this.#ports.size >= this.#portsMax ? tooManyPorts : this.#open(wanted, owner);
+  }
+
+  async #open(wanted: HostPort, owner: string): Promise<string | undefined> {
+    const { port, address = host, protocol } = wanted;
+    const id = placeOf(wanted);
+    const listen = (at: string): Promise<{ close(): void }> =>
+      protocol === 'UDP'
+        ? listenUdp({ port, host: at }, () => this.#dial(id))
+        : listenTcp(port, at, (client) => void this.#pass(client, id));
+    try {
+      const servers = [await listen(address)];
+      // the machine may have no IPv6, or another program may use this port there
+      if (address === host)
+        await listen(hostV6).then(
+          (server) => void servers.push(server),
+          () => {},
+        );
+      const server = { close: () => servers.forEach((each) => each.close()) };
+      this.#ports.set(id, { owner, server, wanted });
+      return undefined;
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code ?? messageOf(error);
+    }
+  }
+
+  async #dial(id: string): Promise<Socket> {
+    const wanted = this.#ports.get(id)?.wanted;
+    if (wanted === undefined) throw new Error('the port has closed');
+    return this.#options.dial(wanted.to, wanted.protocol);
+  }
+
+  async #pass(client: Socket, id: string): Promise<void> {
+    client.on('error', () => client.destroy());
+    if (this.#connections.size >= connectionsMax) {
+      abort(client);
+      return;
+    }
+    this.#connections.add(client);
+    client.once('close', () => this.#connections.delete(client));
+    try {
+      const there = await this.#dial(id);
+      if (client.destroyed) abort(there);
+      else joinSockets(client, there);
+    } catch {
+      abort(client); // no pod of the Service answers
+    }
+  }
+}
+
+/** Listens on the ports of this machine that the cluster requests. They stay open while the requesting process restarts. */
+export async function servePorts(
+  { runDir }: Pick<Layout, 'runDir'>,
+  options: PortSocketOptions,
+): Promise<{ stop(): Promise<void> }> {
+  const ports = new OpenPorts(options, portsMax);
+  const portsOfNodes = new OpenPorts(options, portsOfNodesMax);
+  const clients = new Set<Socket>();
+  let last: Promise<unknown> = Promise.resolve();
+  const serve = async (client: Socket): Promise<void> => {
+    clients.add(client);
+    client.once('close', () => clients.delete(client));
+    client.on('error', () => client.destroy());
+    try {
+      for await (const request of parseJsonLines<PortRequest>(client, requestBytesMax)) {
+        const answer = last.then(() => (request.owner === ownerOfNodes ? portsOfNodes : ports).set(request));
+        last = answer.catch(() => {});
+        client.write(`${JSON.stringify(await answer)}\n`);
+      }
+    } catch {
+      client.destroy(); // the request is invalid or too long
+    }
+  };
+  const server = createServer((client) => void serve(client));
+  const remove = await listenUnix(server, socketIn(runDir, 'ports'));
+  return {
+    stop: async () => {
+      remove();
+      const closed = new Promise((resolve) => server.close(resolve));
+      for (const client of clients) client.destroy();
+      await closed;
+      await last;
+      ports.stop();
+      portsOfNodes.stop();
+    },
+  };
+}

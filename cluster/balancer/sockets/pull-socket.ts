@@ -1,0 +1,45 @@
+import { spawn } from 'node:child_process';
+import { createServer } from 'node:net';
+import type { Socket } from 'node:net';
+import { listenUnix, socketIn } from '../../../base/unix-socket.ts';
+import type { Layout } from '../../layout/layout.ts';
+import { ownProgram } from '../../layout/own-program.ts';
+
+/** The most simultaneous pulls. Others wait for their turn. */
+const pullsMax = 4;
+
+/**
+ * Pulls images for nodes with their own network, as this user and with this machine's network, proxies, certificates and logins. Each pull has its
+ * own process, so that it does not delay the balancer.
+ */
+export async function servePulls({ runDir }: Pick<Layout, 'runDir'>): Promise<{ stop(): Promise<void> }> {
+  const waiting: Socket[] = [];
+  let running = 0;
+  const startNext = (): void => {
+    const socket = running < pullsMax ? waiting.shift() : undefined;
+    if (socket === undefined) return;
+    running++;
+    const { file, flags } = ownProgram();
+    const args = [...flags, file, 'image', 'serve-pull'];
+    const child = spawn(process.execPath, args, { stdio: [socket, socket, 'inherit'] });
+    child.once('error', () => {}); // the end of the connection tells the node
+    child.once('close', () => {
+      running--;
+      startNext();
+    });
+    socket.destroy();
+  };
+  const server = createServer({ pauseOnConnect: true }, (socket) => {
+    socket.on('error', () => {});
+    waiting.push(socket);
+    startNext();
+  });
+  const remove = await listenUnix(server, socketIn(runDir, 'images'));
+  return {
+    async stop() {
+      remove();
+      for (const socket of waiting.splice(0)) socket.destroy();
+      await new Promise((resolve) => server.close(resolve));
+    },
+  };
+}

@@ -1,0 +1,41 @@
+import { createServer } from 'node:net';
+import type { Socket } from 'node:net';
+import { listenUnix, socketIn } from '../../../base/unix-socket.ts';
+import { failureOf } from '../../../node/dns/dns-message.ts';
+import { serveQueries } from '../../../node/dns/dns-server.ts';
+import type { Layout } from '../../layout/layout.ts';
+import { askNameservers, nameserversIn } from './ask-nameservers.ts';
+
+const connectionsMax = 1000;
+/** The most simultaneous queries of all clients. */
+const queriesMax = 1000;
+
+/** Answers the DNS queries of nodes and pods like this machine's resolver. The socket carries them like TCP. */
+export async function serveResolver(
+  { runDir }: Pick<Layout, 'runDir'>,
+  resolvConf = '/etc/resolv.conf',
+): Promise<{ stop(): Promise<void> }> {
+  const servers = nameserversIn(resolvConf);
+  const open = new Set<Socket>();
+  let queries = 0;
+  const answer = async (query: Buffer): Promise<Buffer> => {
+    const found = ++queries > queriesMax ? failureOf(query) : await askNameservers(query, servers());
+    queries--;
+    return found;
+  };
+  const server = createServer({ allowHalfOpen: true }, (client) => {
+    open.add(client);
+    client.once('close', () => open.delete(client));
+    serveQueries(client, answer);
+  });
+  server.maxConnections = connectionsMax;
+  const remove = await listenUnix(server, socketIn(runDir, 'resolver'));
+  return {
+    stop: async () => {
+      remove();
+      const closed = new Promise((resolve) => server.close(resolve));
+      for (const client of open) client.destroy();
+      await closed;
+    },
+  };
+}

@@ -1,0 +1,92 @@
+import { familyItems } from '../../../base/ip-block.ts';
+import { installCommand } from '../../../base/install-command.ts';
+import { isInstalled } from '../../../base/programs.ts';
+import type { ClusterRanges } from './cluster-routes.ts';
+import { neverForPods, closedV6 } from './outward-socket.ts';
+
+const link = 'outward';
+/** The link's own addresses, which never leave a machine. */
+const [linkRange, linkAddress, linkGateway] = ['169.254.77.0/24', '169.254.77.2', '169.254.77.1'];
+/** Both programs answer at link-local addresses. */
+const [linkAddressV6, gatewayOfSlirp, gatewayOfPasta] = ['fd00:a9fe:4d::2', 'fe80::2', 'fe80::1'];
+
+export interface UplinkPlan {
+  readonly words: readonly string[];
+  /** a feature that pods lack with this program */
+  readonly lack?: string;
+}
+
+export interface UplinkSituation {
+  /** of a process in the network to connect */
+  readonly pid: number;
+  readonly isRoot: boolean;
+  /** true if pods have IPv6 addresses */
+  readonly hasIpv6: boolean;
+}
+
+/**
+ * Returns the programs, with arguments, that can connect a network to the outside, the best one first. They never give access to this machine's
+ * loopback. pasta needs a machine with a network, and slirp4netns cannot ping IPv6 addresses.
+ */
+export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isInstalled): UplinkPlan[] {
+  const slirp = ['--configure', '--mtu=65520', '--disable-host-loopback', '--disable-dns', `--cidr=${linkRange}`];
+  const plans: UplinkPlan[] = [];
+  if (has('slirp4netns')) {
+    plans.push({
+      words: ['slirp4netns', ...slirp, ...(hasIpv6 ? ['--enable-ipv6'] : []), String(pid), link],
+      ...(hasIpv6 && { lack: 'pods cannot ping IPv6 addresses outside, because slirp4netns does not support it' }),
+    });
+  }
+  // as root, pasta becomes another user, who may not enter the network
+  if (!isRoot && has('pasta')) {
+    const addresses = ['--config-net', '-a', linkAddress, '-n', '24', '-g', linkGateway, '--no-map-gw'];
+    const ofIpv6 = hasIpv6 ? ['-a', linkAddressV6, '-g', gatewayOfPasta] : ['-4'];
+    const noPorts = ['-t', 'none', '-u', 'none', '-T', 'none', '-U', 'none'];
+    plans.push({ words: ['pasta', '--foreground', ...addresses, ...ofIpv6, ...noPorts, '-I', link, String(pid)] });
+  }
+  return hasIpv6 ? plans.toReversed() : plans;
+}
+
+/** Tells how pods get UDP and ping if no program is installed for them. */
+export const uplinkMissing = (): string =>
+  `pods reach outside networks by TCP only. For UDP and ping run \`${installCommand('slirp4netns')}\`, then \`kuorum stop front\` and \`kuorum start front\``;
+
+const isV6 = (range: string): boolean => range.includes(':');
+
+/** slirp4netns configures only IPv4, and announces its IPv6 router, which nodes do not listen to. */
+const configureV6 = `for i in 1 2 3 4 5 6 7 8 9 10; do
+  ip link show dev ${link} up 2>/dev/null | grep -q . && break
+  sleep 0.5
+done
+ip -6 route show default dev ${link} | grep -q . || ip -6 -force -batch - <<'END'
+address replace ${linkAddressV6}/128 dev ${link} nodad
+route replace default via ${gatewayOfSlirp} dev ${link}
+END
+`;
+
+const masquerading = (family: 'ip' | 'ip6'): string => `table ${family} kuorum-uplink
+delete table ${family} kuorum-uplink
+table ${family} kuorum-uplink {
+  chain leave {
+    type nat hook postrouting priority srcnat;
+    oifname "${link}" masquerade
+  }
+}`;
+
+/** Returns a shell program for the network around all nodes. Forbidden ranges are unreachable, and all other packets leave with the link's address. */
+export function routesOutward({ podCidr, serviceCidr, nodeCidr }: ClusterRanges): string {
+  const ofCluster = [podCidr, serviceCidr, nodeCidr].flatMap(familyItems);
+  const hasIpv6 = ofCluster.some(isV6);
+  const closed = [...ofCluster, ...neverForPods, ...(hasIpv6 ? closedV6 : [])].filter(
+    (range) => range !== '127.0.0.0/8',
+  );
+  const masquerade = `-t nat -A POSTROUTING -o ${link} -j MASQUERADE`;
+  const byIptables = (program: string): string =>
+    `${program} -w ${masquerade.replace('-A', '-C')} || ${program} -w ${masquerade}`;
+  return `ip -force -batch - <<'END'
+${closed.map((range) => `route replace unreachable ${range} metric 4294967295`).join('\n')}
+END
+${hasIpv6 ? configureV6 : ''}nft -f - <<'END' || { ${byIptables('iptables')}; ${hasIpv6 ? byIptables('ip6tables') : ':'}; }
+${[masquerading('ip'), ...(hasIpv6 ? [masquerading('ip6')] : [])].join('\n')}
+END`;
+}

@@ -1,0 +1,91 @@
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { systemClock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { familiesOf } from '../../config/network-ranges.ts';
+import type { Layout } from '../../layout/layout.ts';
+import { namespacesOf } from '../../processes/real-nodes.ts';
+import { planUplink, routesOutward, uplinkMissing } from './uplink-program.ts';
+
+const checkMs = 2000;
+const failuresMax = 3;
+
+/** Ends the program when the balancer ends in any way, because that closes its standard input. */
+const untilInputEnds = `exec 3<&0
+"$@" 3<&- </dev/null & program=$!
+{ read -r end <&3; kill $program; } 2>/dev/null & reader=$!
+wait $program; code=$?
+kill $reader 2>/dev/null
+exit $code`;
+
+/**
+ * Connects the network around all nodes with this machine's for UDP and ping, which `outward-socket.ts` does not carry. It starts a program that uses
+ * an ordinary user's sockets, again for each new network of the nodes.
+ */
+export class Uplink {
+  readonly #layout: Layout;
+  readonly #log: Log;
+  readonly #cancel: () => void;
+  #child: ChildProcess | undefined;
+  #pid: number | undefined;
+  #failures = 0;
+
+  constructor(layout: Layout, log: Log) {
+    this.#layout = layout;
+    this.#log = log;
+    this.#cancel = systemClock.every(checkMs, () => this.#follow());
+  }
+
+  stop(): Promise<void> {
+    this.#cancel();
+    const child = this.#child;
+    if (child === undefined) return Promise.resolve();
+    return new Promise((resolve) => {
+      child.once('close', () => resolve());
+      child.stdin?.end();
+    });
+  }
+
+  #follow(): void {
+    const outer = namespacesOf(this.#layout).firstOf('outer');
+    const { pid } = outer;
+    if (pid === this.#pid || this.#failures >= failuresMax) return;
+    this.#child?.stdin?.end();
+    this.#pid = pid;
+    if (pid === undefined) return;
+    const { network } = this.#layout.config;
+    const hasIpv6 = familiesOf(network.podCidr).includes('IPv6');
+    const plans = planUplink({ pid, isRoot: process.getuid?.() === 0, hasIpv6 });
+    const plan = plans[this.#failures % plans.length];
+    if (plan === undefined) {
+      this.#failures = failuresMax; // one message is enough
+      this.#log.info({}, uplinkMissing());
+      return;
+    }
+    if (plan.lack !== undefined) this.#log.info({}, plan.lack);
+    this.#start(plan.words, pid);
+    outer.run('uplink', routesOutward(network)).catch((error: unknown) => {
+      this.#log.warn({}, `pods cannot send UDP or ICMP outside the cluster: ${messageOf(error)}`);
+    });
+  }
+
+  #start(words: readonly string[], pid: number): void {
+    const child = spawn('sh', ['-c', untilInputEnds, 'sh', ...words], { stdio: ['pipe', 'ignore', 'pipe'] });
+    this.#child = child;
+    let said = '';
+    child.stderr.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-1000)));
+    child.stdin.on('error', () => {});
+    child.once('error', () => {});
+    child.once('close', (code) => {
+      if (this.#child !== child) return;
+      this.#child = undefined;
+      // the namespaces may have ended first; otherwise the next check starts the program again
+      if (this.#pid !== pid || namespacesOf(this.#layout).firstOf('outer').pid !== pid) return;
+      this.#pid = undefined;
+      this.#failures++;
+      const last = said.trim().split('\n').at(-1) ?? '';
+      this.#log.warn({ code }, `${words[0]} ended, so pods cannot send UDP or ICMP outside the cluster: ${last}`);
+    });
+  }
+}

@@ -1,0 +1,70 @@
+import { hostPort } from '../../base/host-port.ts';
+import { familyItems } from '../../base/ip-block.ts';
+import { createLog } from '../../base/log.ts';
+import { isInstalled } from '../../base/programs.ts';
+import { socketIn } from '../../base/unix-socket.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import type { KubeClient } from '../../client/types.ts';
+import { startClusterBoundary } from '../../node/router/cluster-router.ts';
+import { clusterDns } from '../../node/dns/cluster-dns.ts';
+import { KnownNames } from '../../node/dns/known-names.ts';
+import { HostPorts } from '../../node/ports/host-ports.ts';
+import { routerName, clusterDomain } from '../layout/layout.ts';
+import { loadState } from '../layout/state.ts';
+import { relayMetrics } from '../monitoring/relay-metrics.ts';
+import { renewedPair } from '../pki/renewed-pair.ts';
+import { logBound } from './log-bound.ts';
+import { onceNftIsInstalled } from './once-nft-is-installed.ts';
+import { dieLoudly, liveUntilSignal } from '../lifecycle/process-life.ts';
+
+/** Runs the process that connects the pods of real nodes with the API, names and addresses outside. It runs in the network around all nodes. */
+export async function runRouter(dataDir: string): Promise<void> {
+  process.title = `kuorum ${routerName}`;
+  const layout = loadState(dataDir);
+  const log = createLog(routerName);
+  dieLoudly(log);
+  const clientOf = async (user: string, userAgent: string): Promise<KubeClient> =>
+    createKubeClient({
+      servers: layout.apiAddresses.map((address) => `https://${hostPort(address, layout.config.port)}`),
+      ...(await renewedPair(layout, user, log, 'ca')),
+      userAgent,
+    });
+  const client = await clientOf('kube-proxy', 'kuorum-dns');
+  // kube-proxy may not read pods
+  const portsClient = await clientOf('controller-manager', 'kuorum-host-ports');
+  const source = new KnownNames(client, log);
+  const { podCidr, serviceCidr, nodeCidr } = layout.config.network;
+  const router = await startClusterBoundary({
+    runDir: layout.runDir,
+    apiAddresses: layout.apiAddresses,
+    apiPort: layout.config.port,
+    sharedPorts: layout.config.network.sharedPorts,
+    apiServiceAddresses: layout.apiServiceAddresses,
+    dnsServiceAddresses: layout.dnsServiceAddresses,
+    clusterRanges: [podCidr, serviceCidr, nodeCidr].flatMap(familyItems),
+    names: (outside) =>
+      clusterDns({
+        domain: clusterDomain,
+        source,
+        ready: () => source.ready(),
+        outside,
+        machineAddresses: layout.apiAddresses,
+      }),
+    log,
+  });
+  const { services } = source;
+  const startAgain = (): void => void process.kill(process.pid, 'SIGTERM'); // a shell starts it again
+  const hostPorts = new HostPorts({ client: portsClient, services, socket: socketIn(layout.runDir, 'ports'), log });
+  const monitoring = await relayMetrics(layout, log);
+  const parts = [
+    monitoring,
+    logBound(layout, routerName, log),
+    ...(isInstalled('iptables') ? [] : [onceNftIsInstalled(startAgain)]),
+    { name: 'boundary', stop: () => router.stop() },
+    { name: 'client', stop: () => client.close() },
+    { name: 'client for ports', stop: () => portsClient.close() },
+    { name: 'names', stop: () => source.stop() },
+    { name: 'ports of this machine', stop: () => hostPorts.stop() },
+  ];
+  await liveUntilSignal(parts, log);
+}

@@ -1,0 +1,84 @@
+import { existsSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { loadDescription } from '../config/cluster-config.ts';
+import { homePath } from '../config/home-path.ts';
+import { withChoices } from '../config/with-choices.ts';
+import type { Choices } from '../config/with-choices.ts';
+import { keptFromFlags, withEdits } from '../config/with-edits.ts';
+import { findState } from '../layout/state.ts';
+import { onReservedPorts } from '../processes/reserve-ports.ts';
+import { originOf } from '../project/origin.ts';
+import type { Origin } from '../project/origin.ts';
+import { dataBehind } from '../folders/linked-folder.ts';
+import { fileIn, findFolder } from '../project/find-folder.ts';
+import type { ClusterPlace, FoundFolder } from '../project/find-folder.ts';
+
+export interface UpOptions extends ClusterPlace, Choices {
+  readonly detach?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** `--port 0` asks for any free port. An existing cluster keeps its own. */
+const anyPort = 0;
+
+/** A name or a port asks for a cluster of this folder, even inside a project that has one. */
+export const folderToStart = (options: UpOptions): FoundFolder =>
+  findFolder(options, (options.name ?? options.port) === undefined ? 'project' : 'here');
+
+/** The cluster that a command or a program asks for. */
+export interface Wanted {
+  readonly config: ClusterConfig;
+  /** the file that the configuration comes from */
+  readonly origin?: Origin;
+  /** the snapshot with which a new cluster begins */
+  readonly snapshot?: string | undefined;
+}
+
+interface WantedByUser extends Wanted {
+  readonly origin: Origin;
+  /** tells the user which settings of files count */
+  readonly notes: readonly string[];
+}
+
+type Described = Pick<FoundFolder, 'file' | 'description'>;
+
+/** Returns the file of `-f`. Else an existing cluster keeps to the file of its last start. It reads no file twice. */
+function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined, isNew: boolean): Described {
+  const lastPath = last === undefined ? undefined : resolve(place.folder, last);
+  const named = options.file ?? (lastPath && existsSync(lastPath) ? relative('.', lastPath) : undefined);
+  if (named !== undefined) {
+    const isRead = place.file !== undefined && homePath(place.file) === homePath(named);
+    return { file: named, description: isRead ? place.description : undefined };
+  }
+  if (place.file !== undefined || options.dataDir === undefined) return place;
+  const file = fileIn(resolve('.'));
+  const description = loadDescription(file);
+  return isNew || dataBehind(description.config.dataDir) === dataBehind(place.folder) ? { file, description } : {};
+}
+
+/** Flags override cluster.yaml. An existing cluster takes the keys that have changed in the file, and keeps all other values. */
+export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: string): WantedByUser {
+  const existing = findState(dataDir)?.config;
+  const last = originOf(dataDir);
+  const folder = dataDir === place.folder ? (last.links ?? dataDir) : place.folder;
+  const { file, description } = fileOf(options, { ...place, folder }, last.file, existing === undefined);
+  const now = description ?? loadDescription(file);
+  const isWhole = existing === undefined || (options.file !== undefined && last.given === undefined);
+  const edited = isWhole ? now.config : file === undefined ? existing : withEdits(existing, last.given, now);
+  const port = options.port === anyPort ? undefined : options.port;
+  const config = withChoices({ ...edited, dataDir }, { ...options, port }, 'flags', existing === undefined);
+  if (file === undefined) return { config, origin: { given: last.given ?? {} }, notes: [] };
+  const kept = keptFromFlags(config, now.given, options);
+  const notes = [
+    ...(kept.length > 0 ? [`Earlier flags still override ${file}: ${kept.join(', ')}`] : []),
+    ...(place.file !== undefined && homePath(place.file) !== homePath(file)
+      ? [`This cluster follows ${file}. To use ${place.file} instead, add -f ${place.file}`]
+      : []),
+  ];
+  return { config, origin: { file: relative(folder, homePath(file)), given: now.given }, notes };
+}
+
+/** Gives a new cluster free ports if the user has asked for them. */
+export const onWantedPorts = (config: ClusterConfig, { port }: UpOptions): ClusterConfig | Promise<ClusterConfig> =>
+  port === anyPort && findState(config.dataDir) === undefined ? onReservedPorts(config) : config;

@@ -1,0 +1,15 @@
+/** How Kuorum's processes start and end. Every command and the library load this entry, so it must stay light. */
+export {
+  type ComponentOptions,
+  type ComponentSettings,
+  type FlagReader,
+  type Flags,
+  componentOptionsOf,
+  componentOptionsVariable,
+} from './components/component-options.ts';
+export { newIdentity } from './control-loops/new-identity.ts';
+export { ownProgram } from './layout/own-program.ts';
+export { errorForPeople, machineErrorText } from './lifecycle/machine-error.ts';
+export { type Part, dieLoudly, liveUntilSignal } from './lifecycle/process-life.ts';
+export { componentEnvironment } from './processes/component-environment.ts';
+export { exitMessage } from './processes/exit-message.ts';

@@ -1,0 +1,25 @@
+import t from 'tap';
+import { exitMessage } from './exit-message.ts';
+
+const line = (fields: object): string => JSON.stringify({ level: 30, component: 'replica-1', ...fields });
+const ready = line({ msg: 'ready' });
+
+void t.test('exitMessage finds a component’s reason for its end', (t) => {
+  t.equal(
+    exitMessage([ready, 'kuorum: replica-1 could not start: port 7010 is in use']),
+    'replica-1 could not start: port 7010 is in use',
+  );
+  t.equal(
+    exitMessage([
+      ready,
+      line({ level: 50, msg: 'uncaught exception', error: 'TypeError: x\n    at y', time: 'T' }),
+      ready,
+    ]),
+    'uncaught exception: TypeError: x (T)',
+  );
+  t.equal(exitMessage([line({ level: 50, msg: 'store failed: full', error: 'full' })]), 'store failed: full');
+  t.equal(exitMessage([ready, line({ msg: 'stopping', signal: 'SIGTERM' })]), 'another program sent it SIGTERM');
+  t.equal(exitMessage([ready, 'no JSON', 'null']), undefined, 'a process that was killed says nothing');
+  t.equal(exitMessage([]), undefined);
+  t.end();
+});

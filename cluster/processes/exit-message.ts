@@ -1,0 +1,44 @@
+/** A line of a component's log, see base/log.ts. */
+interface LogLine {
+  readonly level?: number;
+  readonly time?: string;
+  readonly msg?: string;
+  readonly error?: string;
+  readonly signal?: string;
+}
+
+const errorLevel = 50;
+
+function parsed(line: string): LogLine | undefined {
+  try {
+    const value: unknown = JSON.parse(line);
+    return typeof value === 'object' && value !== null ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the message, with the first line of the error if that adds information. */
+function wordsOf({ msg = '', error = '' }: LogLine): string {
+  const [first = ''] = error.split('\n');
+  return first === '' || msg.includes(first) ? msg : `${msg}: ${first}`;
+}
+
+/**
+ * Finds out from the last lines of its log why a component ended: its message for the user, a signal, or its last error.
+ * Undefined if the log does not tell.
+ */
+export function exitMessage(lines: readonly string[]): string | undefined {
+  let isLast = true;
+  for (const line of lines.toReversed()) {
+    if (line.startsWith('kuorum: ')) return line.slice('kuorum: '.length);
+    const entry = parsed(line);
+    if (entry === undefined) continue;
+    if (isLast && entry.msg === 'stopping' && entry.signal !== undefined)
+      return `another program sent it ${entry.signal}`;
+    if ((entry.level ?? 0) >= errorLevel)
+      return `${wordsOf(entry)}${entry.time === undefined ? '' : ` (${entry.time})`}`;
+    isLast = false;
+  }
+  return undefined;
+}
