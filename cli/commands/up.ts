@@ -26,7 +26,7 @@ import { greeting } from './greeting.ts';
 
 const statusPeriodMs = 2000;
 /** Long enough for the start of a cluster by another `up`. */
-const patienceMs = 200_000;
+const timeoutMs = 200_000;
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** The key `d` opens the dashboard. Its code loads only then. */
@@ -149,7 +149,7 @@ export async function up(options: UpOptions): Promise<void> {
   const place = folderToStart(options);
   if (options.dryRun === true) return dryRun(options, place);
   const start = async (dataDir: string): Promise<Running> => startAll(await planFor(options, place, dataDir));
-  const { cluster, interrupted, ranBefore, faults } = await withClusterFolder(place, start, print, patienceMs);
+  const { cluster, interrupted, ranBefore, faults } = await withClusterFolder(place, start, print, timeoutMs);
   if (faults === undefined) process.exit(0);
   const { layout } = cluster;
   print(greeting(layout, systemClock.monotonicMs() - began));

@@ -19,7 +19,7 @@ import { processStateOf } from '../../base/process-table.ts';
 import { createCa, issueCertificate } from '../pki/certificate.ts';
 import { startBalancer } from './balancer.ts';
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 /** more than the pings that were once taken for death */
 const longMs = 2000;
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-front-'));
@@ -94,7 +94,7 @@ async function start(t: Test) {
         found.set(await serverOf(agent), agent);
         return found.size === 2;
       },
-      patienceMs,
+      timeoutMs,
     );
     return [found.get(servers[0]!)!, found.get(servers[1]!)!];
   };
@@ -113,7 +113,7 @@ void t.test(
         const places = [await serverOf(connection()), await serverOf(connection())];
         return places.every((place) => place === servers[1]);
       },
-      patienceMs,
+      timeoutMs,
     );
     await sleep(longMs);
     writeFileSync(enough, '');

@@ -9,7 +9,7 @@ import type { Say } from '../membership/set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
 
 /** Longer than a component's stop, and usually longer than a start. */
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 const pauseMs = 100;
 
 /** Called once if a command must wait, with the process that holds the lock. */
@@ -47,7 +47,7 @@ async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): P
 export async function withClusterLock<T>(
   dataDir: string,
   work: () => Promise<T>,
-  waitMs = patienceMs,
+  waitMs = timeoutMs,
   waiting: Waiting = () => {},
 ): Promise<T> {
   const lock = await lockCluster(dataDir, waitMs, waiting);

@@ -23,7 +23,7 @@ interface MergedContext {
   readonly name: string;
 }
 
-const lockPatienceMs = 5000;
+const lockTimeoutMs = 5000;
 const lockPauseMs = 100;
 
 function mergedInto({ mergedFile }: Layout): readonly MergedContext[] {
@@ -54,7 +54,7 @@ function entryOf(layout: Layout, name: string): KubeconfigEntry {
 }
 
 async function changeWhenUnlocked(file: string, change: (source: string) => string): Promise<boolean> {
-  const deadline = systemClock.monotonicMs() + lockPatienceMs;
+  const deadline = systemClock.monotonicMs() + lockTimeoutMs;
   for (;;) {
     try {
       return changeKubeconfig(file, change);

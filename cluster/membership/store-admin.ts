@@ -11,7 +11,7 @@ import { missingMajority } from './majority.ts';
 const callTimeoutMs = 8000;
 const pauseMs = 200;
 /** Long enough for a learner, and for a member, which counts as healthy only after a connection of 5 s. */
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 export const hexId = (id: bigint): string => id.toString(16).padStart(16, '0');
 
@@ -65,7 +65,7 @@ export class StoreAdmin {
   }
 
   async #call<Res>(method: string, request: object, last?: ReplicaPlace): Promise<Res> {
-    const deadlineMs = systemClock.monotonicMs() + patienceMs;
+    const deadlineMs = systemClock.monotonicMs() + timeoutMs;
     for (;;) {
       let trouble: GrpcError | undefined;
       for (const replica of this.#running(last)) {
@@ -86,7 +86,7 @@ export class StoreAdmin {
         throw new UserError(`${missing}; ${lost}`, 1, { cause: trouble });
       }
       if (systemClock.monotonicMs() >= deadlineMs) {
-        throw new UserError(`${trouble.message} (tried for ${patienceMs / 1000} s; see \`kuorum status\`)`);
+        throw new UserError(`${trouble.message} (tried for ${timeoutMs / 1000} s; see \`kuorum status\`)`);
       }
       await sleep(pauseMs);
     }

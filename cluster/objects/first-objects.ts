@@ -8,14 +8,14 @@ import { ensureFirstServiceAccount } from './first-service-account.ts';
 import { ensureMonitoringService } from './monitoring-service.ts';
 import { ensureServiceProxyRights } from './service-proxy-rights.ts';
 
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 const pauseMs = 1_000;
 
 const mayWorkLater = (error: unknown): boolean => error instanceof ApiError && (error.code === 0 || error.code >= 500);
 
 /** Repeats a step while the API server does not answer it: the first seconds of a cluster are hard on a slow machine. */
 export async function untilAnswered(step: () => Promise<void>, clock = systemClock): Promise<void> {
-  const endMs = clock.monotonicMs() + patienceMs;
+  const endMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
     try {
       await step();

@@ -9,7 +9,7 @@ export interface Way {
 }
 
 /** A node that is cut off never refuses a connection. After this time, the next way is tried as well. */
-const patienceMs = 1000;
+const timeoutMs = 1000;
 
 /**
  * Connects by the first way that works, and remembers it. So while a node is cut off, only one connection has to wait. If all ways fail, it
@@ -49,7 +49,7 @@ export class FirstConnection {
         cancel();
         const way = rest.shift();
         if (way === undefined) return;
-        cancel = systemClock.after(patienceMs, tryNext);
+        cancel = systemClock.after(timeoutMs, tryNext);
         void attempt(way);
       };
       tryNext();
