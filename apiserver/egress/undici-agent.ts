@@ -1,6 +1,7 @@
 import { callbackify } from 'node:util';
 import { Agent, buildConnector, fetch, request } from 'undici';
 import type { Dispatcher, RequestInit, Response } from 'undici';
+import { headerBytesMax } from '../../base/http-limits.ts';
 import type { ConnectProxy } from './egress-selector.ts';
 import { unbracketed } from './egress.ts';
 import { openTunnel } from './tunnel.ts';
@@ -36,7 +37,7 @@ export class UndiciAgent {
   readonly dispatcher: Agent;
 
   constructor(options: Agent.Options) {
-    this.dispatcher = new Agent(options);
+    this.dispatcher = new Agent({ maxHeaderSize: headerBytesMax, ...options });
   }
 
   request(url: string, options: RequestOptions): Promise<Dispatcher.ResponseData> {

@@ -4,13 +4,12 @@ import type { Socket } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
 import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { systemClock } from '../../base/clock.ts';
+import { headerBytesMax } from '../../base/http-limits.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { parseHead } from './parsed-head.ts';
 import { maxRequestBytes, type Arrival, type Intake } from './intake.ts';
 import { ResponseOutlet } from './outlet.ts';
 
-/** as in Go's servers, because selectors can be longer than Node's default of 16 KB */
-export const headerBytesMax = 1024 * 1024;
 const timeoutsLookedAtMs = 5_000;
 
 /** Answers invalid HTTP with the messages of Go's servers. */

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { systemClock } from '../../base/clock.ts';
+import { headerBytesMax } from '../../base/http-limits.ts';
 import { systemRandom } from '../../base/random.ts';
 import { Connection, type StreamTable } from '../../wire/http2/connection.ts';
 import { errorCode, StreamError } from '../../wire/http2/frame.ts';
@@ -8,7 +9,6 @@ import type { DecodedBlock } from '../../wire/http2/head-cache.ts';
 import type { HeaderFields } from '../../wire/http2/hpack.ts';
 import { checkTrailers, requestHead, type RequestHead } from '../../wire/http2/request-head.ts';
 import { parseHead, type ParsedHead } from './parsed-head.ts';
-import { headerBytesMax } from './http1-requests.ts';
 import { RequestStream } from './http2-stream.ts';
 import { ResponseWriter } from './http2-writer.ts';
 import { maxRequestBytes, unknownBodyBytesMax, type Intake } from './intake.ts';

@@ -17,12 +17,14 @@ const ways: readonly (readonly [name: string, env: Readonly<Record<string, strin
   ['SPDY', { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: 'false', KUBECTL_PORT_FORWARD_WEBSOCKETS: 'false' }],
 ];
 
+const longerThanNodesHeaders = 'a'.repeat(20_000);
+
 void t.test('exec on the embedded runtime fails with the reason', { skip: noKubectl }, async (t) => {
   const node = await startOneNode(t);
   await node.run('web', {});
   await node.untilPhase('web', 'Running');
   for (const [name, env] of ways) {
-    const exec = await node.kubectl(['exec', 'web', '--', 'ls'], '', env);
+    const exec = await node.kubectl(['exec', 'web', '--', 'echo', longerThanNodesHeaders], '', env);
     t.match(
       exec,
       { code: 1, err: /exec is not supported, as the embedded runtime simulates containers and runs nothing/ },

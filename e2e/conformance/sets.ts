@@ -35,6 +35,11 @@ const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
   [/TCP CLOSE_WAIT timeout/, image('distroless-iptables')],
   [/with a new image should .*(pull image \[|private registry)/, 'needs a registry that serves the original images'],
   [/\[Feature:SCTPConnectivity\]/, 'needs SCTP in the kernel'],
+  [
+    /PLR guaranteed qos.*\] (cpu & mem restart.* resizing (cpu|mem)|cpu restart resizing cpu|mem restart resizing (cpu & )?mem)/,
+    'needs CAP_SYS_RESOURCE for a negative oom_score_adj',
+  ],
+  [/should check kube-proxy urls/, chosen('the proxy in the nodes of `kuorum up` has no ports for health and metrics')],
   [/should proxy logs on node/, chosen('kubelets do not serve /logs')],
   [/NativeHistograms/, chosen('metrics have no native histograms')],
 ];

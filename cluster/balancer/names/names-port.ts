@@ -4,6 +4,7 @@ import type { Server } from 'node:http';
 import { join } from 'node:path';
 import { createServer as createTcpServer } from 'node:net';
 import type { Socket, Server as TcpServer } from 'node:net';
+import { headerBytesMax } from '../../../base/http-limits.ts';
 import type { Log } from '../../../base/log.ts';
 import { writeWholeSync } from '../../../base/write-whole.ts';
 import type { Layout } from '../../layout/layout.ts';
@@ -85,7 +86,7 @@ export async function serveNamesPort(
   let port = 0;
   const services = (): Promise<NamedServices> => (loaded ??= load(port));
   const sockets = new Set<Socket>();
-  const server = createServer({ requestTimeout: 0 }, (request, response) => {
+  const server = createServer({ requestTimeout: 0, maxHeaderSize: headerBytesMax }, (request, response) => {
     services().then(
       (names) => names.serve(request, response),
       () => response.destroy(),

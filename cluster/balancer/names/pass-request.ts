@@ -2,6 +2,7 @@ import { request as startRequest } from 'node:http';
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
+import { headerBytesMax } from '../../../base/http-limits.ts';
 
 /** Headers that belong to one connection, not to the message. */
 const ofConnection = new Set([
@@ -60,6 +61,7 @@ export async function passRequest(
   const outgoing = startRequest({
     method: incoming.method,
     path: incoming.url,
+    maxHeaderSize: headerBytesMax,
     headers: { ...headers, ...(isChunked && { 'transfer-encoding': 'chunked' }) },
     // an agent would open its own connection
     createConnection: () => connection,

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { requestVerbs } from '../../../api/meta/request-verbs.ts';
+import { headerBytesMax } from '../../../base/http-limits.ts';
 import { setTrustingContext } from '../../../base/trusted-certificates.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { defaultSettings } from '../configuration/fields.ts';
@@ -73,6 +74,7 @@ export class KubeletServer {
         requestCert: clientCa !== undefined,
         rejectUnauthorized: false,
         headersTimeout: headersTimeoutMs,
+        maxHeaderSize: headerBytesMax,
       },
       (request, response) => void this.#answer(request, response),
     );
