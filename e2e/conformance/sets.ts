@@ -39,6 +39,8 @@ const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
     /PLR guaranteed qos.*\] (cpu & mem restart.* resizing (cpu|mem)|cpu restart resizing cpu|mem restart resizing (cpu & )?mem)/,
     'needs CAP_SYS_RESOURCE for a negative oom_score_adj',
   ],
+  [/should enable privileged commands/, 'needs dummy network devices in the kernel'],
+  [/should propagate mounts within defined scopes/, chosen('no process has the name `kubelet`')],
   [/should check kube-proxy urls/, chosen('the proxy in the nodes of `kuorum up` has no ports for health and metrics')],
   [/should proxy logs on node/, chosen('kubelets do not serve /logs')],
   [/NativeHistograms/, chosen('metrics have no native histograms')],

@@ -321,11 +321,12 @@ class NodeKubelet implements Kubelet {
       clock,
       run: activity.watchProbes(probeRunnerFor(runtime)),
       changed: (uid) => this.#workers.wake(uid),
-      failed: ({ pod, container }, kind, { output, isError }) => {
+      failed: ({ pod, container }, kind, { success, output, isError }) => {
         const name = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
-        const how = isError ? 'errored and resulted in unknown state' : 'failed';
+        const failure = isError ? 'errored and resulted in unknown state' : 'failed';
+        const [reason, how] = success ? ['ProbeWarning', 'warning'] : ['Unhealthy', failure];
         const fieldPath = containerFieldPath(pod, container.name);
-        this.#recorder.event(pods, pod, 'Warning', 'Unhealthy', `${name} probe ${how}: ${output}`, fieldPath);
+        this.#recorder.event(pods, pod, 'Warning', reason, `${name} probe ${how}: ${output}`, fieldPath);
       },
     });
   }

@@ -57,15 +57,18 @@ function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: string): Outgoi
 interface Answer {
   readonly status: number;
   readonly location: string | undefined;
+  /** the start of the body */
+  readonly body: string;
 }
 
 /** Reads the body, because servers complain of clients that leave early. Only the status counts, even if the body breaks off. */
 function getOnce(isSecure: boolean, options: RequestOptions): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const request = (isSecure ? httpsGet : httpGet)(options, (response) => {
-      const answered = (): void => resolve({ status: response.statusCode ?? 0, location: response.headers.location });
-      let bytes = 0;
-      response.on('data', (chunk: Buffer) => (bytes += chunk.length) > bodyBytesMax && response.destroy());
+      const { statusCode: status = 0, headers } = response;
+      let body = '';
+      const answered = (): void => resolve({ status, location: headers.location, body });
+      response.on('data', (chunk: Buffer) => (body += chunk.toString()).length > bodyBytesMax && response.destroy());
       response.once('close', answered);
       request.prependListener('error', answered);
     });
@@ -73,12 +76,12 @@ function getOnce(isSecure: boolean, options: RequestOptions): Promise<Answer> {
   });
 }
 
-/** Calls a container's server, and follows redirects within the host. Resolves with the status code. Rejects without an answer. */
+/** Calls a container's server, and follows redirects within the host. Rejects without an answer. */
 export async function getHttp(
   action: HTTPGetAction,
   target: { readonly container: Container; readonly podIp: string },
   { purpose, signal }: HttpActionOptions,
-): Promise<number> {
+): Promise<Answer> {
   const port = portOf(action.port, target.container);
   const host = action.host || target.podIp;
   // As in Kubernetes, the certificate is not checked, and lines may end without a carriage return.
@@ -93,11 +96,12 @@ export async function getHttp(
   const urlOf = (): string => `${isSecure ? 'https' : 'http'}://${hostPort(host, at)}${path}`;
   for (let i = 0; ; i++) {
     const url = urlOf();
-    const { status, location } = await getOnce(isSecure, { ...always, host, port: at, path }).catch((error: Error) => {
+    const answer = await getOnce(isSecure, { ...always, host, port: at, path }).catch((error: Error) => {
       throw new Error(`Get "${url}": ${signal?.aborted ? messageOf(signal.reason) : error.message}`, { cause: error });
     });
+    const { status, location } = answer;
     const next = redirects.has(status) && location !== undefined ? new URL(location, url) : undefined;
-    if (next === undefined || next.hostname !== new URL(url).hostname) return status;
+    if (next === undefined || next.hostname !== new URL(url).hostname) return answer;
     if (i === redirectsMax) throw new Error(`Get "${url}": stopped after ${redirectsMax} redirects`);
     isSecure = next.protocol === 'https:';
     at = Number(next.port) || (isSecure ? 443 : 80);

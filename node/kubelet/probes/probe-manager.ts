@@ -11,6 +11,7 @@ export interface ProbeManagerOptions {
   readonly run: ProbeRunner;
   /** called when a container's results have changed */
   readonly changed: (podUid: string) => void;
+  /** called for a failure or a warning */
   readonly failed: (target: ProbeTarget, kind: ProbeKind, outcome: ProbeOutcome) => void;
 }
 
@@ -142,8 +143,8 @@ export class ProbeManager {
     if (this.#watched.get(target.containerId) !== watched) return;
     const counts = outcome.success || (!outcome.isError && beganMs >= countsFromMs(worker.probe, startedMs) - slackMs);
     if (counts) worker.state = afterProbe(worker.state, worker.probe, outcome.success);
-    if (!outcome.success && (outcome.isError || beganMs >= startedMs + earlyMs - slackMs))
-      failed(target, worker.kind, outcome);
+    const isLateEnough = beganMs >= startedMs + earlyMs - slackMs;
+    if (outcome.success ? outcome.output !== '' : outcome.isError || isLateEnough) failed(target, worker.kind, outcome);
     const after = this.results(target.containerId);
     const isChanged = (['started', 'ready', 'live'] as const).some((key) => before[key] !== after[key]);
     if (isChanged) changed(target.pod.metadata?.uid ?? '');

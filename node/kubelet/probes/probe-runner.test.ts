@@ -147,3 +147,14 @@ void t.test('an exec probe gets the literal values of variables', async (t) => {
   );
   t.equal(output, 'a||$(date)|$(A)');
 });
+
+void t.test('a redirect to another host is a success with a warning', async (t) => {
+  const server = createServer((_, response) => response.writeHead(302, { location: 'http://127.0.0.2/' }).end('moved'));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const probe = { httpGet: { port: (server.address() as AddressInfo).port }, timeoutSeconds: 30 };
+  t.strictSame(await realProbeRunner(cri)(probe, target, 'liveness'), {
+    success: true,
+    output: 'Probe terminated redirects, Response body: moved',
+  });
+});

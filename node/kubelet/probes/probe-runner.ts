@@ -19,7 +19,7 @@ export interface ProbeTarget {
 }
 export interface ProbeOutcome {
   readonly success: boolean;
-  /** the reason of a failure, for users */
+  /** the reason of a failure, or a warning despite success */
   readonly output: string;
   /** true if the probe could not run, so that it shows nothing about the container */
   readonly isError?: boolean;
@@ -33,8 +33,10 @@ const failure = (output: string): ProbeOutcome => ({ success: false, output: out
 async function probeHttp(action: HTTPGetAction, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
   const late = new AbortController();
   const cancel = startTimeout(timeoutMs, () => late.abort(new Error('context deadline exceeded')));
-  const code = await getHttp(action, target, { purpose: 'probe', signal: late.signal }).finally(cancel);
-  return code >= 200 && code < 400 ? ok : failure(`HTTP probe failed with statuscode: ${code}`);
+  const { status, body } = await getHttp(action, target, { purpose: 'probe', signal: late.signal }).finally(cancel);
+  if (status < 200 || status >= 400) return failure(`HTTP probe failed with statuscode: ${status}`);
+  if (status < 300) return ok;
+  return { success: true, output: `Probe terminated redirects, Response body: ${body}`.slice(0, outputMax) };
 }
 
 function probeTcp(host: string, port: number, timeoutMs: number): Promise<ProbeOutcome> {
