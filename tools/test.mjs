@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from './build.mjs';
 import { compileTests } from './compile-tests.mjs';
 import { processGroup } from './process-group.mjs';
+import { countsOf } from './test-counts.mjs';
 import { groupTests, nameOf, programOf } from './test-groups.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -50,23 +51,6 @@ function parseArguments(argv) {
     else options.paths.push(argv[i]);
   }
   return options;
-}
-
-/**
- * Assertions that passed, failed and were skipped, and comments `measured: …`, which are shown; read from the TAP of one
- * process (tap's closing comment lists all).
- */
-function countsOf(output, exitCode) {
-  const closing = /^# \{ ([^}]*) \}$/m.exec(output);
-  const value = (name) => Number(new RegExp(`\\b${name}: (\\d+)`).exec(closing?.[1] ?? '')?.[1] ?? 0);
-  const top = output.split('\n').filter((line) => /^(not )?ok \d/.test(line));
-  const skipped = [...output.matchAll(/^ *ok \d+ - (.*) # SKIP(.*)$/gm)].map((m) => `${m[1]}${m[2]}`);
-  const measured = [...output.matchAll(/^ *# (measured: .*)$/gm)].map((m) => m[1]);
-  const failed = closing ? value('fail') : top.filter((line) => line.startsWith('not ok')).length;
-  const passed = closing
-    ? value('pass')
-    : top.filter((line) => line.startsWith('ok') && !line.includes('# SKIP')).length;
-  return { passed, failed: exitCode !== 0 && failed === 0 ? 1 : failed, skipped, measured };
 }
 
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test' };
@@ -192,6 +176,6 @@ for (let round = 1; round <= options.repeat; round++) {
   if (options.repeat > 1) console.log(`round ${round} of ${options.repeat}`);
   await runAll(groups, options.jobs, async ({ name, program }, job) => report(await run(name, program, job)));
 }
-console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
 if (total.processorMs > 0) console.log(`${Math.round(total.processorMs / 1000)} s of a processor`);
+console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
 process.exit(total.failed > 0 || total.passed + total.skipped === 0 ? 1 : 0);

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { knownLongFunctions } from './tidy-exceptions.ts';
+import { emptyPatterns } from './empty-patterns.ts';
 import { functionLengths } from './function-lengths.ts';
 import { generatedFiles } from './kind-index.ts';
 
@@ -81,6 +82,8 @@ for (const file of files) {
       if (rule.pattern.test(line)) problems.push(`${file}:${i + 1}: ${rule.what}`);
     });
   }
+  for (const line of file.startsWith('tools/') ? [] : emptyPatterns(text))
+    problems.push(`${file}:${line}: [] and {} match any content; use strictSame, { length: 0 } or Object`);
   if (isTest(file) || !/\.tsx?$/.test(file)) continue;
   for (const { name, line, length } of functionLengths(text)) {
     if (length > functionLinesMax && !knownLongFunctions.has(`${file}#${name}`)) {

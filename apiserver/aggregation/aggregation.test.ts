@@ -306,7 +306,9 @@ void t.test('an extension API server behind the API server', async (t) => {
         { resources: [{ resource: 'flunders', shortNames: ['fl'], subresources: [{ subresource: 'status' }] }] },
       ],
     });
-    t.match((await admin.request('GET', `/apis/${group}/v1alpha1`)).json, { resources: [{ name: 'flunders' }, {}] });
+    t.match((await admin.request('GET', `/apis/${group}/v1alpha1`)).json, {
+      resources: [{ name: 'flunders' }, Object],
+    });
     const path = `apis/${group}/v1alpha1`;
     t.ok(((await admin.request('GET', '/openapi/v3')).json['paths'] as Record<string, unknown>)[path]);
     t.same((await admin.request('GET', `/openapi/v3/${path}`)).json, { openapi: '3.0.0' });

@@ -122,7 +122,7 @@ void t.test('requests are recorded', async (t) => {
     t.notOk(received?.['requestObject']);
     t.match(complete, {
       stage: 'ResponseComplete',
-      responseStatus: { metadata: {}, code: 201 },
+      responseStatus: { metadata: Object, code: 201 },
       objectRef: { resource: 'configmaps', namespace: 'default', name: 'a', apiVersion: 'v1' },
       requestObject: { data: { x: 'y' } },
       responseObject: { kind: 'ConfigMap', data: { x: 'y' }, metadata: { uid: String } },
@@ -154,7 +154,11 @@ void t.test('requests are recorded', async (t) => {
     const nobody = await server.clientFor(undefined);
     t.equal((await nobody.request('GET', maps, { headers: { authorization: 'Bearer x' } })).status, 401);
     t.match(take(), [
-      { stage: 'ResponseStarted', user: {}, responseStatus: { code: 401, message: /attempted: bearer/ } },
+      {
+        stage: 'ResponseStarted',
+        user: { username: undefined },
+        responseStatus: { code: 401, message: /attempted: bearer/ },
+      },
     ]);
   });
 

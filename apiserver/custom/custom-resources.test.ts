@@ -42,7 +42,7 @@ void t.test('custom resources', async (t) => {
     for (const client of [admin, other.admin]) {
       t.equal((await client.request('GET', path)).status, 200);
       t.match((await client.request('GET', '/apis/stable.example.com/v1')).json, {
-        resources: [{ name: 'crontabs', singularName: 'crontab', shortNames: ['ct'], kind: 'CronTab' }, {}, {}],
+        resources: [{ name: 'crontabs', singularName: 'crontab', shortNames: ['ct'], kind: 'CronTab' }, Object, Object],
       });
     }
   });
@@ -196,7 +196,7 @@ void t.test('custom resources', async (t) => {
     t.notOk(json.metadata?.labels);
     t.match(
       json.metadata?.managedFields?.find(({ manager }) => manager === 'one'),
-      { operation: 'Apply', subresource: 'status', fieldsV1: { 'f:status': { 'f:replicas': {} } } },
+      { operation: 'Apply', subresource: 'status', fieldsV1: { 'f:status': { 'f:replicas': Object } } },
     );
     t.equal((await apply('two', 3)).status, 409);
   });
@@ -247,7 +247,9 @@ void t.test('custom resources', async (t) => {
     const name = `${definitionsPath}/crontabs.stable.example.com`;
     t.match((await admin.request('DELETE', name)).json, {
       metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
-      status: { conditions: [{}, {}, { type: 'Terminating', status: 'True', reason: 'InstanceDeletionPending' }] },
+      status: {
+        conditions: [Object, Object, { type: 'Terminating', status: 'True', reason: 'InstanceDeletionPending' }],
+      },
     });
     const refused = await post(cronTab('late', { image: 'x' }));
     t.match(refused.json, {

@@ -50,7 +50,7 @@ void t.test('schemas agree with the type table', (t) => {
       apiVersion: { type: 'string' },
       spec: {
         description: /^Specification of the desired behavior of the pod\./,
-        default: {},
+        default: Object,
         allOf: [{ $ref: '#/components/schemas/io.k8s.api.core.v1.PodSpec' }],
       },
     },

@@ -68,7 +68,7 @@ function conformance(name: string, connect: () => Promise<{ client: EtcdClient; 
           operations: [],
           keysOnly: true,
         });
-      t.match(await compare(revision), { succeeded: true, revision, current: [] });
+      t.match(await compare(revision), { succeeded: true, revision, current: { length: 0 } });
       const { succeeded, current } = await compare(revision - 1);
       t.notOk(succeeded);
       t.match(current[0], { key: '/q/a', modRevision: revision });

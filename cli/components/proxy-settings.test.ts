@@ -45,7 +45,7 @@ nodePortAddresses: null
     kubeconfig: '/var/lib/kube-proxy/kubeconfig.conf',
     nodeName: 'n',
     podCidrs: ['10.244.0.0/16'],
-    nodePortAddresses: [],
+    nodePortAddresses: { length: 0 },
     healthAddress: '0.0.0.0:10256',
     metricsAddress: '127.0.0.1:10249',
     mode: undefined,

@@ -66,7 +66,7 @@ const portOf = (url: string | undefined): number => Number(new URL(url ?? '').po
 /** The member writes and reads. */
 async function answers(t: Test, client: WireClient, what: string): Promise<void> {
   const key = Buffer.from('k');
-  t.match(await client.call('KV/Put', { key, value: Buffer.from(what) }), { message: {} }, `a write ${what}`);
+  t.match(await client.call('KV/Put', { key, value: Buffer.from(what) }), { message: Object }, `a write ${what}`);
   t.match(await client.call('KV/Range', { key }), { message: { count: 1 } }, `a read ${what}`);
 }
 

@@ -66,7 +66,7 @@ function checkStatusFields(t: Test, status: ClusterStatus, dataDir: string): voi
       pid: Number,
       residentBytes: Number,
       health: 'healthy',
-      problems: [],
+      problems: { length: 0 },
       apiReady: true,
       role: /^(leader|follower)$/,
       term: Number,

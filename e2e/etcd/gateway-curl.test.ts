@@ -48,7 +48,7 @@ void t.test('the JSON gateway by curl, over TLS and HTTP/2 and over HTTP/1.1', {
     const campaign = await curl(url('election/campaign'), { name: base64(`e${version}`), value: base64('me') }, flag);
     t.match(campaign, { leader: { name: base64(`e${version}`), rev: /^\d+$/, lease: /^\d+$/ } });
     const { leader } = campaign;
-    t.match(await curl(url('election/resign'), { leader: leader as object }, flag), { header: {} });
+    t.match(await curl(url('election/resign'), { leader: leader as object }, flag), { header: Object });
   }
 });
 

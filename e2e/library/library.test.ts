@@ -100,7 +100,7 @@ void t.test('without controllers, only the API server works, and accepts pods at
   await cluster.apply(pod, namespace);
   const { items } = await client.resource(leases).list({ namespace: 'kube-system' });
   t.notOk(items.some(({ metadata }) => /^kube-(controller-manager|scheduler)$/.test(metadata?.name ?? '')));
-  t.match(await client.request('GET', '/api/v1/nodes'), { items: [] });
+  t.match(await client.request('GET', '/api/v1/nodes'), { items: { length: 0 } });
   await t.rejects(client.request('GET', '/apis/batch/v1'), { code: 404 }, 'as its flag says');
 });
 

@@ -61,7 +61,7 @@ void t.test('each node of a fleet serves the logs of its pods', async (t) => {
   t.same(await ask('node-1', '/containerLogs/x/a/c'), [200, 'hello\n']);
   t.same((await ask('node-0', '/containerLogs/x/a/c'))[0], 404, 'another node does not have the pod');
   t.match(JSON.parse((await ask('node-1', '/runningpods'))[1]), { items: [{ metadata: { name: 'a' } }] });
-  t.match(JSON.parse((await ask('node-0', '/runningpods'))[1]), { items: [] });
+  t.match(JSON.parse((await ask('node-0', '/runningpods'))[1]), { items: { length: 0 } });
 
   halted.add('node-1');
   fleet.look();

@@ -65,7 +65,7 @@ void t.test('a pod becomes Running and Ready in well under a second', async (t) 
         restartCount: 0,
         image: 'docker.io/library/app:latest',
         containerID: /^kuorum-embedded:\/\/[0-9a-f]{64}$/,
-        state: { running: {} },
+        state: { running: Object },
       },
     ],
   });
@@ -121,7 +121,11 @@ void t.test('restart policies decide whether a finished container runs again', a
   await eventually('done', () => phase('done') === 'Succeeded');
   await eventually('failed', () => phase('failed') === 'Failed');
   t.match(get('failed')?.status?.containerStatuses, [{ state: { terminated: { exitCode: 3, reason: 'Error' } } }]);
-  t.match(get('done')?.status?.conditions, [{}, {}, { type: 'Ready', status: 'False', reason: 'PodCompleted' }]);
+  t.match(get('done')?.status?.conditions, [
+    Object,
+    Object,
+    { type: 'Ready', status: 'False', reason: 'PodCompleted' },
+  ]);
   const backsOff = (name: string): boolean =>
     get(name)?.status?.containerStatuses?.[0]?.state?.waiting?.reason === 'CrashLoopBackOff';
   await eventually('both back off', () => backsOff('tried') && backsOff('again'));
@@ -149,9 +153,9 @@ void t.test('init containers run one after the other, before the containers', as
   await eventually('the first runs', () => get('a')?.status?.initContainerStatuses?.[0]?.state?.running !== undefined);
   t.match(get('a')?.status, {
     phase: 'Pending',
-    initContainerStatuses: [{}, { state: { waiting: { reason: 'PodInitializing' } } }, {}],
+    initContainerStatuses: [Object, { state: { waiting: { reason: 'PodInitializing' } } }, Object],
     containerStatuses: [{ state: { waiting: { reason: 'PodInitializing' } } }],
-    conditions: [{}, { type: 'Initialized', status: 'False', reason: 'ContainersNotInitialized' }],
+    conditions: [Object, { type: 'Initialized', status: 'False', reason: 'ContainersNotInitialized' }],
   });
   const cri = createCriClient(kubelet.runtimeEndpoint);
   t.teardown(() => cri.close());
@@ -162,7 +166,7 @@ void t.test('init containers run one after the other, before the containers', as
   t.match(get('a')?.status?.initContainerStatuses, [
     { ready: true, state: { terminated: { exitCode: 0 } } },
     { ready: true, state: { terminated: { exitCode: 0 } } },
-    { ready: true, started: true, state: { running: {} } },
+    { ready: true, started: true, state: { running: Object } },
   ]);
 });
 

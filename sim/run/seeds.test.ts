@@ -38,7 +38,11 @@ void t.test('the summary of a run in two processes shows the seeds and where to 
   t.equal((await sim(...argv, file)).code, 0);
   const summary = JSON.parse(readFileSync(file, 'utf8')) as Record<string, unknown>;
   const command = `npm run sim -- ${argv.join(' ')} summary.json`;
-  t.match(summary, { command, from: 5, seeds: 3, next: 8, violations: [] }, 'without the folder of the file');
+  t.match(
+    summary,
+    { command, from: 5, seeds: 3, next: 8, violations: { length: 0 } },
+    'without the folder of the file',
+  );
   t.ok(Number(summary['simulated seconds']) >= 15);
   t.ok(Number(summary['processor seconds']) > 0);
 });

@@ -61,7 +61,8 @@ void t.test('encode and decode agree with protobufjs', (t) => {
 
 void t.test('decode fills in defaults, and leaves absent members undefined', (t) => {
   const empty = all.decode(new Uint8Array(0));
-  t.match(empty, { i32: 0, text: '', big: 0n, number: 0, packed: [], labels: {}, flag: false });
+  t.match(empty, { i32: 0, text: '', big: 0n, number: 0, flag: false });
+  t.strictSame([empty['packed'], empty['labels']], [[], {}]);
   t.same([empty['left'], empty['maybe'], empty['inner']], [undefined, undefined, undefined]);
   t.end();
 });

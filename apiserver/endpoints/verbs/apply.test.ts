@@ -79,7 +79,7 @@ void t.test('server-side apply', async (t) => {
     });
     await apply(admin, path, policy({ namespaceSelector: {} }));
     const changed = await apply(admin, path, policy({ podSelector: {} }));
-    t.match(changed.json, { metadata: { generation: 2 }, spec: { ingress: [{ from: [{ podSelector: {} }] }] } });
+    t.match(changed.json, { metadata: { generation: 2 }, spec: { ingress: [{ from: [{ podSelector: Object }] }] } });
     t.same((await apply(admin, path, policy({ podSelector: {} }))).json, changed.json, 'the same again is no write');
   });
 

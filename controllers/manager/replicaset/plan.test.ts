@@ -86,7 +86,7 @@ void t.test('planReplicas', (test) => {
   );
   test.match(
     planReplicas(set(1), two, () => two, nowMs),
-    { action: 'delete', pods: [{}] },
+    { action: 'delete', pods: { length: 1 } },
   );
   test.end();
 });

@@ -40,7 +40,7 @@ void t.test('planClaim frees the devices with the last consumer', (t) => {
   });
   t.same(planClaim(claimOf(['a']), []), { status: { reservedFor: [], allocation: undefined }, release: true });
   const deletionTimestamp = '2026-01-01T00:00:00Z';
-  t.match(planClaim(claimOf([], true, { deletionTimestamp }), []), { status: {}, release: true }, 'deleted');
+  t.match(planClaim(claimOf([], true, { deletionTimestamp }), []), { status: Object, release: true }, 'deleted');
   t.equal(planClaim(claimOf(['a'], true, { deletionTimestamp }), [consumer('a')]), undefined, 'deleted, but used');
   t.end();
 });

@@ -28,7 +28,7 @@ void t.test('other images never get files of the machine', async (t) => {
   await writeLayout(join(root, 'layout'), [pointerTo(image, named('kuorum.dev/hello:latest'))], [image]);
   const store = await ImageStore.open(join(root, 'store'));
   const [loaded] = await store.load(join(root, 'layout'));
-  t.match(loaded, { isBuiltIn: false, mounts: [] });
+  t.match(loaded, { isBuiltIn: false, mounts: { length: 0 } });
   t.match(await store.resolve('kuorum.dev/hello'), { isBuiltIn: true });
 });
 

@@ -103,6 +103,6 @@ void t.test('containers start only when their volumes are ready', (t) => {
   t.same(next(observed([found('c', exited)])).actions.map(text), ['mount'], 'a new kubelet finds them first');
   t.same(next(observed([found('c', running)])).actions, [], 'what runs has them');
   const mountFailure = { retryAtMs: nowMs + 500, delayMs: 500 };
-  t.match(next(observed([], []), { mountFailure }), { actions: [], wakeAtMs: nowMs + 500 });
+  t.match(next(observed([], []), { mountFailure }), { actions: { length: 0 }, wakeAtMs: nowMs + 500 });
   t.end();
 });

@@ -124,7 +124,7 @@ void t.test('plan waits for the end of a back-off', (t) => {
     record: record({ restarts }),
     probes: () => allWell,
   };
-  t.match(plan({ ...input, nowMs }), { actions: [], wakeAtMs: nowMs + 19_000 });
+  t.match(plan({ ...input, nowMs }), { actions: { length: 0 }, wakeAtMs: nowMs + 19_000 });
   t.match(plan({ ...input, nowMs: nowMs + 19_000 }), { actions: [{ type: 'start-container' }] });
   const waiting = new Map([['c', { reason: 'ErrImagePull', message: '', retryAtMs: nowMs + 7 }]]);
   t.match(plan({ ...input, observed: observed([]), record: record({ waiting }), nowMs }), { wakeAtMs: nowMs + 7 });

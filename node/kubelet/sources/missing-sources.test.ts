@@ -95,7 +95,8 @@ void t.test('mountVolumes names each missing source, and skips optional ones', a
     { configMap: { name: 'settings', items, optional } },
     { projected: { sources: [{ secret: { name: 'x', optional } }, { configMap: { name: 'x', optional } }] } },
   ];
-  for (const volume of present) t.match(await mount(volume), { path: /./, warnings: [] }, JSON.stringify(volume));
+  for (const volume of present)
+    t.match(await mount(volume), { path: /./, warnings: { length: 0 } }, JSON.stringify(volume));
   const { path = '' } = await mount({
     projected: { sources: [{ secret: { name: 'x', optional } }, ...both.sources.slice(2)] },
   });

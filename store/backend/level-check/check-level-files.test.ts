@@ -33,7 +33,7 @@ void t.test(
     const database = await makeDatabase(t);
     const names = readdirSync(database).filter((name) => /\.(ldb|log)$|^MANIFEST/.test(name));
     t.ok(names.some((name) => name.endsWith('.ldb')) && names.some((name) => name.endsWith('.log')), names.join());
-    t.match(checkLevelFiles(database), { faults: [], torn: [], files: names.length });
+    t.match(checkLevelFiles(database), { faults: { length: 0 }, torn: { length: 0 }, files: names.length });
     const random = seededRandom(5);
     for (const name of names) {
       const file = join(database, name);
@@ -52,7 +52,7 @@ void t.test(
       }
       writeFileSync(file, sound);
     }
-    t.match(checkLevelFiles(database), { faults: [], torn: [] });
+    t.match(checkLevelFiles(database), { faults: { length: 0 }, torn: { length: 0 } });
   },
 );
 
@@ -64,13 +64,13 @@ void t.test('a log that ends inside a record is torn, but damage before intact r
   );
   const sound = readFileSync(file);
   writeFileSync(file, sound.subarray(0, sound.length - 10));
-  t.match(checkLevelFiles(database), { faults: [], torn: [{ file, what: 'a record is cut off' }] });
+  t.match(checkLevelFiles(database), { faults: { length: 0 }, torn: [{ file, what: 'a record is cut off' }] });
   const middle = Buffer.from(sound);
   middle[100]! ^= 1;
   writeFileSync(file, middle);
   t.match(checkLevelFiles(database), {
     faults: [{ file, offset: 0, what: 'a record does not match its checksum' }],
-    torn: [],
+    torn: { length: 0 },
   });
 });
 

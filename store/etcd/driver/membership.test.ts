@@ -15,7 +15,7 @@ void t.test('a cluster of one grows to three, member by member, through learners
     const place = await cluster.reserve();
     const peerURLs = [peerUrlOf(cluster, place)];
     const added = await client(0).call<Changed>('Cluster/MemberAdd', { peerURLs, isLearner: true });
-    t.match(added.member, { name: '', peerURLs, clientURLs: [], isLearner: true });
+    t.match(added.member, { name: '', peerURLs, clientURLs: { length: 0 }, isLearner: true });
     t.equal(added.members.length, 2);
     t.equal(
       await refusal(client(0).call('Cluster/MemberPromote', { ID: added.member.ID })),

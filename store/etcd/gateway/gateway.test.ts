@@ -281,7 +281,10 @@ void t.test(
       const response = await fetch(`${locked.clientUrl(0)}/v3/${path}`, { method: 'POST', headers, body });
       return { status: response.status, answer: await response.json() };
     };
-    t.match(await ask('kv/range', { 'grpc-metadata-authorization': token }), { status: 200, answer: { header: {} } });
+    t.match(await ask('kv/range', { 'grpc-metadata-authorization': token }), {
+      status: 200,
+      answer: { header: Object },
+    });
     const invalid = { code: 16, message: 'etcdserver: invalid auth token' };
     t.same(await ask('kv/range', { authorization: 'none' }), { status: 401, answer: invalid });
     t.same(await ask('lease/keepalive', { authorization: 'none' }), { status: 401, answer: { error: invalid } });

@@ -172,10 +172,12 @@ void t.test('a full store refuses puts on every member, but accepts deletes', as
   apply(1, put('a'));
   apply(2, { alarm: { action: 1, memberID: 5n, alarm: 1 } });
   t.match(apply(3, put('b')), { error: { message: 'etcdserver: mvcc: database space exceeded' } });
-  t.match(apply(4, { txn: { success: [{ requestPut: { key: b('b') } }] } }), { error: {} });
+  t.match(apply(4, { txn: { success: [{ requestPut: { key: b('b') } }] } }), {
+    error: { message: 'etcdserver: mvcc: database space exceeded' },
+  });
   t.match(apply(5, { deleteRange: { key: b('a') } }), { result: { deleted: 1 } });
   t.match(apply(6, { alarm: { action: 2, memberID: 5n, alarm: 1 } }), { result: { alarms: [{ alarm: 1 }] } });
-  t.match(apply(7, put('b')), { result: {} });
+  t.match(apply(7, put('b')), { result: Object });
   await machine.stop();
 });
 

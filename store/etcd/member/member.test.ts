@@ -101,7 +101,7 @@ void t.test('watch: created, events with previous values, progress, cancel, comp
   await client.call('KV/DeleteRange', { key: bytes('a') });
   t.match((await watch.next()).events, [{ type: 1, kv: { modRevision: 4, version: 0 }, prevKv: { modRevision: 3 } }]);
   watch.send({ progressRequest: {} });
-  t.match(await watch.next(), { watchId: -1, header: { revision: 4 }, events: [] });
+  t.match(await watch.next(), { watchId: -1, header: { revision: 4 }, events: { length: 0 } });
 
   watch.send({ createRequest: { key: bytes('x'), watchId: 7, filters: [0] } });
   t.match(await watch.next(), { watchId: 7, created: true });
@@ -179,7 +179,13 @@ void t.test('above the quota, writes are refused until space is free and the ala
 void t.test('Describe is JSON, and the metrics are Prometheus text', async (t) => {
   const { client, cluster } = await single(t);
   const described = JSON.parse((await client.raw('/kuorum.Member/Describe')).toString()) as object;
-  t.match(described, { role: 'leader', revision: 1, compactRevision: -1, members: [{ name: 'm0' }], errors: [] });
+  t.match(described, {
+    role: 'leader',
+    revision: 1,
+    compactRevision: -1,
+    members: [{ name: 'm0' }],
+    errors: { length: 0 },
+  });
   t.match(cluster.members[0]?.metrics(), /^etcd_server_is_leader 1$/m);
 });
 

@@ -70,7 +70,7 @@ void t.test('RangeStream sends chunks of one revision, and header, more and coun
   const limited = await read({ ...all, limit: 25, keysOnly: true });
   t.equal(names(limited).length, 25);
   t.match(limited.at(-1), { more: true, count: keys });
-  t.match(await read({ ...all, countOnly: true }), [{ kvs: [], count: keys, more: false }]);
+  t.match(await read({ ...all, countOnly: true }), [{ kvs: { length: 0 }, count: keys, more: false }]);
   t.match(await read({ key: bytes('s/001') }), [{ count: 1, more: false }]);
 
   const before = whole.at(-1)?.header?.revision ?? 0;
@@ -104,7 +104,7 @@ void t.test('Downgrade is refused with the reason, and mistakes have etcd’s me
     await t.rejects(downgrade(action, '3.1.0'), { code: 3, details: 'etcdserver: invalid downgrade target version' });
     await t.rejects(downgrade(action, '3.5'), { code: 12, details: /cannot be downgraded/ });
   }
-  t.match(await downgrade(2, ''), { header: {}, version: '3.6' });
+  t.match(await downgrade(2, ''), { header: Object, version: '3.6' });
 });
 
 function run(program: string, ...args: string[]): Promise<{ code: number | null; output: string }> {

@@ -79,7 +79,11 @@ void t.test(
     t.same(order, ['second']);
     await unlock(b!, held);
     await third.answer;
-    t.match(await unlock(c!, { key: bytes('m/nobody') }), { header: {} }, 'unlocking what is not there is no error');
+    t.match(
+      await unlock(c!, { key: bytes('m/nobody') }),
+      { header: Object },
+      'unlocking what is not there is no error',
+    );
     await t.rejects(unlock(c!, { key: bytes('') }), { code: 3, details: 'etcdserver: key is not provided' });
     await t.rejects(lock(a!, 'm', 12345n).answer, { code: 5, details: 'etcdserver: requested lease not found' });
   },
@@ -146,7 +150,7 @@ void t.test('Election: campaign, leader, proclaim, observe and resign', async (t
   });
   t.match(
     await a!.call('/v3electionpb.Election/Resign', { leader: held }),
-    { header: {} },
+    { header: Object },
     'resigning twice does nothing',
   );
   await t.rejects(a!.call('/v3electionpb.Election/Resign', {}), {

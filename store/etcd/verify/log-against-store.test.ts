@@ -154,7 +154,11 @@ void t.test('log against store: an empty comparison is reported', async (t) => {
   await member.do({ put: put('a', '1') });
   await member.do({ deleteRange: { key: bytes('a') } });
   await member.save();
-  t.match(await member.compare(2), { compared: false, faults: [], text: /no entries that are applied to compare/ });
+  t.match(await member.compare(2), {
+    compared: false,
+    faults: { length: 0 },
+    text: /no entries that are applied to compare/,
+  });
 });
 
 const names = ['a', 'b', 'c', 'd'];

@@ -1,0 +1,15 @@
+import t from 'tap';
+import { emptyPatterns } from './empty-patterns.ts';
+
+const cases: Record<string, [source: string, lines: number[]]> = {
+  'a whole pattern': ['t.match(x, []);', [1]],
+  'fields on several lines': ['t.match(x, {\n  a: [],\n  b: [{ c: {} }],\n});', [2, 3]],
+  'after texts with brackets': ["test.match(f(')', /[(']/), { a: [] });", [1]],
+  'the value under test': ['t.match(plan([], {}), { a: 1 });', []],
+  'arguments of a call in the pattern': ['t.match(x, { a: f(1, []) });', []],
+  'texts and comments': ["t.match(x, { // a: []\n  a: 'b: []', c: /: {}/ });", []],
+  'later statements': ['t.match(x, y);\nt.strictSame(x, []);', []],
+};
+
+for (const [name, [source, lines]] of Object.entries(cases))
+  void t.test(`emptyPatterns: ${name}`, async (t) => t.strictSame(emptyPatterns(source), lines));
