@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rfc3339, sleep, systemClock } from '../../base/clock.ts';
+import { print } from '../../base/print.ts';
 import { type BackupStatus, BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { saveSnapshot } from './save-snapshot.ts';
@@ -108,7 +109,7 @@ export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): 
   return { file, status, ...prune(directory, name, keep) };
 }
 
-const say = (text: string): void => void process.stdout.write(`${rfc3339(systemClock.nowMs())} ${text}\n`);
+const say = (text: string): void => print(`${rfc3339(systemClock.nowMs())} ${text}`);
 
 function report({ file, status, removed, ahead }: Backup, ms: number): void {
   const { revision, totalKey, totalSize } = status;

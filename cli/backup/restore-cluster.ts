@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
+import { print } from '../../base/print.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { type Restored, restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -25,7 +26,6 @@ export interface RestoreClusterOptions {
   readonly bumpRevision: number;
 }
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const unchanged = 'Nothing was changed';
 
 function refuseRunning(layout: Layout): void {
@@ -67,13 +67,13 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     refuseRunning(layout);
     await finishWork(layout, notice);
     const [{ revision, records, leases, fromLog }] = (await makeAll(layout, backup, options)) as [Restored];
-    await doWork(layout, { kind: 'restore' }, say);
+    await doWork(layout, { kind: 'restore' }, print);
     const count = layout.replicas.length;
-    say(
+    print(
       `restored ${backup} into ${counted(count, 'replica')}: revision ${revision}, ${records} records, ${leases} leases`,
     );
-    if (fromLog > 0) say(fromLogText(fromLog));
-    say('`kuorum up` starts the cluster from there.');
+    if (fromLog > 0) print(fromLogText(fromLog));
+    print('`kuorum up` starts the cluster from there.');
   };
   await withClusterFolder(place, restore, notice);
 }

@@ -1,3 +1,4 @@
+import { print } from '../../base/print.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
@@ -8,7 +9,6 @@ import { saveSnapshot } from './save-snapshot.ts';
 import { statusText } from './status-text.ts';
 import type { StoreAddress } from './store-connection.ts';
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 export interface RestoreFlags {
   readonly name: string;
@@ -23,8 +23,8 @@ export interface RestoreFlags {
 
 export async function save(file: string, address: StoreAddress): Promise<void> {
   const { version } = await saveSnapshot({ address, file, signal: new AbortController().signal });
-  say(`Snapshot saved at ${file}`);
-  if (version !== '') say(`Server version ${version}`);
+  print(`Snapshot saved at ${file}`);
+  if (version !== '') print(`Server version ${version}`);
 }
 
 /** Tells that entries came from the log, because etcd was killed. */
@@ -49,7 +49,7 @@ export async function status(file: string, format: string): Promise<void> {
     try {
       const text = statusText(backup.status(), format);
       if (text === undefined) throw new UserError(`--write-out must be simple, table or json, not "${format}"`);
-      say(text);
+      print(text);
     } finally {
       backup.close();
     }
@@ -71,8 +71,8 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
     const bootstrap = bootstrapOf({ name, initialCluster, initialClusterToken, initialAdvertisePeerUrls });
     const restored = await restoreBackup({ file, dataDir, bootstrap, skipHashCheck, bumpRevision });
     const { memberId, clusterId, revision, records, leases, fromLog } = restored;
-    say(`restored ${file} into ${dataDir}: revision ${revision}, ${records} records, ${leases} leases`);
-    if (fromLog > 0) say(fromLogText(fromLog));
-    say(`member ${memberId} of the new cluster ${clusterId}`);
+    print(`restored ${file} into ${dataDir}: revision ${revision}, ${records} records, ${leases} leases`);
+    if (fromLog > 0) print(fromLogText(fromLog));
+    print(`member ${memberId} of the new cluster ${clusterId}`);
   });
 }

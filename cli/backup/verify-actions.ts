@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { print } from '../../base/print.ts';
 import { kindOfDirectory, verifyDirectory } from '../../store/etcd/verify/verify-directory.ts';
 import type { VerifyReport } from '../../store/etcd/verify/verify-directory.ts';
 import { faultText } from '../../store/etcd/verify/fault.ts';
@@ -14,7 +15,6 @@ import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
 import { inWords } from './snapshot-actions.ts';
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 interface Place {
   readonly name: string;
@@ -68,12 +68,12 @@ function differences(loaded: readonly Loaded[]): Fault[] {
 }
 
 function show(name: string, { lines, faults, notCompared }: VerifyReport): void {
-  say(pc.bold(name));
-  for (const line of lines) say(`  ${line}`);
-  for (const fault of faults) say(`  ${pc.red('damaged')}: ${faultText(fault)}`);
+  print(pc.bold(name));
+  for (const line of lines) print(`  ${line}`);
+  for (const fault of faults) print(`  ${pc.red('damaged')}: ${faultText(fault)}`);
   if (faults.length > 0) return;
-  if (notCompared === undefined) say(`  ${pc.green('sound')}`);
-  else say(`  ${pc.yellow('no fault found')}, but the log could not be compared with the store: ${notCompared}`);
+  if (notCompared === undefined) print(`  ${pc.green('sound')}`);
+  else print(`  ${pc.yellow('no fault found')}, but the log could not be compared with the store: ${notCompared}`);
 }
 
 function refusalFault({ name, directory, refusal }: Place, report: VerifyReport): Fault[] {
@@ -104,7 +104,7 @@ export async function verify(directory: string): Promise<void> {
   }
   if (places.length === 0) throw new UserError(`no replica of the cluster in ${directory} has data`);
   const different = differences(loaded);
-  for (const fault of different) say(`${pc.red('damaged')}: ${faultText(fault)}`);
+  for (const fault of different) print(`${pc.red('damaged')}: ${faultText(fault)}`);
   faults += different.length;
   if (faults > 0) throw new UserError(`found ${counted(faults, 'problem')} in ${directory}`);
 }

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { print } from '../../base/print.ts';
 import { systemRandom } from '../../base/random.ts';
 import type { FaultRecord } from '../../chaos/faults/fault-runner.ts';
 import { htmlReport } from '../../chaos/report/html-report.ts';
@@ -30,7 +31,6 @@ export interface ChaosFlags {
   readonly dataDir?: string;
 }
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const refuse = (text: string): never => {
   throw new UserError(text, couldNotRun);
 };

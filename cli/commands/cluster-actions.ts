@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import {
@@ -20,7 +21,6 @@ import {
 import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
 import { statusText } from '../status/status-text.ts';
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** Returns a component's name: for `leader` the replica that leads, for `2` replica-2. */
 async function componentNamed(cluster: Cluster, target: string): Promise<string> {

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { counted } from '../../base/counted.ts';
+import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { forgetGoneClusters, knownClusters, runningComponents } from '../../cluster/cluster.ts';
 import { hasLostProject, loadState, originOf } from '../../cluster/files.ts';
@@ -7,7 +8,6 @@ import { ask, canAsk } from '../ask.ts';
 import { alignColumns } from '../status/status-text.ts';
 import { deleteCluster } from './reset.ts';
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 interface Entry {
   readonly dataDir: string;

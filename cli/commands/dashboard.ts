@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
@@ -22,7 +23,6 @@ export interface DashboardFlags extends ClusterPlace {
   readonly open?: boolean;
 }
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** The folder of the built page: in `dist`, beside the bundle. */
 export const pageFolder =

@@ -1,12 +1,12 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
+import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { dataDirOf } from '../../cluster/files.ts';
 import { version } from '../../base/version.ts';
 import { complete, completionScripts } from './completion.ts';
 import { examples } from './describe-command.ts';
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 const create = '`kuorum up --detach` creates a cluster for this folder and starts it; see `kuorum up --help`';
 const list = '`kuorum list` shows your clusters';

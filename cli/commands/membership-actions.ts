@@ -1,3 +1,4 @@
+import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import {
@@ -15,7 +16,6 @@ import { loadState } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { alignColumns } from '../status/status-text.ts';
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** Finds a replica by `2` or `replica-2`. */
 function replicaNamed(layout: Layout, target: string): ReplicaPlace {
@@ -55,7 +55,7 @@ export async function memberList(dataDir: string): Promise<void> {
       peerURLs.join(),
     ]);
   for (const line of alignColumns([['REPLICA', 'MEMBER', 'KIND', 'ROLE', 'PEER URL'], ...rows, ...strangers]))
-    say(line);
+    print(line);
 }
 
 export const memberAdd = (dataDir: string, target: string): Promise<void> =>
@@ -64,8 +64,8 @@ export const memberAdd = (dataDir: string, target: string): Promise<void> =>
     if (memberOf(await new StoreAdmin(layout).list(), replica)?.isLearner === false) {
       throw new UserError(`${replica.name} is already a member; see \`kuorum member list\``);
     }
-    const ms = await joinReplica(layout, replica, say);
-    say(`${replica.name} ready after ${(ms / 1000).toFixed(2)} s`);
+    const ms = await joinReplica(layout, replica, print);
+    print(`${replica.name} ready after ${(ms / 1000).toFixed(2)} s`);
   });
 
 export const memberPromote = (dataDir: string, target: string): Promise<void> =>
@@ -76,20 +76,20 @@ export const memberPromote = (dataDir: string, target: string): Promise<void> =>
     if (member === undefined)
       throw new UserError(`${replica.name} is not a member. Add it with \`kuorum member add ${replica.name}\``);
     await admin.promote(member.ID);
-    say(`${replica.name} is now a voter`);
+    print(`${replica.name} is now a voter`);
   });
 
 export const memberRemove = (dataDir: string, target: string): Promise<void> =>
   changeCluster(dataDir, async (layout) => {
     const replica = replicaNamed(layout, target);
-    const aside = await removeReplica(layout, replica, say);
-    say(`${replica.name} is out of the cluster${aside === undefined ? '' : `; its data was moved to ${aside}`}`);
+    const aside = await removeReplica(layout, replica, print);
+    print(`${replica.name} is out of the cluster${aside === undefined ? '' : `; its data was moved to ${aside}`}`);
   });
 
 /** Replaces a member by a new one, for example because its disk is lost. */
 export const replace = (dataDir: string, target: string): Promise<void> =>
   changeCluster(dataDir, async (layout) => {
     const { name } = replicaNamed(layout, target);
-    const ms = await new Cluster(layout).replace(name, say);
-    say(`${name} replaced; ready after ${(ms / 1000).toFixed(2)} s`);
+    const ms = await new Cluster(layout).replace(name, print);
+    print(`${name} replaced; ready after ${(ms / 1000).toFixed(2)} s`);
   });

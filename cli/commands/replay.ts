@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
@@ -17,7 +18,6 @@ export interface ReplayOptions {
   readonly port?: number;
 }
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 async function withStore<T>(folder: string, read: (store: BackupFile) => T): Promise<T> {
   const store = await BackupFile.open(join(folder, 'store.db'));

@@ -1,5 +1,6 @@
 import { rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { print } from '../../base/print.ts';
 import { isSameFile } from '../../base/same-file.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
@@ -24,7 +25,6 @@ import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** Stops a cluster, and deletes its data and the links of its project. `folder` is the one by which the user has named it. */
 export async function deleteCluster(folder: string): Promise<void> {

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { counted } from '../../base/counted.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
@@ -27,7 +28,6 @@ import { greeting } from './greeting.ts';
 const statusPeriodMs = 2000;
 /** Long enough for the start of a cluster by another `up`. */
 const timeoutMs = 200_000;
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** The key `d` opens the dashboard. Its code loads only then. */
 async function listenForDashboard({ layout }: Cluster): Promise<void> {

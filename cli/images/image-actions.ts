@@ -1,4 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
+import { print } from '../../base/print.ts';
 import { ImageError } from '../../node/images/image-error.ts';
 import { ImageStore } from '../../node/images/image-store.ts';
 import type { StoredImage } from '../../node/images/image-store.ts';
@@ -14,7 +15,6 @@ import { pullLine, shortName } from '../status/image-text.ts';
 
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: StoredImage): string => names.map(shortName).join(', ') || shortId(id);
-const say = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 /** Opens the image store, and shows its errors to the user without a stack. */
 async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {
@@ -49,7 +49,7 @@ export async function load(sources: readonly string[]): Promise<void> {
       const [loaded, saved] = await Promise.allSettled([loading, done]);
       if (saved.status === 'rejected') throw saved.reason;
       if (loaded.status === 'rejected') throw loaded.reason;
-      for (const image of loaded.value) say(`Loaded ${nameOf(image)} (${sizeText(image.sizeBytes)})`);
+      for (const image of loaded.value) print(`Loaded ${nameOf(image)} (${sizeText(image.sizeBytes)})`);
     }
   });
 }
@@ -76,7 +76,7 @@ export async function pull(names: readonly string[]): Promise<void> {
     for (const name of names) {
       const stop = showProgress(name);
       const image = await store.pull(name, undefined, { isForced: true }).finally(stop);
-      say(`Pulled ${name} (${sizeText(image.sizeBytes)})`);
+      print(`Pulled ${name} (${sizeText(image.sizeBytes)})`);
     }
   });
 }
@@ -86,7 +86,7 @@ export async function list(output: string | undefined): Promise<void> {
   if (output !== undefined && output !== 'json') throw new UserError(`--output must be json, not "${output}"`);
   const images = await withStore((store) => store.list());
   if (output === 'json') {
-    say(JSON.stringify(images, ['id', 'names', 'digests', 'sizeBytes', 'isInUse'], 2));
+    print(JSON.stringify(images, ['id', 'names', 'digests', 'sizeBytes', 'isInUse'], 2));
     return;
   }
   const rows = images.flatMap(({ id, names, sizeBytes, isInUse }) =>
@@ -98,7 +98,7 @@ export async function list(output: string | undefined): Promise<void> {
     ]),
   );
   rows.sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
-  for (const line of alignColumns([['NAME', 'ID', 'SIZE', 'IN USE'], ...rows])) say(line);
+  for (const line of alignColumns([['NAME', 'ID', 'SIZE', 'IN USE'], ...rows])) print(line);
 }
 
 /** `kuorum image remove` */
@@ -108,7 +108,7 @@ export async function remove(references: readonly string[]): Promise<void> {
       const image = await store.resolve(reference);
       if (image === undefined) throw new UserError(`no image ${reference}; kuorum image list shows all`);
       await store.remove(reference);
-      say(`Removed ${nameOf(image)}`);
+      print(`Removed ${nameOf(image)}`);
     }
   });
 }
@@ -118,8 +118,8 @@ export async function prune({ all = false }: { all?: boolean }): Promise<void> {
   await withStore(async (store) => {
     const before = await store.usedBytes();
     const pruned = await store.prune({ all });
-    for (const image of pruned) say(`Removed ${nameOf(image)}`);
+    for (const image of pruned) print(`Removed ${nameOf(image)}`);
     const freed = Math.max(0, before - (await store.usedBytes()));
-    say(`Removed ${counted(pruned.length, 'image')}, which frees ${sizeText(freed)}`);
+    print(`Removed ${counted(pruned.length, 'image')}, which frees ${sizeText(freed)}`);
   });
 }

@@ -2,6 +2,7 @@ import { constants, cpSync, existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
+import { print } from '../../base/print.ts';
 import { type Survivor, forceNewCluster, holdsMember, readSurvivor } from '../../store/etcd/member/member.ts';
 import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -13,7 +14,6 @@ import { foreignData } from '../../cluster/layout/store-flags.ts';
 import { planRecovery } from './recovery-plan.ts';
 import type { Finding } from './recovery-plan.ts';
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const unchanged = 'Nothing was changed';
 
 async function finding(name: string, dataDir: string): Promise<Finding> {
@@ -44,14 +44,14 @@ function keepCopy(dataDir: string): void {
   // without a filter, Node.js 22.17 and later copy links inside the folder as links: nodejs/node 59168
   const all = { ...how, filter: () => true };
   cpSync(dataDir, copy, all);
-  say(`copied ${dataDir} to ${copy}`);
+  print(`copied ${dataDir} to ${copy}`);
 }
 
 async function decide(findings: readonly Finding[], yes: boolean): Promise<Survivor> {
   const { base, report } = planRecovery(findings);
-  for (const line of report) say(line);
+  for (const line of report) print(line);
   if (base === undefined) throw new UserError(`${unchanged}: see above`);
-  say('');
+  print('');
   await confirm(yes);
   return base;
 }
@@ -76,8 +76,8 @@ async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
   const base = await decide(findings, yes);
   keepCopy(base.dataDir);
   const { name } = layout.replicas.find(({ dir }) => dir === base.dataDir)!;
-  await doWork(layout, { kind: 'recover', replica: name, highestTerm: highestTerm(findings) }, say);
-  say(`${name} is now the only member. Run \`kuorum up\` to start it; the other replicas then copy its data and join.`);
+  await doWork(layout, { kind: 'recover', replica: name, highestTerm: highestTerm(findings) }, print);
+  print(`${name} is now the only member. Run \`kuorum up\` to start it; the other replicas then copy its data and join.`);
 }
 
 async function recoverMembers(dataDirs: readonly string[], yes: boolean): Promise<void> {
@@ -85,7 +85,7 @@ async function recoverMembers(dataDirs: readonly string[], yes: boolean): Promis
   const base = await decide(findings, yes);
   keepCopy(base.dataDir);
   await forceNewCluster(base.dataDir, silentLog, highestTerm(findings));
-  say(
+  print(
     `${base.dataDir} is now a cluster with one member. Start it with its previous flags and --initial-cluster-state existing. ` +
       'Then add the other members with `etcdctl member add` and start each with an empty data directory.',
   );

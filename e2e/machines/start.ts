@@ -8,6 +8,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
+import { print } from '../../base/print.ts';
 import { findPeer } from '../testing/peers.ts';
 import { Machine } from './machine.ts';
 import { onOtherMachine } from './other-machine.ts';
@@ -23,7 +24,6 @@ const { values } = parseArgs({
   },
 });
 const minuteMs = 60_000;
-const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 const runScript = (name: string, ...words: string[]): void =>
   void execFileSync('bash', [new URL(name, import.meta.url).pathname, ...words], { stdio: 'inherit' });
 

@@ -3,6 +3,7 @@
  * the same random actions of users, and prints where the clusters end up in different states. Needs `npm run peers -- kubernetes`.
  */
 import { parseArgs } from 'node:util';
+import { print } from '../../base/print.ts';
 import { compareControllers } from './compare.ts';
 
 const { values } = parseArgs({
@@ -13,7 +14,6 @@ const { values } = parseArgs({
     nodes: { type: 'string', default: '3' },
   },
 });
-const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 let found = 0;
 for (let run = 0; run < Number(values.runs); run++) {
   const seed = Number(values.seed) + run;

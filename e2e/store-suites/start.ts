@@ -18,6 +18,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { findPeer, lacking } from '../testing/peers.ts';
 import { type Suite, suites } from './suites.ts';
@@ -29,10 +30,9 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { focus: { type: 'string', default: '' }, logs: { type: 'string' } },
 });
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 function refuse(text: string): never {
-  say(text);
+  print(text);
   process.exit(2);
 }
 
@@ -87,10 +87,10 @@ function runSuite(name: string, suite: Suite): boolean {
     if (!existsSync(log) || logged() === 'failed') writeFileSync(log, runTest(suite, test, subtests));
     const outcome = logged();
     counts[outcome] = (counts[outcome] ?? 0) + 1;
-    say(`${name} ${test}: ${outcome}`);
+    print(`${name} ${test}: ${outcome}`);
   }
   const totals = Object.entries(counts).map(([outcome, count]) => `${count} ${outcome}`);
-  say(`${name}: ${totals.join(', ') || 'no test matches'}; the logs are in ${logs}`);
+  print(`${name}: ${totals.join(', ') || 'no test matches'}; the logs are in ${logs}`);
   return totals.length > 0 && counts['failed'] === undefined;
 }
 

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { format } from 'oxfmt';
+import { print } from '../../base/print.ts';
 import { allBugs } from './all-bugs.ts';
 import { defaultMaxSeeds } from './bug.ts';
 import type { Bug, Simulation } from './bug.ts';
@@ -37,7 +38,6 @@ const { values } = parseArgs({
 });
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 function readRecord(): Record<string, HuntRecord> {
   try {
@@ -62,7 +62,7 @@ async function hunt(name: string, bug: Bug | undefined, simulation: Simulation, 
   const { seeds, simMs, realMs, foundBy, text } = await huntBug(bug, { maxSeeds, seconds, simulation });
   const seen = `${simulation}, ${(simMs / 1000).toFixed(0)} simulated s, ${(realMs / 1000).toFixed(1)} s`;
   const what = foundBy === undefined ? 'clean' : `${foundBy}: ${(text ?? '').split('\n')[0]!.slice(0, 160)}`;
-  say(`${name.padEnd(36)} ${String(seeds).padStart(5)} seeds  ${seen.padStart(36)}  ${what}`);
+  print(`${name.padEnd(36)} ${String(seeds).padStart(5)} seeds  ${seen.padStart(36)}  ${what}`);
   const day = new Date().toISOString().slice(0, 10);
   const finding = foundBy !== undefined && { foundBy, text: text?.slice(0, textMax) };
   return { simulation, seeds, simMs, realMs, day, ...finding };

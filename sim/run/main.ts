@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
+import { print } from '../../base/print.ts';
 import { describeFault } from './nemesis.ts';
 import { parseOptions, usage } from './options.ts';
 import type { SimOptions } from './options.ts';
@@ -22,7 +23,6 @@ const textLinesMax = 30;
 const traceLinesMax = 60;
 const traceWidthMax = 220;
 
-const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const complain = (text: string): void => void process.stderr.write(`${text}\n`);
 
 function reportFailure(result: RunResult, options: RunOptions): void {
