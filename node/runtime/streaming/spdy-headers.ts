@@ -1,5 +1,6 @@
 import { createInflate } from 'node:zlib';
 import type { Inflate } from 'node:zlib';
+import { lengthPrefixed } from '../../../base/spdy-frames.ts';
 
 const names =
   'options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow ' +
@@ -16,12 +17,6 @@ const texts =
   'Jan Feb Mar Apr May Jun Jul Aug Sept Oct Nov Dec 00:00:00 Mon, Tue, Wed, Thu, Fri, Sat, Sun, GMT' +
   'chunked,text/html,image/png,image/jpg,image/gif,application/xml,application/xhtml+xml,text/plain,text/javascript,' +
   'publicprivatemax-age=gzip,deflate,sdchcharset=utf-8charset=iso-8859-1,utf-,*,enq=0.';
-
-const lengthPrefixed = (text: string): Buffer => {
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(text.length);
-  return Buffer.concat([length, Buffer.from(text)]);
-};
 
 /** The compression dictionary of SPDY/3 (draft 3.1, section 2.6.10.1). */
 export const spdyDictionary: Buffer = Buffer.concat([

@@ -3,35 +3,12 @@
  * control windows (moby/spdystream does not), so a stream without a reader blocks the connection once its buffer is full.
  */
 import { Duplex } from 'node:stream';
+import { controlBit, controlFrame, dataFrame, flagFin, frameBytesMax, frameType, headerBlock, type SpdyFrame, SpdyFrameReader, uint32s } from '../../../base/spdy-frames.ts';
 import { SpdyHeaderReader } from './spdy-headers.ts';
 
-const controlBit = 0x8000_0000;
-const version = 3;
-const type = { synStream: 1, synReply: 2, rstStream: 3, ping: 6, goAway: 7 } as const;
-const flagFin = 1;
-const headBytes = 8;
 const cancelStatus = 5;
-/** larger than any client sends */
-const frameBytesMax = 1024 * 1024;
 const streamsMax = 1_000;
 const unreadBytesMax = 1024 * 1024;
-
-function controlFrame(kind: number, payload: Buffer): Buffer {
-  const head = Buffer.alloc(headBytes);
-  head.writeUInt32BE((controlBit | (version << 16) | kind) >>> 0, 0);
-  head.writeUInt32BE(payload.length, 4);
-  return Buffer.concat([head, payload]);
-}
-
-const numbers = (...values: number[]): Buffer => {
-  const bytes = Buffer.alloc(values.length * 4);
-  values.forEach((value, i) => bytes.writeUInt32BE(value, i * 4));
-  return bytes;
-};
-
-/** An empty list of headers: the number 0 in a zlib stream of stored blocks, which needs no dictionary. */
-const noHeaders = (isFirst: boolean): Buffer =>
-  Buffer.from(`${isFirst ? '7801' : ''}000400fbff00000000000000ffff`, 'hex');
 
 export class SpdyStream extends Duplex {
   readonly id: number;
@@ -78,7 +55,7 @@ export class SpdyStream extends Duplex {
     this.#forget();
     const isWhole = this.writableFinished && this.#isOver;
     if (!isWhole && !this.#socket.destroyed && this.#socket.writable) {
-      this.#socket.write(controlFrame(type.rstStream, numbers(this.id, cancelStatus)));
+      this.#socket.write(controlFrame(frameType.rstStream, uint32s(this.id, cancelStatus)));
     }
     done(error);
   }
@@ -88,7 +65,7 @@ export class SpdyStream extends Duplex {
       done(new Error('the connection is closed'));
       return;
     }
-    this.#socket.write(Buffer.concat([numbers(this.id, ((flags << 24) | data.length) >>> 0), data]), done);
+    this.#socket.write(dataFrame(this.id, flags, data), done);
   }
 }
 
@@ -106,21 +83,21 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
     if (streams.size >= streamsMax || streams.has(id)) throw new Error(`SPDY stream ${id} cannot be opened`);
     const stream = new SpdyStream(id, found, socket, () => streams.delete(id));
     streams.set(id, stream);
-    socket.write(controlFrame(type.synReply, Buffer.concat([numbers(id), noHeaders(!hasReplied)])));
+    socket.write(controlFrame(frameType.synReply, Buffer.concat([uint32s(id), headerBlock({}, !hasReplied)])));
     hasReplied = true;
     onStream(stream);
     if ((flags & flagFin) !== 0) await stream.receive(Buffer.alloc(0), true);
   };
-  const take = async (word: number, flags: number, payload: Buffer): Promise<void> => {
+  const take = async ({ word, flags, payload }: SpdyFrame): Promise<void> => {
     if (word < controlBit) {
       await streams.get(word)?.receive(payload, (flags & flagFin) !== 0);
       return;
     }
     const kind = word & 0xffff;
-    if (kind === type.synStream) await open(flags, payload);
-    else if (kind === type.rstStream) streams.get(payload.readUInt32BE(0))?.destroy();
-    else if (kind === type.ping && socket.writableLength <= frameBytesMax) socket.write(controlFrame(kind, payload));
-    else if (kind === type.goAway) socket.end();
+    if (kind === frameType.synStream) await open(flags, payload);
+    else if (kind === frameType.rstStream) streams.get(payload.readUInt32BE(0))?.destroy();
+    else if (kind === frameType.ping && socket.writableLength <= frameBytesMax) socket.write(controlFrame(kind, payload));
+    else if (kind === frameType.goAway) socket.end();
   };
 
   socket.on('error', () => socket.destroy());
@@ -128,21 +105,10 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
     for (const stream of streams.values()) stream.destroy();
   });
   try {
-    let bytes = head;
-    const takeWhole = async (): Promise<void> => {
-      while (bytes.length >= headBytes) {
-        const length = bytes.readUIntBE(5, 3);
-        if (length > frameBytesMax) throw new Error(`a SPDY frame of ${length} bytes`);
-        if (bytes.length < headBytes + length) return;
-        const payload = bytes.subarray(headBytes, headBytes + length);
-        await take(bytes.readUInt32BE(0), bytes[4] ?? 0, payload);
-        bytes = bytes.subarray(headBytes + length);
-      }
-    };
-    await takeWhole();
+    const reader = new SpdyFrameReader();
+    for (const frame of reader.push(head)) await take(frame);
     for await (const chunk of socket as AsyncIterable<Buffer>) {
-      bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk]);
-      await takeWhole();
+      for (const frame of reader.push(chunk)) await take(frame);
     }
   } catch {
     socket.destroy(); // the client broke the protocol or disconnected
