@@ -1,9 +1,9 @@
 import type { JWTPayload } from 'jose';
 import type { User } from '../../api/meta/user.ts';
+import { unverifiedClaims } from '../../base/json-web-token.ts';
 import type { TokenAuthenticator } from './bearer-authenticator.ts';
 import type { CelExpression } from './cel-conditions.ts';
 import type { IssuerKeys, IssuerPlace } from './issuer-keys.ts';
-import { unverifiedClaims } from './json-web-token.ts';
 
 /** The source of a user's attribute: a claim with an optional prefix, or an expression. */
 export interface Mapping {

@@ -1,8 +1,8 @@
 import { createHmac, createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import t from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { signToken } from '../../base/json-web-token.ts';
 import { FakeStore } from '../testing/fake-context.ts';
-import { signToken } from './json-web-token.ts';
 import { ServiceAccountTokens } from './service-account-tokens.ts';
 
 const pem = (type: 'rsa' | 'ec'): string =>
@@ -226,7 +226,7 @@ void t.test('a Secret’s token is valid while the Secret contains it', async (t
     'kubernetes.io/serviceaccount/service-account.name': 's',
     'kubernetes.io/serviceaccount/service-account.uid': 'u1',
   };
-  const token = signToken(createPrivateKey(ec), claims);
+  const token = await signToken(createPrivateKey(ec), claims);
   const secretWith = (held: string, labels = {}): KubeObject => ({
     metadata: { name: 's-token', namespace: 'n', uid: 'x1', labels },
     data: { token: Buffer.from(held).toString('base64') },

@@ -4,11 +4,11 @@ import { type FieldError, invalid } from '../../api/meta/field-error.ts';
 import { newBadRequest, newConflict, newInvalid, newNotFound } from '../../api/meta/status.ts';
 import type { BoundObjectReference, TokenRequestSpec } from '../../api/types/authentication-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { signToken, unverifiedClaims, verifiedClaims, type VerifyingKey, verifyingKey } from '../../base/json-web-token.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { User } from '../../api/meta/user.ts';
 import type { ReviewedToken, TokenAuthenticator } from './bearer-authenticator.ts';
-import { signToken, unverifiedClaims, verifiedClaims, type VerifyingKey, verifyingKey } from './json-web-token.ts';
 import {
   accountUser,
   bindable,
@@ -111,7 +111,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     if (typeof issuer !== 'string') return undefined;
     const isLegacy = issuer === legacyIssuer;
     if (!isLegacy && !this.#issuers.includes(issuer)) return undefined;
-    const claims = this.#verifiedClaims(token);
+    const claims = await this.#verifiedClaims(token);
     if (claims === undefined) return undefined;
     const wanted = audiences?.length ? audiences : this.#audiences;
     return isLegacy ? this.#legacyUser(claims, token, wanted) : this.#boundUser(claims, wanted);
@@ -149,11 +149,11 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return accountUser(own, claims['jti']);
   }
 
-  #verifiedClaims(token: string): Record<string, unknown> | undefined {
+  async #verifiedClaims(token: string): Promise<Record<string, unknown> | undefined> {
     const digest = sha256(token);
     const known = this.#verified.get(digest);
     if (known !== undefined) return known;
-    const claims = verifiedClaims(token, this.#keys);
+    const claims = await verifiedClaims(token, this.#keys);
     if (claims === undefined) return undefined;
     const [oldest] = this.#verified.keys();
     if (this.#verified.size >= rememberedTokensMax && oldest !== undefined) this.#verified.delete(oldest);
@@ -180,7 +180,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const seconds = this.#shortened(spec.expirationSeconds ?? defaultSeconds, warn);
     const issuedAt = Math.floor(this.#options.nowMs() / 1000);
     const isExtended = this.#isExtended(bound, seconds, audiences);
-    const token = signToken(key, {
+    const token = await signToken(key, {
       aud: audiences,
       exp: issuedAt + (isExtended ? extendedSeconds : seconds),
       iat: issuedAt,
@@ -222,7 +222,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const keys = this.#keys.map(({ key, id, algorithm }) => ({
       use: 'sig',
       kid: id,
-      alg: algorithm.name,
+      alg: algorithm,
       ...key.export({ format: 'jwk' }),
     }));
     const configuration = {

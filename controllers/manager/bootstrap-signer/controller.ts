@@ -1,4 +1,4 @@
-import { createHmac } from 'node:crypto';
+import { FlattenedSign } from 'jose';
 import { isConflict, isNotFound } from '../../../client/api-errors.ts';
 import { configMaps, secrets } from '../../../client/resources.ts';
 import { bootstrapTokenNamespace, bootstrapTokenType } from '../bootstrap-token.ts';
@@ -10,14 +10,10 @@ import { signedMap, type SignText } from './plan.ts';
 const mapNamespace = 'kube-public';
 const mapName = 'cluster-info';
 
-const encode = (text: string): string => Buffer.from(text).toString('base64url');
-
 /** JWS with HS256 (RFC 7515, appendix F). Nodes that know the token can check the signature. */
-const detachedSignature: SignText = (text, kid, secret) => {
-  const header = encode(JSON.stringify({ alg: 'HS256', kid }));
-  const signature = createHmac('sha256', secret)
-    .update(`${header}.${encode(text)}`)
-    .digest('base64url');
+const detachedSignature: SignText = async (text, kid, secret) => {
+  const signer = new FlattenedSign(Buffer.from(text)).setProtectedHeader({ alg: 'HS256', kid });
+  const { protected: header, signature } = await signer.sign(Buffer.from(secret));
   return `${header}..${signature}`;
 };
 
@@ -38,7 +34,7 @@ export function bootstrapSignerController(context: ControllerContext): Controlle
     watches: [watch(tokens, { wakes: () => `${mapNamespace}/${mapName}` })],
     async reconcile(map) {
       const own = tokens.lister.list(bootstrapTokenNamespace).filter(({ type }) => type === bootstrapTokenType);
-      const signed = signedMap(map, own, detachedSignature, context.clock.nowMs());
+      const signed = await signedMap(map, own, detachedSignature, context.clock.nowMs());
       if (signed === undefined) return;
       try {
         await context.client.resource(configMaps).update(signed);

@@ -5,21 +5,21 @@ const signaturePrefix = 'jws-kubeconfig-';
 const contentKey = 'kubeconfig';
 
 /** Returns a detached signature of a text by a token: the header and the signature, without the content. */
-export type SignText = (text: string, tokenId: string, tokenSecret: string) => string;
+export type SignText = (text: string, tokenId: string, tokenSecret: string) => Promise<string>;
 
 /** Returns the map with the signatures of exactly the tokens that may sign; undefined if it needs no change. */
-export function signedMap(
+export async function signedMap(
   map: ConfigMap,
   tokens: readonly Secret[],
   sign: SignText,
   nowMs: number,
-): ConfigMap | undefined {
+): Promise<ConfigMap | undefined> {
   const content = map.data?.[contentKey];
   if (content === undefined) return undefined;
   const data = Object.fromEntries(Object.entries(map.data ?? {}).filter(([key]) => !key.startsWith(signaturePrefix)));
   for (const secret of tokens) {
     const token = signingToken(secret, nowMs);
-    if (token !== undefined) data[signaturePrefix + token.id] ??= sign(content, token.id, token.secret);
+    if (token !== undefined) data[signaturePrefix + token.id] ??= await sign(content, token.id, token.secret);
   }
   const keys = Object.keys(data);
   const isSame =

@@ -1,6 +1,6 @@
-import { createHash, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
-import { SignJWT } from 'jose';
+import { createPrivateKey, type KeyObject } from 'node:crypto';
 import type { Secret, ServiceAccount } from '../../../api/types/core-v1.ts';
+import { signToken } from '../../../base/json-web-token.ts';
 import { ifFound, isConflict, isNotFound } from '../../../client/api-errors.ts';
 import { secrets, serviceAccounts } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -10,15 +10,6 @@ import { idleController } from '../idle-controller.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { watch } from '../watch.ts';
 import { accountOf, legacyClaims, planToken, tokenSecrets } from './plan.ts';
-
-const algorithms: Readonly<Record<string, string>> = { prime256v1: 'ES256', secp384r1: 'ES384', secp521r1: 'ES512' };
-
-const algorithmOf = (key: KeyObject): string => algorithms[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 'RS256';
-
-const keyId = (key: KeyObject): string =>
-  createHash('sha256')
-    .update(createPublicKey(key).export({ type: 'spki', format: 'der' }))
-    .digest('base64url');
 
 const isGone = (error: unknown): boolean => isNotFound(error) || isConflict(error);
 
@@ -95,8 +86,7 @@ class AccountTokens {
   }
 
   #token(account: ServiceAccount, secret: Secret): Promise<string> {
-    const header = { alg: algorithmOf(this.#key), kid: keyId(this.#key) };
-    return new SignJWT(legacyClaims(account, secret)).setProtectedHeader(header).sign(this.#key);
+    return signToken(this.#key, legacyClaims(account, secret));
   }
 
   /** Removes a deleted Secret from its account. */
