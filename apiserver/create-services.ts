@@ -38,7 +38,8 @@ export interface Foundation {
 
 export function createServices(foundation: Foundation): EndpointServices {
   const { client, storages, objects, auth, egress, ranges, options, metrics, log } = foundation;
-  const webhookMetrics = new WebhookMetrics(metrics.registry);
+  const webhookMetrics = new WebhookMetrics();
+  metrics.include(() => webhookMetrics.text());
   const { serviceAccountTokens: tokens } = auth;
   return {
     clock: systemClock,

@@ -14,7 +14,7 @@ import { serviceCidrHook } from './bootstrap/service-cidr.ts';
 import { Egress } from './egress/egress.ts';
 import { CachedAddresses } from './cached-addresses.ts';
 import { createFairness, type Fairness } from './flowcontrol/fairness.ts';
-import { addFlowMetrics } from './flowcontrol/flow-routes.ts';
+import { flowMetrics } from './flowcontrol/flow-routes.ts';
 import { checksOfCaches, checksOfRegistration, healthChecks } from './health/health-checks.ts';
 import { ApiServerMetrics } from './health/metrics.ts';
 import { HookRunner } from './hook-runner.ts';
@@ -122,7 +122,7 @@ function createMetrics(storages: Storages, catalog: ResourceCatalog, { controlle
     objectCounts: () => storages.counts(catalog),
     serves: (group, version, resource) => catalog.servedInfo(group, version, resource) !== undefined,
   });
-  if (controller !== undefined) addFlowMetrics(metrics.registry, controller);
+  if (controller !== undefined) metrics.include(() => flowMetrics(controller));
   return metrics;
 }
 

@@ -7,6 +7,6 @@ void t.test('DurationHistogram counts a value at a bound in its bucket, and larg
   t.same(durationBounds.slice(0, 3), [0.001, 0.002, 0.004]);
   t.same([histogram.counts[0], histogram.counts[1], histogram.counts[13], histogram.counts[14]], [2, 2, 1, 1]);
   t.equal(histogram.count, 6);
-  t.equal(histogram.sumMs, 16_389.5);
+  t.equal(histogram.sum.toFixed(4), '16.3895');
   t.end();
 });

@@ -1,20 +1,37 @@
 /** The upper bounds of the buckets in seconds, as in etcd's disk metrics: 1 ms, then doubled each time. */
 export const durationBounds: readonly number[] = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i);
 
-/** Counts durations in buckets. */
-export class DurationHistogram {
-  /** the count of each bucket, not cumulative; the last is for durations above all bounds */
-  readonly counts: number[] = Array.from({ length: durationBounds.length + 1 }, () => 0);
-  sumMs = 0;
+/** Counts values in buckets with these upper bounds. */
+export class Histogram {
+  readonly bounds: readonly number[];
+  /** the count of each bucket, not cumulative; the last is for values above all bounds */
+  readonly counts: number[];
+  sum = 0;
 
-  observe(ms: number): void {
+  constructor(bounds: readonly number[]) {
+    this.bounds = bounds;
+    this.counts = Array.from({ length: bounds.length + 1 }, () => 0);
+  }
+
+  add(value: number): void {
     let bucket = 0;
-    while (bucket < durationBounds.length && ms > durationBounds[bucket]! * 1000) bucket++;
+    while (bucket < this.bounds.length && value > this.bounds[bucket]!) bucket++;
     this.counts[bucket]!++;
-    this.sumMs += ms;
+    this.sum += value;
   }
 
   get count(): number {
     return this.counts.reduce((sum, count) => sum + count, 0);
+  }
+}
+
+/** Takes milliseconds. Its bounds and its sum are seconds, as Prometheus expects. */
+export class DurationHistogram extends Histogram {
+  constructor(bounds = durationBounds) {
+    super(bounds);
+  }
+
+  observe(ms: number): void {
+    this.add(ms / 1000);
   }
 }

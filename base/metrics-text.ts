@@ -1,5 +1,7 @@
-import { durationBounds } from './duration-histogram.ts';
-import type { DurationHistogram } from './duration-histogram.ts';
+/** Writes metrics in Prometheus' text format, for all components: https://prometheus.io/docs/instrumenting/exposition_formats/ */
+import type { Histogram } from './duration-histogram.ts';
+
+export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
 export type MetricKind = 'gauge' | 'counter' | 'histogram';
 export type Labels = Readonly<Record<string, string>>;
@@ -15,7 +17,6 @@ const labelled = (name: string, labels: Labels): string => {
 const head = (name: string, kind: MetricKind, help: string): string =>
   `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`;
 
-/** Prometheus' text format. https://prometheus.io/docs/instrumenting/exposition_formats/ */
 export function metric(
   name: string,
   kind: Exclude<MetricKind, 'histogram'>,
@@ -29,22 +30,43 @@ export function metric(
   return head(name, kind, help) + lines.join('');
 }
 
-function histogramLines(name: string, labels: Labels, { counts, sumMs }: DurationHistogram): string {
-  let sum = 0;
-  const lines = counts.map((count, i) => {
-    sum += count;
-    return `${labelled(`${name}_bucket`, { ...labels, le: String(durationBounds[i] ?? '+Inf') })} ${sum}\n`;
+function histogramLines(name: string, labels: Labels, { bounds, counts, sum }: Histogram): string {
+  let count = 0;
+  const lines = counts.map((own, i) => {
+    count += own;
+    return `${labelled(`${name}_bucket`, { ...labels, le: String(bounds[i] ?? '+Inf') })} ${count}\n`;
   });
-  const total = `${labelled(`${name}_sum`, labels)} ${sumMs / 1000}\n${labelled(`${name}_count`, labels)} ${sum}\n`;
-  return lines.join('') + total;
+  return `${lines.join('')}${labelled(`${name}_sum`, labels)} ${sum}\n${labelled(`${name}_count`, labels)} ${count}\n`;
 }
 
-export const histogram = (name: string, help: string, durations: DurationHistogram): string =>
-  histograms(name, help, [[{}, durations]]);
+export const histogram = (name: string, help: string, values: Histogram): string => histograms(name, help, [[{}, values]]);
 
 export const histograms = (
   name: string,
   help: string,
-  series: readonly (readonly [labels: Labels, durations: DurationHistogram])[],
+  series: readonly (readonly [labels: Labels, values: Histogram])[],
 ): string =>
-  head(name, 'histogram', help) + series.map(([labels, durations]) => histogramLines(name, labels, durations)).join('');
+  head(name, 'histogram', help) + series.map(([labels, values]) => histogramLines(name, labels, values)).join('');
+
+/** The series of one metric, by their labels. The caller bounds the values of the labels, and always gives them in the same order. */
+export class Series<T> {
+  readonly #byLabels = new Map<string, [Labels, T]>();
+
+  /** Replaces the value of a series, which is undefined at first. */
+  update(labels: Labels, change: (before: T | undefined) => T): T {
+    const key = Object.values(labels).join('\n');
+    const value = change(this.#byLabels.get(key)?.[1]);
+    this.#byLabels.set(key, [labels, value]);
+    return value;
+  }
+
+  get samples(): [Labels, T][] {
+    return [...this.#byLabels.values()];
+  }
+}
+
+export class Counts extends Series<number> {
+  add(labels: Labels, amount = 1): void {
+    this.update(labels, (count = 0) => count + amount);
+  }
+}

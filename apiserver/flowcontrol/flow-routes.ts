@@ -1,5 +1,5 @@
 /** Shows the state of priority and fairness: /debug/api_priority_and_fairness/…, and metrics. */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { metric } from '../../base/metrics-text.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { FlowController } from './flow-controller.ts';
 
@@ -76,103 +76,30 @@ export const flowRoutes = (controller: FlowController): NonResourceRoute[] =>
     }),
   );
 
-type Values = Iterable<readonly [labels: Record<string, string>, value: number]>;
+const levelGauges: readonly [name: string, help: string, value: (level: FlowController['levels'][number]) => number][] = [
+  ['current_inqueue_requests', 'Requests that wait in queues.', ({ counts }) => counts.waitingRequests],
+  ['current_executing_requests', 'Requests that have their seats.', ({ counts }) => counts.executingRequests],
+  ['current_executing_seats', 'Seats in use.', ({ counts }) => counts.executingSeats],
+  ['nominal_limit_seats', 'Seats by shares.', ({ limits }) => limits.nominal],
+  ['current_limit_seats', 'Seats now, borrowed and lent ones counted.', ({ seats }) => seats],
+  ['lower_limit_seats', 'Seats that are never lent.', ({ limits }) => limits.min],
+  ['upper_limit_seats', 'Seats with all that may be borrowed.', ({ limits }) => limits.max],
+];
 
-const optionsOf = (name: string, help: string, labelNames: string[]) => ({
-  name: `apiserver_flowcontrol_${name}`,
-  help,
-  labelNames,
-  registers: [],
-});
-
-function gauge(registry: Registry, name: string, help: string, labelNames: string[], values: () => Values): void {
-  const metric = new Gauge({
-    ...optionsOf(name, help, labelNames),
-    collect() {
-      this.reset();
-      for (const [labels, value] of values()) this.set(labels, value);
-    },
+export function flowMetrics(controller: FlowController): string {
+  const prefix = 'apiserver_flowcontrol';
+  const gauges = levelGauges.map(([name, help, value]) => {
+    const samples = controller.levels.map((level) => [{ priority_level: level.name }, value(level)] as const);
+    return metric(`${prefix}_${name}`, 'gauge', help, samples);
   });
-  registry.registerMetric(metric);
-}
-
-/** Creates a counter whose values come from elsewhere. */
-function counter(registry: Registry, name: string, help: string, labelNames: string[], values: () => Values): void {
-  const metric = new Counter({
-    ...optionsOf(name, help, labelNames),
-    collect() {
-      this.reset();
-      for (const [labels, value] of values()) this.inc(labels, value);
-    },
-  });
-  registry.registerMetric(metric);
-}
-
-/** Adds metrics that read the controller's numbers on demand. */
-export function addFlowMetrics(registry: Registry, controller: FlowController): void {
-  const level = ['priority_level'];
-  const perLevel = (pick: (of: FlowController['levels'][number]) => number) => (): Values =>
-    controller.levels.map((each) => [{ priority_level: each.name }, pick(each)] as const);
-  gauge(
-    registry,
-    'current_inqueue_requests',
-    'Requests that wait in queues.',
-    level,
-    perLevel((each) => each.counts.waitingRequests),
+  const flows = [...controller.counts].map((flow) => [{ flow_schema: flow.schema, priority_level: flow.level }, flow] as const);
+  const dispatched = flows.map(([labels, flow]) => [labels, flow.dispatched] as const);
+  const rejected = flows.flatMap(([labels, flow]) =>
+    Object.entries(flow.rejected).map(([reason, count]) => [{ ...labels, reason }, count] as const),
   );
-  gauge(
-    registry,
-    'current_executing_requests',
-    'Requests that have their seats.',
-    level,
-    perLevel((each) => each.counts.executingRequests),
-  );
-  gauge(
-    registry,
-    'current_executing_seats',
-    'Seats in use.',
-    level,
-    perLevel((each) => each.counts.executingSeats),
-  );
-  gauge(
-    registry,
-    'nominal_limit_seats',
-    'Seats by shares.',
-    level,
-    perLevel((each) => each.limits.nominal),
-  );
-  gauge(
-    registry,
-    'current_limit_seats',
-    'Seats now, borrowed and lent ones counted.',
-    level,
-    perLevel((each) => each.seats),
-  );
-  gauge(
-    registry,
-    'lower_limit_seats',
-    'Seats that are never lent.',
-    level,
-    perLevel((each) => each.limits.min),
-  );
-  gauge(
-    registry,
-    'upper_limit_seats',
-    'Seats with all that may be borrowed.',
-    level,
-    perLevel((each) => each.limits.max),
-  );
-  const flow = ['flow_schema', 'priority_level'];
-  counter(registry, 'dispatched_requests_total', 'Requests that got seats.', flow, () =>
-    [...controller.counts].map(
-      ({ schema, level: name, dispatched }) => [{ flow_schema: schema, priority_level: name }, dispatched] as const,
-    ),
-  );
-  counter(registry, 'rejected_requests_total', 'Requests that got none.', [...flow, 'reason'], () =>
-    [...controller.counts].flatMap(({ schema, level: name, rejected }) =>
-      Object.entries(rejected).map(
-        ([reason, count]) => [{ flow_schema: schema, priority_level: name, reason }, count] as const,
-      ),
-    ),
-  );
+  return [
+    ...gauges,
+    metric(`${prefix}_dispatched_requests_total`, 'counter', 'Requests that got seats.', dispatched),
+    metric(`${prefix}_rejected_requests_total`, 'counter', 'Requests that got none.', rejected),
+  ].join('');
 }

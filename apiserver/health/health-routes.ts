@@ -1,8 +1,8 @@
 /** Answers /livez, /readyz, /healthz, /metrics/slis and the path of each single check, in the words of k8s.io/apiserver's healthz. */
-import { Counter, Gauge, Registry } from 'prom-client';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
+import { Counts, metric, metricsContentType, Series } from '../../base/metrics-text.ts';
 import type { HealthCheck } from './health-check.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';
@@ -56,34 +56,28 @@ async function failureOf(options: HealthOptions, check: HealthCheck): Promise<Er
 
 /** Counts the results of checks. Logs why one fails, and again only if the reason changes: probes come several times a second. */
 class Results {
-  readonly registry = new Registry();
-  readonly #last = new Gauge({
-    name: 'kubernetes_healthcheck',
-    help: 'The last result of a health check: 1 for success.',
-    labelNames: ['name', 'type'],
-    registers: [this.registry],
-  });
-  readonly #total = new Counter({
-    name: 'kubernetes_healthchecks_total',
-    help: 'The results of all health checks.',
-    labelNames: ['name', 'status', 'type'],
-    registers: [this.registry],
-  });
+  readonly #startSeconds = systemClock.nowMs() / 1000 - process.uptime();
+  readonly #last = new Series<number>();
+  readonly #total = new Counts();
   readonly #reasons = new Map<string, string>();
   readonly #log: Log;
 
   constructor(log: Log) {
     this.#log = log;
-    const help = 'Start time of the process since unix epoch in seconds.';
-    new Gauge({ name: 'process_start_time_seconds', help, registers: [this.registry] }).set(
-      systemClock.nowMs() / 1000 - process.uptime(),
-    );
+  }
+
+  text(): string {
+    return [
+      metric('kubernetes_healthcheck', 'gauge', 'The last result of a health check: 1 for success.', this.#last.samples),
+      metric('kubernetes_healthchecks_total', 'counter', 'The results of all health checks.', this.#total.samples),
+      metric('process_start_time_seconds', 'gauge', 'Start time of the process since unix epoch in seconds.', [[{}, this.#startSeconds]]),
+    ].join('');
   }
 
   note(root: Root, check: string, failure: Error | undefined): void {
     const type = root.slice(1);
-    this.#last.set({ name: check, type }, failure === undefined ? 1 : 0);
-    this.#total.inc({ name: check, status: failure === undefined ? 'success' : 'error', type });
+    this.#last.update({ name: check, type }, () => failure === undefined ? 1 : 0);
+    this.#total.add({ name: check, status: failure === undefined ? 'success' : 'error', type });
     const key = `${root}/${check}`;
     if (failure === undefined) this.#reasons.delete(key);
     else if (this.#reasons.get(key) !== failure.message) {
@@ -133,7 +127,6 @@ async function answerOne(options: HealthOptions, root: Root, ctx: RequestContext
 
 export function healthRoutes(options: HealthOptions): NonResourceRoute[] {
   const results = new Results(options.log);
-  const { registry } = results;
   return [
     ...roots.flatMap((root): NonResourceRoute[] => [
       { path: root, match: 'exact', handle: (ctx) => answerAll(options, root, results, ctx) },
@@ -142,7 +135,7 @@ export function healthRoutes(options: HealthOptions): NonResourceRoute[] {
     {
       path: '/metrics/slis',
       match: 'exact',
-      handle: async (ctx) => ctx.reply.send(200, registry.contentType, await registry.metrics()),
+      handle: (ctx) => ctx.reply.send(200, metricsContentType, results.text()),
     },
   ];
 }

@@ -131,7 +131,7 @@ void t.test('metrics count requests by resource, and unknown resources without a
     'apiserver_longrunning_requests{verb="WATCH",group="",version="v1",resource="pods",subresource="",scope="cluster"} 1',
   );
   t.match(body, 'apiserver_current_inflight_requests{request_kind="readOnly"} 0');
-  t.match(body, /apiserver_request_duration_seconds_bucket\{le="0\.05",verb="LIST".*\} 1/);
+  t.match(body, /apiserver_request_duration_seconds_bucket\{verb="LIST".*,le="0\.05"\} 1/);
   t.match(body, 'apiserver_storage_objects{resource="pods"} 3');
   t.match(body, 'process_resident_memory_bytes');
   t.notMatch(body, 'x1');
@@ -140,7 +140,7 @@ void t.test('metrics count requests by resource, and unknown resources without a
 void t.test('metrics end with their server, even if the process continues', async (t) => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
-  const metrics = ((): WeakRef<object> => new WeakRef(new ApiServerMetrics({ serves: () => true }).registry))();
+  const metrics = ((): WeakRef<object> => new WeakRef(new ApiServerMetrics({ serves: () => true })))();
   for (let i = 0; i < 50 && metrics.deref() !== undefined; i++) {
     await sleep(10);
     collect();

@@ -1,11 +1,12 @@
 /** The metrics at /metrics, under kube-apiserver's names. */
-import { collectDefaultMetrics, Gauge, Registry, type Metric } from 'prom-client';
-import { eventLoopLagNames, registerEventLoopLag } from './event-loop-lag.ts';
+import { collectDefaultMetrics, Registry } from 'prom-client';
+import { DurationHistogram, Histogram } from '../../base/duration-histogram.ts';
+import { Counts, histograms, metric, metricsContentType } from '../../base/metrics-text.ts';
+import { eventLoopMetrics, lagPrefix } from './event-loop-lag.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import { isLongRunning } from '../request/long-running.ts';
-import { CounterSeries, HistogramSeries, type Distribution } from './request-series.ts';
 
 export interface MetricsOptions {
   /** how many objects of each resource the store holds, as far as the watch caches know */
@@ -33,7 +34,6 @@ const verbLabels: Readonly<Record<string, string>> = {
 const applyContentType = 'application/apply-patch+yaml';
 
 type Labels = Record<'verb' | 'group' | 'version' | 'resource' | 'subresource' | 'scope', string>;
-const requestLabels = ['verb', 'group', 'version', 'resource', 'subresource', 'scope'] as const;
 
 function scopeOf(info: RequestInfo): string {
   if (!info.isResourceRequest) return '';
@@ -50,78 +50,45 @@ const kindOf = ({ info }: RequestContext): 'readOnly' | 'mutating' =>
 interface RequestSeries {
   readonly labels: Labels;
   /** by status code and dry run */
-  readonly answers: Map<string, { count: number }>;
-  duration?: Distribution;
-  bytes?: Distribution;
+  readonly answers: Map<string, { readonly code: number; readonly dryRun: string; count: number }>;
+  duration?: DurationHistogram;
+  bytes?: Histogram;
 }
 
-let ofProcess: Registry | undefined;
 const hourMs = 3_600_000;
 
-/** Returns the metrics of the process. They are made once, because they live as long as the process and would keep stopped servers in memory. */
-function metricsOfProcess(): Metric[] {
-  if (ofProcess === undefined) {
-    ofProcess = new Registry();
-    collectDefaultMetrics({ register: ofProcess, eventLoopMonitoringPrecision: hourMs });
-    for (const name of eventLoopLagNames) ofProcess.removeSingleMetric(name);
-    registerEventLoopLag(ofProcess);
-  }
-  return ofProcess.getMetricsAsArray() as unknown as Metric[];
+/** prom-client measures Node.js itself: its heap, garbage collection and handles. */
+function measureProcess(): () => Promise<string> {
+  const register = new Registry();
+  collectDefaultMetrics({ register, eventLoopMonitoringPrecision: hourMs });
+  for (const { name } of register.getMetricsAsArray()) if (name.startsWith(lagPrefix)) register.removeSingleMetric(name);
+  const eventLoop = eventLoopMetrics();
+  return async () => (await register.metrics()) + eventLoop();
 }
+
+/** All servers of a process share these metrics, which live as long as the process. */
+let processMetrics: (() => Promise<string>) | undefined;
 
 /** Counts and times requests. The server takes it as an observer, and serves its routes. */
 export class ApiServerMetrics {
-  readonly registry = new Registry();
   readonly #options: MetricsOptions;
-  readonly #total: CounterSeries;
-  readonly #duration: HistogramSeries;
-  readonly #bytes: HistogramSeries;
+  readonly #ofProcess = (processMetrics ??= measureProcess());
+  readonly #others: (() => string)[] = [];
   readonly #series = new Map<string, RequestSeries>();
   readonly #inflight = { readOnly: 0, mutating: 0 };
-  readonly #longRunning: Gauge;
+  readonly #longRunning = new Counts();
 
   constructor(options: MetricsOptions) {
     this.#options = options;
-    const registers = [this.registry];
-    for (const metric of metricsOfProcess()) this.registry.registerMetric(metric);
-    this.#total = new CounterSeries(this.registry, {
-      name: 'apiserver_request_total',
-      help: 'Counter of apiserver requests broken out for each verb, dry run value, group, version, resource, scope, component, and HTTP response code.',
-    });
-    const duration = {
-      name: 'apiserver_request_duration_seconds',
-      help: 'Response latency distribution in seconds for each verb, group, version, resource, subresource, scope.',
-    };
-    this.#duration = new HistogramSeries(this.registry, duration, durationBounds);
-    // service level objectives refer to this name
-    this.#duration.alsoAs(this.registry, { ...duration, name: 'apiserver_request_sli_duration_seconds' });
-    const bytes = {
-      name: 'apiserver_response_sizes',
-      help: 'Response size distribution in bytes for each group, version, verb, resource, subresource, scope.',
-    };
-    this.#bytes = new HistogramSeries(this.registry, bytes, sizeBounds);
-    const inflight = this.#inflight;
-    const requests = new Gauge({
-      name: 'apiserver_current_inflight_requests',
-      help: 'Number of requests now in flight, by kind.',
-      labelNames: ['request_kind'],
-      registers: [],
-      collect() {
-        for (const [kind, count] of Object.entries(inflight)) this.set({ request_kind: kind }, count);
-      },
-    });
-    this.registry.registerMetric(requests);
-    this.#longRunning = new Gauge({
-      name: 'apiserver_longrunning_requests',
-      help: 'Number of long-running requests now open: watches and streams.',
-      labelNames: [...requestLabels],
-      registers,
-    });
-    this.#addObjectCounts();
+  }
+
+  /** Adds the metrics of another part of the server. */
+  include(text: () => string): void {
+    this.#others.push(text);
   }
 
   began(ctx: RequestContext): void {
-    if (isLongRunning(ctx.info)) this.#longRunning.inc(this.#labels(ctx));
+    if (isLongRunning(ctx.info)) this.#longRunning.add(this.#labels(ctx));
     else this.#inflight[kindOf(ctx)]++;
   }
 
@@ -129,15 +96,15 @@ export class ApiServerMetrics {
     const series = this.#seriesOf(ctx);
     this.#count(series, code, ctx.query.get('dryRun') === 'All' ? 'All' : '');
     if (isLongRunning(ctx.info)) {
-      this.#longRunning.dec(series.labels);
+      this.#longRunning.add(series.labels, -1);
       return;
     }
     this.#inflight[kindOf(ctx)]--;
-    series.duration ??= this.#duration.add(series.labels);
-    series.duration.observe(durationMs / 1000);
+    series.duration ??= new DurationHistogram(durationBounds);
+    series.duration.observe(durationMs);
     if (!readVerbs.has(ctx.info.verb)) return;
-    series.bytes ??= this.#bytes.add(series.labels);
-    series.bytes.observe(bytes);
+    series.bytes ??= new Histogram(sizeBounds);
+    series.bytes.add(bytes);
   }
 
   routes(): NonResourceRoute[] {
@@ -146,7 +113,8 @@ export class ApiServerMetrics {
         path: '/metrics',
         match: 'exact',
         handle: async (ctx) => {
-          ctx.reply.send(200, this.registry.contentType, await this.registry.metrics());
+          const texts = [await this.#ofProcess(), this.#requestsText(), this.#objectsText(), ...this.#others.map((text) => text())];
+          ctx.reply.send(200, metricsContentType, texts.join(''));
         },
       },
     ];
@@ -164,11 +132,11 @@ export class ApiServerMetrics {
     return series;
   }
 
-  #count({ labels, answers }: RequestSeries, code: number, dryRun: string): void {
+  #count({ answers }: RequestSeries, code: number, dryRun: string): void {
     const key = `${code}${dryRun}`;
     let answer = answers.get(key);
     if (answer === undefined) {
-      answer = this.#total.add({ ...labels, dry_run: dryRun, code: String(code), component: 'apiserver' });
+      answer = { code, dryRun, count: 0 };
       answers.set(key, answer);
     }
     answer.count++;
@@ -188,19 +156,28 @@ export class ApiServerMetrics {
     };
   }
 
-  #addObjectCounts(): void {
-    const { objectCounts } = this.#options;
-    if (objectCounts === undefined) return;
-    const counts = new Gauge({
-      name: 'apiserver_storage_objects',
-      help: 'Number of stored objects at the time of last check split by kind.',
-      labelNames: ['resource'],
-      registers: [],
-      collect() {
-        this.reset();
-        for (const [resource, count] of objectCounts()) this.set({ resource }, count);
-      },
-    });
-    this.registry.registerMetric(counts);
+  #requestsText(): string {
+    const all = [...this.#series.values()];
+    const answers = all.flatMap(({ labels, answers }) =>
+      [...answers.values()].map(({ code, dryRun, count }) => [{ ...labels, dry_run: dryRun, code: String(code), component: 'apiserver' }, count] as const),
+    );
+    const durations = all.flatMap(({ labels, duration }) => (duration ? [[labels, duration] as const] : []));
+    const sizes = all.flatMap(({ labels, bytes }) => (bytes ? [[labels, bytes] as const] : []));
+    const inflight = Object.entries(this.#inflight).map(([kind, count]) => [{ request_kind: kind }, count] as const);
+    const durationHelp = 'Response latency distribution in seconds for each verb, group, version, resource, subresource, scope.';
+    return [
+      metric('apiserver_request_total', 'counter', 'Counter of apiserver requests broken out for each verb, dry run value, group, version, resource, scope, component, and HTTP response code.', answers),
+      histograms('apiserver_request_duration_seconds', durationHelp, durations),
+      // service level objectives refer to this name
+      histograms('apiserver_request_sli_duration_seconds', durationHelp, durations),
+      histograms('apiserver_response_sizes', 'Response size distribution in bytes for each group, version, verb, resource, subresource, scope.', sizes),
+      metric('apiserver_current_inflight_requests', 'gauge', 'Number of requests now in flight, by kind.', inflight),
+      metric('apiserver_longrunning_requests', 'gauge', 'Number of long-running requests now open: watches and streams.', this.#longRunning.samples),
+    ].join('');
+  }
+
+  #objectsText(): string {
+    const counts = [...(this.#options.objectCounts?.() ?? [])].map(([resource, count]) => [{ resource }, count] as const);
+    return metric('apiserver_storage_objects', 'gauge', 'Number of stored objects at the time of last check split by kind.', counts);
   }
 }

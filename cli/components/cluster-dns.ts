@@ -1,5 +1,6 @@
 import { createServer } from 'node:http';
 import { isIP } from 'node:net';
+import { metricsContentType } from '../../base/metrics-text.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { inClusterConfig } from '../../client/in-cluster-config.ts';
 import type { KubeClient } from '../../client/types.ts';
@@ -53,8 +54,8 @@ async function serveStatus(place: Target, { isReady, metrics }: Status): Promise
     if (path === '/health') answer(200, 'OK');
     else if (path === '/ready') answer(isReady() ? 200 : 503, isReady() ? 'OK' : 'the API has not told the names yet');
     else if (path === '/metrics') {
-      response.setHeader('content-type', 'text/plain; version=0.0.4; charset=utf-8');
-      void metrics.text().then((text) => answer(200, text));
+      response.setHeader('content-type', metricsContentType);
+      answer(200, metrics.text());
     } else answer(404, '404 page not found');
   });
   await new Promise<void>((resolve, reject) => {

@@ -7,6 +7,7 @@ import { systemClock } from '../../base/clock.ts';
 import { joinSockets } from '../../base/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { metricsContentType } from '../../base/metrics-text.ts';
 import { processMetrics } from '../../base/process-metrics.ts';
 import { setTrustingContext } from '../../base/trusted-certificates.ts';
 import { listenUnix } from '../../base/unix-socket.ts';
@@ -30,7 +31,7 @@ async function answer(
   text: () => Promise<string>,
 ): Promise<void> {
   const send = (code: number, body: string): void => {
-    response.writeHead(code, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(body);
+    response.writeHead(code, { 'content-type': metricsContentType }).end(body);
   };
   const path = request.url?.split('?')[0];
   if (path === '/healthz') return send(200, 'ok');

@@ -1,6 +1,7 @@
 /** Counts queries and their answers, under CoreDNS' names. */
-import { Counter, Histogram, Registry } from 'prom-client';
 import { systemClock } from '../../base/clock.ts';
+import { DurationHistogram } from '../../base/duration-histogram.ts';
+import { Counts, histogram, metric } from '../../base/metrics-text.ts';
 import type { AnswerQuery } from './dns-server.ts';
 
 const codes: Readonly<Record<number, string>> = {
@@ -13,33 +14,16 @@ const codes: Readonly<Record<number, string>> = {
 };
 
 export class DnsMetrics {
-  readonly #registry = new Registry();
-  readonly #responses: Counter<'rcode'>;
-  readonly #duration: Histogram;
-
-  constructor() {
-    const registers = [this.#registry];
-    this.#responses = new Counter({
-      name: 'coredns_dns_responses_total',
-      help: 'Counter of response status codes.',
-      labelNames: ['rcode'],
-      registers,
-    });
-    this.#duration = new Histogram({
-      name: 'coredns_dns_request_duration_seconds',
-      help: 'Histogram of the time (in seconds) each request took.',
-      buckets: Array.from({ length: 16 }, (_, i) => 0.00025 * 2 ** i),
-      registers,
-    });
-  }
+  readonly #responses = new Counts();
+  readonly #duration = new DurationHistogram(Array.from({ length: 16 }, (_, i) => 0.00025 * 2 ** i));
 
   counted(answer: AnswerQuery): AnswerQuery {
     return (query) => {
       const beginMs = systemClock.monotonicMs();
       const note = (found: Buffer): Buffer => {
         const code = found.readUInt8(3) & 15;
-        this.#responses.inc({ rcode: codes[code] ?? String(code) });
-        this.#duration.observe((systemClock.monotonicMs() - beginMs) / 1000);
+        this.#responses.add({ rcode: codes[code] ?? String(code) });
+        this.#duration.observe(systemClock.monotonicMs() - beginMs);
         return found;
       };
       const found = answer(query);
@@ -47,7 +31,8 @@ export class DnsMetrics {
     };
   }
 
-  text(): Promise<string> {
-    return this.#registry.metrics();
+  text(): string {
+    return metric('coredns_dns_responses_total', 'counter', 'Counter of response status codes.', this.#responses.samples) +
+      histogram('coredns_dns_request_duration_seconds', 'Histogram of the time (in seconds) each request took.', this.#duration);
   }
 }

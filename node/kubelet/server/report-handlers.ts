@@ -1,4 +1,5 @@
 import { usageSelection } from '../../../api/pods/usage-ranges.ts';
+import { metricsContentType } from '../../../base/metrics-text.ts';
 import type { KubeletReports } from '../kubelet-reports.ts';
 import { answerJson, answerText, type KubeletRequest } from './kubelet-request.ts';
 
@@ -30,7 +31,7 @@ export async function metrics({ options, response, parts }: KubeletRequest): Pro
     return;
   }
   const body = await text(reports);
-  response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(body);
+  response.writeHead(200, { 'content-type': metricsContentType }).end(body);
 }
 
 /** GET /usageHistory?range=hour|day&namespace=NAME&podPrefix=TEXT */

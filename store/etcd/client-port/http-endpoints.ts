@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { metricsContentType } from '../../../base/metrics-text.ts';
 import { splitUri } from '../../../base/split-uri.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../wire/grpc/server.ts';
 import { notFound, plain } from './http-answers.ts';
@@ -24,7 +25,7 @@ const aboutHealth: Readonly<Record<string, Endpoint>> = {
 const metrics: Endpoint = ({ context, rest }) =>
   rest.length > 0
     ? notFound()
-    : plain(200, metricsOf(context), { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' });
+    : plain(200, metricsOf(context), { 'content-type': metricsContentType });
 
 const versions = JSON.stringify({ etcdserver: etcdVersion, etcdcluster: storageVersion, storage: storageVersion });
 const version: Endpoint = ({ rest }) =>
