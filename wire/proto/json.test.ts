@@ -1,8 +1,8 @@
 import t from 'tap';
+import { JsonSplitter, JsonSyntaxError, JsonTooLongError } from '../../base/json-splitter.ts';
 import { seededRandom } from '../../base/random.ts';
 import { etcdProto } from './etcd.ts';
 import { messageFromJson, FromJsonError } from './from-json.ts';
-import { JsonSplitter, JsonSyntaxError, JsonTooLongError } from './json-splitter.ts';
 import { loadProto } from './load.ts';
 import { messageToJson } from './to-json.ts';
 

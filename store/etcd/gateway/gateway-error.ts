@@ -1,8 +1,8 @@
+import { JsonSyntaxError, JsonTooLongError } from '../../../base/json-splitter.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { GrpcCode, HttpAnswer } from '../../../wire/grpc/server.ts';
 import { FromJsonError } from '../../../wire/proto/from-json.ts';
-import { JsonSyntaxError, JsonTooLongError } from '../../../wire/proto/json-splitter.ts';
 
 export interface GatewayStatus {
   readonly code: GrpcCode;

@@ -1,4 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
+import { JsonSplitter } from '../../../base/json-splitter.ts';
 import { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
 import { plainText } from '../../../wire/grpc/plain-text.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
@@ -11,7 +12,6 @@ import type {
   UnaryMethod,
 } from '../../../wire/grpc/server.ts';
 import { messageFromJson } from '../../../wire/proto/from-json.ts';
-import { JsonSplitter } from '../../../wire/proto/json-splitter.ts';
 import { messageToJson } from '../../../wire/proto/to-json.ts';
 import { etcd } from '../machine/command.ts';
 import { errorAnswer, gatewayStatus, StreamFailure } from './gateway-error.ts';

@@ -1,3 +1,14 @@
+const wordRest = /[-+.0-9A-Za-z]*/y;
+
+/** Returns the place of the quote that closes the string at `start`. */
+export function stringEnd(text: string, start: number): number {
+  for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
+    let slashes = 0;
+    while (text[end - 1 - slashes] === '\\') slashes++;
+    if (slashes % 2 === 0) return end;
+  }
+}
+
 /** Reads a text that is a valid JSON value (see json-splitter.ts), so it needs no checks. */
 export class JsonCursor {
   readonly text: string;
@@ -27,12 +38,13 @@ export class JsonCursor {
   token(): string {
     const first = this.peek();
     const start = this.pos;
-    if (first === '"') {
-      for (this.pos++; this.text[this.pos] !== '"'; this.pos++) if (this.text[this.pos] === '\\') this.pos++;
-      this.pos++;
-    } else if (/[-0-9a-z]/.test(first)) {
-      while (/[-+.0-9A-Za-z]/.test(this.text[this.pos] ?? '')) this.pos++;
-    } else this.pos++;
+    if (first === '"') this.pos = stringEnd(this.text, start) + 1;
+    else if ('{[]}:,'.includes(first)) this.pos++;
+    else {
+      wordRest.lastIndex = start;
+      wordRest.test(this.text);
+      this.pos = wordRest.lastIndex;
+    }
     return this.text.slice(start, this.pos);
   }
 

@@ -5,7 +5,7 @@
  *     push('2]} {"b"')   → ['{"a":[1,2]}']
  *     push(':3}')        → ['{"b":3}']
  *
- * Invalid JSON fails with the messages of Go's encoding/json, which clients of etcd's gateway know.
+ * Invalid JSON fails with the messages of Go's encoding/json, which clients of Kubernetes and of etcd's gateway know.
  */
 export class JsonSyntaxError extends Error {
   override name = 'JsonSyntaxError';
@@ -27,7 +27,7 @@ const inObject = 1;
 const inArray = 2;
 
 const quoted = (c: number): string => {
-  const char = String.fromCharCode(c);
+  const char = String.fromCodePoint(c);
   if (char === "'") return `'\\''`;
   if (char === '"') return `'"'`;
   return `'${JSON.stringify(char).slice(1, -1)}'`;
@@ -127,7 +127,7 @@ const beginValue: State = (scan, c) => {
   if (c === code('-')) return afterMinus;
   if (c === 48) return afterInteger;
   if (isDigit(c)) return inInteger;
-  return literals[String.fromCharCode(c)] ?? refuse(c, 'looking for beginning of value');
+  return literals[String.fromCodePoint(c)] ?? refuse(c, 'looking for beginning of value');
 };
 const beginElementOrEnd: State = (scan, c) => {
   if (isSpace(c)) return beginElementOrEnd;
@@ -159,6 +159,19 @@ const afterValue: State = (scan, c) => {
   if (c === code(']')) return scan.close();
   return c === code(',') ? beginValue : refuse(c, 'after array element');
 };
+
+/** Throws the JsonSyntaxError for a text that JSON.parse has refused. */
+export function refuseJson(text: string): never {
+  const scan = new Scan();
+  let state = beginValue;
+  for (let i = 0; i < text.length; i++) {
+    const c = text.codePointAt(i)!;
+    if (!scan.done) state = state(scan, c);
+    else scan.pastEnd = true;
+    if (scan.pastEnd && !isSpace(c)) refuse(c, 'after top-level value');
+  }
+  throw new JsonSyntaxError('unexpected end of JSON input');
+}
 
 export class JsonSplitter {
   readonly #bytesMax: number;
