@@ -39,7 +39,8 @@ function histogramLines(name: string, labels: Labels, { bounds, counts, sum }: H
   return `${lines.join('')}${labelled(`${name}_sum`, labels)} ${sum}\n${labelled(`${name}_count`, labels)} ${count}\n`;
 }
 
-export const histogram = (name: string, help: string, values: Histogram): string => histograms(name, help, [[{}, values]]);
+export const histogram = (name: string, help: string, values: Histogram): string =>
+  histograms(name, help, [[{}, values]]);
 
 export const histograms = (
   name: string,

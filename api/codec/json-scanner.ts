@@ -54,9 +54,14 @@ function readValue(json: JsonCursor, duplicates: Map<object, Set<string>>, depth
   return object;
 }
 
-const [quote, colon, point, minus, zero, nine] = ['"', ':', '.', '-', '0', '9'].map((c) =>
-  c.charCodeAt(0),
-) as [number, number, number, number, number, number];
+const [quote, colon, point, minus, zero, nine] = ['"', ':', '.', '-', '0', '9'].map((c) => c.charCodeAt(0)) as [
+  number,
+  number,
+  number,
+  number,
+  number,
+  number,
+];
 const isDigit = (code: number): boolean => code >= zero && code <= nine;
 
 /** Counts the keys in valid JSON; undefined if it contains a number that is not a plain integer. */

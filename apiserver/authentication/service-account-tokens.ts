@@ -4,7 +4,13 @@ import { type FieldError, invalid } from '../../api/meta/field-error.ts';
 import { newBadRequest, newConflict, newInvalid, newNotFound } from '../../api/meta/status.ts';
 import type { BoundObjectReference, TokenRequestSpec } from '../../api/types/authentication-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { signToken, unverifiedClaims, verifiedClaims, type VerifyingKey, verifyingKey } from '../../base/json-web-token.ts';
+import {
+  signToken,
+  unverifiedClaims,
+  verifiedClaims,
+  type VerifyingKey,
+  verifyingKey,
+} from '../../base/json-web-token.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { User } from '../../api/meta/user.ts';

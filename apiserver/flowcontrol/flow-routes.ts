@@ -76,15 +76,16 @@ export const flowRoutes = (controller: FlowController): NonResourceRoute[] =>
     }),
   );
 
-const levelGauges: readonly [name: string, help: string, value: (level: FlowController['levels'][number]) => number][] = [
-  ['current_inqueue_requests', 'Requests that wait in queues.', ({ counts }) => counts.waitingRequests],
-  ['current_executing_requests', 'Requests that have their seats.', ({ counts }) => counts.executingRequests],
-  ['current_executing_seats', 'Seats in use.', ({ counts }) => counts.executingSeats],
-  ['nominal_limit_seats', 'Seats by shares.', ({ limits }) => limits.nominal],
-  ['current_limit_seats', 'Seats now, borrowed and lent ones counted.', ({ seats }) => seats],
-  ['lower_limit_seats', 'Seats that are never lent.', ({ limits }) => limits.min],
-  ['upper_limit_seats', 'Seats with all that may be borrowed.', ({ limits }) => limits.max],
-];
+const levelGauges: readonly [name: string, help: string, value: (level: FlowController['levels'][number]) => number][] =
+  [
+    ['current_inqueue_requests', 'Requests that wait in queues.', ({ counts }) => counts.waitingRequests],
+    ['current_executing_requests', 'Requests that have their seats.', ({ counts }) => counts.executingRequests],
+    ['current_executing_seats', 'Seats in use.', ({ counts }) => counts.executingSeats],
+    ['nominal_limit_seats', 'Seats by shares.', ({ limits }) => limits.nominal],
+    ['current_limit_seats', 'Seats now, borrowed and lent ones counted.', ({ seats }) => seats],
+    ['lower_limit_seats', 'Seats that are never lent.', ({ limits }) => limits.min],
+    ['upper_limit_seats', 'Seats with all that may be borrowed.', ({ limits }) => limits.max],
+  ];
 
 export function flowMetrics(controller: FlowController): string {
   const prefix = 'apiserver_flowcontrol';
@@ -92,7 +93,9 @@ export function flowMetrics(controller: FlowController): string {
     const samples = controller.levels.map((level) => [{ priority_level: level.name }, value(level)] as const);
     return metric(`${prefix}_${name}`, 'gauge', help, samples);
   });
-  const flows = [...controller.counts].map((flow) => [{ flow_schema: flow.schema, priority_level: flow.level }, flow] as const);
+  const flows = [...controller.counts].map(
+    (flow) => [{ flow_schema: flow.schema, priority_level: flow.level }, flow] as const,
+  );
   const dispatched = flows.map(([labels, flow]) => [labels, flow.dispatched] as const);
   const rejected = flows.flatMap(([labels, flow]) =>
     Object.entries(flow.rejected).map(([reason, count]) => [{ ...labels, reason }, count] as const),

@@ -71,13 +71,19 @@ export function eventLoopMetrics(): () => string {
     if (lateness.count === 0) lateness.record(Math.max(1, Math.round(lastMs * 1e6)));
     const texts = [
       histogram(delayNames[0], 'How late the event loop begins periodic work.', delays),
-      histogram(delayNames[1], 'How late the event loop begins periodic work because it computes, in CPU time. Counted while it is busy.', ownDelays),
+      histogram(
+        delayNames[1],
+        'How late the event loop begins periodic work because it computes, in CPU time. Counted while it is busy.',
+        ownDelays,
+      ),
       gauge('', 'Lag of event loop in seconds.', lastMs * 1e6),
       gauge('_min', 'The minimum recorded event loop delay.', lateness.min),
       gauge('_max', 'The maximum recorded event loop delay.', lateness.max),
       gauge('_mean', 'The mean of the recorded event loop delays.', lateness.mean),
       gauge('_stddev', 'The standard deviation of the recorded event loop delays.', lateness.stddev),
-      ...[50, 90, 99].map((p) => gauge(`_p${p}`, `The ${p}th percentile of the recorded event loop delays.`, lateness.percentile(p))),
+      ...[50, 90, 99].map((p) =>
+        gauge(`_p${p}`, `The ${p}th percentile of the recorded event loop delays.`, lateness.percentile(p)),
+      ),
     ];
     lateness.reset();
     return texts.join('');

@@ -68,15 +68,22 @@ class Results {
 
   text(): string {
     return [
-      metric('kubernetes_healthcheck', 'gauge', 'The last result of a health check: 1 for success.', this.#last.samples),
+      metric(
+        'kubernetes_healthcheck',
+        'gauge',
+        'The last result of a health check: 1 for success.',
+        this.#last.samples,
+      ),
       metric('kubernetes_healthchecks_total', 'counter', 'The results of all health checks.', this.#total.samples),
-      metric('process_start_time_seconds', 'gauge', 'Start time of the process since unix epoch in seconds.', [[{}, this.#startSeconds]]),
+      metric('process_start_time_seconds', 'gauge', 'Start time of the process since unix epoch in seconds.', [
+        [{}, this.#startSeconds],
+      ]),
     ].join('');
   }
 
   note(root: Root, check: string, failure: Error | undefined): void {
     const type = root.slice(1);
-    this.#last.update({ name: check, type }, () => failure === undefined ? 1 : 0);
+    this.#last.update({ name: check, type }, () => (failure === undefined ? 1 : 0));
     this.#total.add({ name: check, status: failure === undefined ? 'success' : 'error', type });
     const key = `${root}/${check}`;
     if (failure === undefined) this.#reasons.delete(key);

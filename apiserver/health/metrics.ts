@@ -61,7 +61,8 @@ const hourMs = 3_600_000;
 function measureProcess(): () => Promise<string> {
   const register = new Registry();
   collectDefaultMetrics({ register, eventLoopMonitoringPrecision: hourMs });
-  for (const { name } of register.getMetricsAsArray()) if (name.startsWith(lagPrefix)) register.removeSingleMetric(name);
+  for (const { name } of register.getMetricsAsArray())
+    if (name.startsWith(lagPrefix)) register.removeSingleMetric(name);
   const eventLoop = eventLoopMetrics();
   return async () => (await register.metrics()) + eventLoop();
 }
@@ -113,7 +114,12 @@ export class ApiServerMetrics {
         path: '/metrics',
         match: 'exact',
         handle: async (ctx) => {
-          const texts = [await this.#ofProcess(), this.#requestsText(), this.#objectsText(), ...this.#others.map((text) => text())];
+          const texts = [
+            await this.#ofProcess(),
+            this.#requestsText(),
+            this.#objectsText(),
+            ...this.#others.map((text) => text()),
+          ];
           ctx.reply.send(200, metricsContentType, texts.join(''));
         },
       },
@@ -159,25 +165,50 @@ export class ApiServerMetrics {
   #requestsText(): string {
     const all = [...this.#series.values()];
     const answers = all.flatMap(({ labels, answers }) =>
-      [...answers.values()].map(({ code, dryRun, count }) => [{ ...labels, dry_run: dryRun, code: String(code), component: 'apiserver' }, count] as const),
+      [...answers.values()].map(
+        ({ code, dryRun, count }) =>
+          [{ ...labels, dry_run: dryRun, code: String(code), component: 'apiserver' }, count] as const,
+      ),
     );
     const durations = all.flatMap(({ labels, duration }) => (duration ? [[labels, duration] as const] : []));
     const sizes = all.flatMap(({ labels, bytes }) => (bytes ? [[labels, bytes] as const] : []));
     const inflight = Object.entries(this.#inflight).map(([kind, count]) => [{ request_kind: kind }, count] as const);
-    const durationHelp = 'Response latency distribution in seconds for each verb, group, version, resource, subresource, scope.';
+    const durationHelp =
+      'Response latency distribution in seconds for each verb, group, version, resource, subresource, scope.';
     return [
-      metric('apiserver_request_total', 'counter', 'Counter of apiserver requests broken out for each verb, dry run value, group, version, resource, scope, component, and HTTP response code.', answers),
+      metric(
+        'apiserver_request_total',
+        'counter',
+        'Counter of apiserver requests broken out for each verb, dry run value, group, version, resource, scope, component, and HTTP response code.',
+        answers,
+      ),
       histograms('apiserver_request_duration_seconds', durationHelp, durations),
       // service level objectives refer to this name
       histograms('apiserver_request_sli_duration_seconds', durationHelp, durations),
-      histograms('apiserver_response_sizes', 'Response size distribution in bytes for each group, version, verb, resource, subresource, scope.', sizes),
+      histograms(
+        'apiserver_response_sizes',
+        'Response size distribution in bytes for each group, version, verb, resource, subresource, scope.',
+        sizes,
+      ),
       metric('apiserver_current_inflight_requests', 'gauge', 'Number of requests now in flight, by kind.', inflight),
-      metric('apiserver_longrunning_requests', 'gauge', 'Number of long-running requests now open: watches and streams.', this.#longRunning.samples),
+      metric(
+        'apiserver_longrunning_requests',
+        'gauge',
+        'Number of long-running requests now open: watches and streams.',
+        this.#longRunning.samples,
+      ),
     ].join('');
   }
 
   #objectsText(): string {
-    const counts = [...(this.#options.objectCounts?.() ?? [])].map(([resource, count]) => [{ resource }, count] as const);
-    return metric('apiserver_storage_objects', 'gauge', 'Number of stored objects at the time of last check split by kind.', counts);
+    const counts = [...(this.#options.objectCounts?.() ?? [])].map(
+      ([resource, count]) => [{ resource }, count] as const,
+    );
+    return metric(
+      'apiserver_storage_objects',
+      'gauge',
+      'Number of stored objects at the time of last check split by kind.',
+      counts,
+    );
   }
 }

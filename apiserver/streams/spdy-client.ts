@@ -8,7 +8,17 @@
  * Incoming header blocks are skipped: nothing in them is needed.
  */
 import type { Duplex } from 'node:stream';
-import { controlBit, controlFrame, dataFrame, flagFin, frameBytesMax, frameType, headerBlock, type SpdyFrame, SpdyFrameReader } from '../../base/spdy-frames.ts';
+import {
+  controlBit,
+  controlFrame,
+  dataFrame,
+  flagFin,
+  frameBytesMax,
+  frameType,
+  headerBlock,
+  type SpdyFrame,
+  SpdyFrameReader,
+} from '../../base/spdy-frames.ts';
 
 export interface SpdyStream {
   /** returns false if the connection is full; the client calls `drained` when there is room again */

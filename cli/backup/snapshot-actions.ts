@@ -9,7 +9,6 @@ import { saveSnapshot } from './save-snapshot.ts';
 import { statusText } from './status-text.ts';
 import type { StoreAddress } from './store-connection.ts';
 
-
 export interface RestoreFlags {
   readonly name: string;
   readonly dataDir?: string;

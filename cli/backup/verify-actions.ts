@@ -15,7 +15,6 @@ import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
 import { inWords } from './snapshot-actions.ts';
 
-
 interface Place {
   readonly name: string;
   readonly directory: string;

@@ -21,7 +21,6 @@ import {
 import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
 import { statusText } from '../status/status-text.ts';
 
-
 /** Returns a component's name: for `leader` the replica that leads, for `2` replica-2. */
 async function componentNamed(cluster: Cluster, target: string): Promise<string> {
   if (target === 'leader') {

@@ -8,7 +8,6 @@ import { ask, canAsk } from '../ask.ts';
 import { alignColumns } from '../status/status-text.ts';
 import { deleteCluster } from './reset.ts';
 
-
 interface Entry {
   readonly dataDir: string;
   readonly state: 'running' | 'stopped' | 'unreadable';

@@ -23,7 +23,6 @@ export interface DashboardFlags extends ClusterPlace {
   readonly open?: boolean;
 }
 
-
 /** The folder of the built page: in `dist`, beside the bundle. */
 export const pageFolder =
   import.meta.url === undefined

@@ -7,7 +7,6 @@ import { version } from '../../base/version.ts';
 import { complete, completionScripts } from './completion.ts';
 import { examples } from './describe-command.ts';
 
-
 const create = '`kuorum up --detach` creates a cluster for this folder and starts it; see `kuorum up --help`';
 const list = '`kuorum list` shows your clusters';
 const remove = '`kuorum down` stops the cluster of this folder, and `kuorum reset` deletes it with all its data';

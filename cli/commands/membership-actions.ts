@@ -16,7 +16,6 @@ import { loadState } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { alignColumns } from '../status/status-text.ts';
 
-
 /** Finds a replica by `2` or `replica-2`. */
 function replicaNamed(layout: Layout, target: string): ReplicaPlace {
   const name = /^\d+$/.test(target) ? `replica-${target}` : target;

@@ -18,7 +18,6 @@ export interface ReplayOptions {
   readonly port?: number;
 }
 
-
 async function withStore<T>(folder: string, read: (store: BackupFile) => T): Promise<T> {
   const store = await BackupFile.open(join(folder, 'store.db'));
   try {

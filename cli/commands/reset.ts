@@ -25,7 +25,6 @@ import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
 
-
 /** Stops a cluster, and deletes its data and the links of its project. `folder` is the one by which the user has named it. */
 export async function deleteCluster(folder: string): Promise<void> {
   const dataDir = dataBehind(folder);

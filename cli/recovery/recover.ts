@@ -77,7 +77,9 @@ async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
   keepCopy(base.dataDir);
   const { name } = layout.replicas.find(({ dir }) => dir === base.dataDir)!;
   await doWork(layout, { kind: 'recover', replica: name, highestTerm: highestTerm(findings) }, print);
-  print(`${name} is now the only member. Run \`kuorum up\` to start it; the other replicas then copy its data and join.`);
+  print(
+    `${name} is now the only member. Run \`kuorum up\` to start it; the other replicas then copy its data and join.`,
+  );
 }
 
 async function recoverMembers(dataDirs: readonly string[], yes: boolean): Promise<void> {

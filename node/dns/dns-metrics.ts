@@ -32,7 +32,13 @@ export class DnsMetrics {
   }
 
   text(): string {
-    return metric('coredns_dns_responses_total', 'counter', 'Counter of response status codes.', this.#responses.samples) +
-      histogram('coredns_dns_request_duration_seconds', 'Histogram of the time (in seconds) each request took.', this.#duration);
+    return (
+      metric('coredns_dns_responses_total', 'counter', 'Counter of response status codes.', this.#responses.samples) +
+      histogram(
+        'coredns_dns_request_duration_seconds',
+        'Histogram of the time (in seconds) each request took.',
+        this.#duration,
+      )
+    );
   }
 }

@@ -32,8 +32,17 @@ export class ProxyMetrics {
   text(): string {
     return [
       histogram('kubeproxy_sync_proxy_rules_duration_seconds', 'SyncProxyRules latency in seconds', this.#duration),
-      histogram('kubeproxy_network_programming_duration_seconds', 'In Cluster Network Programming Latency in seconds', this.#latency),
-      metric('kubeproxy_sync_proxy_rules_last_timestamp_seconds', 'gauge', 'The last time proxy rules were successfully synced', [[{}, this.#lastMs / 1_000]]),
+      histogram(
+        'kubeproxy_network_programming_duration_seconds',
+        'In Cluster Network Programming Latency in seconds',
+        this.#latency,
+      ),
+      metric(
+        'kubeproxy_sync_proxy_rules_last_timestamp_seconds',
+        'gauge',
+        'The last time proxy rules were successfully synced',
+        [[{}, this.#lastMs / 1_000]],
+      ),
     ].join('');
   }
 }

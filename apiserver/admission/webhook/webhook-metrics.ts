@@ -36,10 +36,29 @@ export class WebhookMetrics {
 
   text(): string {
     return [
-      histograms('apiserver_admission_webhook_admission_duration_seconds', 'Admission webhook latency histogram in seconds, identified by name and broken out for each operation and API resource and type (validate or admit).', this.#duration.samples),
-      metric('apiserver_admission_webhook_request_total', 'counter', 'Admission webhook request total, identified by name and broken out for each admission type (validating or mutating) and operation.', this.#total.samples),
-      metric('apiserver_admission_webhook_rejection_count', 'counter', 'Admission webhook rejection count, identified by name and broken out for each admission type (validating or admit) and operation.', this.#rejections.samples),
-      metric('apiserver_admission_webhook_fail_open_count', 'counter', 'Admission webhook fail open count, identified by name and broken out for each admission type (validating or mutating).', this.#failOpen.samples),
+      histograms(
+        'apiserver_admission_webhook_admission_duration_seconds',
+        'Admission webhook latency histogram in seconds, identified by name and broken out for each operation and API resource and type (validate or admit).',
+        this.#duration.samples,
+      ),
+      metric(
+        'apiserver_admission_webhook_request_total',
+        'counter',
+        'Admission webhook request total, identified by name and broken out for each admission type (validating or mutating) and operation.',
+        this.#total.samples,
+      ),
+      metric(
+        'apiserver_admission_webhook_rejection_count',
+        'counter',
+        'Admission webhook rejection count, identified by name and broken out for each admission type (validating or admit) and operation.',
+        this.#rejections.samples,
+      ),
+      metric(
+        'apiserver_admission_webhook_fail_open_count',
+        'counter',
+        'Admission webhook fail open count, identified by name and broken out for each admission type (validating or mutating).',
+        this.#failOpen.samples,
+      ),
     ].join('');
   }
 }

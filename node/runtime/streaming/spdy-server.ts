@@ -3,7 +3,18 @@
  * control windows (moby/spdystream does not), so a stream without a reader blocks the connection once its buffer is full.
  */
 import { Duplex } from 'node:stream';
-import { controlBit, controlFrame, dataFrame, flagFin, frameBytesMax, frameType, headerBlock, type SpdyFrame, SpdyFrameReader, uint32s } from '../../../base/spdy-frames.ts';
+import {
+  controlBit,
+  controlFrame,
+  dataFrame,
+  flagFin,
+  frameBytesMax,
+  frameType,
+  headerBlock,
+  type SpdyFrame,
+  SpdyFrameReader,
+  uint32s,
+} from '../../../base/spdy-frames.ts';
 import { SpdyHeaderReader } from './spdy-headers.ts';
 
 const cancelStatus = 5;
@@ -96,7 +107,8 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
     const kind = word & 0xffff;
     if (kind === frameType.synStream) await open(flags, payload);
     else if (kind === frameType.rstStream) streams.get(payload.readUInt32BE(0))?.destroy();
-    else if (kind === frameType.ping && socket.writableLength <= frameBytesMax) socket.write(controlFrame(kind, payload));
+    else if (kind === frameType.ping && socket.writableLength <= frameBytesMax)
+      socket.write(controlFrame(kind, payload));
     else if (kind === frameType.goAway) socket.end();
   };
 

@@ -23,9 +23,7 @@ const aboutHealth: Readonly<Record<string, Endpoint>> = {
 };
 
 const metrics: Endpoint = ({ context, rest }) =>
-  rest.length > 0
-    ? notFound()
-    : plain(200, metricsOf(context), { 'content-type': metricsContentType });
+  rest.length > 0 ? notFound() : plain(200, metricsOf(context), { 'content-type': metricsContentType });
 
 const versions = JSON.stringify({ etcdserver: etcdVersion, etcdcluster: storageVersion, storage: storageVersion });
 const version: Endpoint = ({ rest }) =>
