@@ -133,7 +133,7 @@ void t.test('planSlices fills slices to 100, groups by ports, and changes as lit
     [100, 100, 50],
   );
   const existing = named(first.create);
-  test.same(plan(service(), pods, existing), { create: [], update: [], remove: [] }, 'nothing to do');
+  test.same(plan(service(), pods, existing), { create: [], update: [], remove: [], spreadProblem: undefined }, 'nothing to do');
   const grown = plan(service(), [...pods, pod(300)], existing);
   test.same(
     grown.update.map((s) => [s.metadata?.name, s.endpoints?.length]),

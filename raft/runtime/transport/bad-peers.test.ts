@@ -4,6 +4,7 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Message } from '../../core/types.ts';
+import { definedFields } from '../testing/defined-fields.ts';
 import { encodeMessages } from './message-codec.ts';
 import { identityMetadata, openStream } from '../testing/grpc-js-peer.ts';
 import { messagesPath } from './peer-protocol.ts';
@@ -94,7 +95,7 @@ void t.test('impossible messages of a peer are refused with the reason, and neve
   }
   t.same(messages, []);
   await speak(url, identityMetadata(stranger, 'b', 'urgent'), [encodeMessages([good])], true);
-  t.same(messages, [good], 'a peer that makes sense is heard as before');
+  t.same(messages.map(definedFields), [good], 'a peer that makes sense is heard as before');
 });
 
 void t.test('a peer with another protocol or cluster, or without a name, is refused at once', async (t) => {

@@ -7,6 +7,7 @@ import { sleep, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Message } from '../../core/types.ts';
+import { definedFields } from '../testing/defined-fields.ts';
 import { eventually } from '../testing/toy-group.ts';
 import { decodeMessages, encodeMessages } from './message-codec.ts';
 import { Transport } from './transport.ts';
@@ -110,7 +111,7 @@ void t.test('messages survive encoding, field by field', (t) => {
     { type: 'snap', from: 'a', to: 'b', term: 1, snapshot: { index: 8, term: 2, confState } },
     heartbeat('a', 'b'),
   ];
-  t.same(decodeMessages(encodeMessages(messages)), messages);
+  t.same(decodeMessages(encodeMessages(messages)).map(definedFields), messages);
   t.throws(() => decodeMessages(Buffer.from([1])), { name: 'RangeError' });
   t.end();
 });
@@ -170,7 +171,7 @@ void t.test('a snapshot is streamed completely, and the sender gets the receiver
     for (let at = 0; at < bytes.length; at += 2_000_000) yield bytes.subarray(at, at + 2_000_000);
   }
   await a.transport.sendSnapshot(snapshotOffer, image());
-  t.same(b.seen.snapshots[0]?.offer, snapshotOffer);
+  t.same(definedFields(b.seen.snapshots[0]!.offer), snapshotOffer);
   t.ok(b.seen.snapshots[0]?.bytes.equals(bytes));
   b.seen.onSnapshot = () => Promise.reject(new Error('the disk is full'));
   await t.rejects(a.transport.sendSnapshot(snapshotOffer, image()), { message: 'the disk is full' });
