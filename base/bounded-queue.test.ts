@@ -8,6 +8,6 @@ void t.test('push refuses items above the capacity, and shift keeps the order', 
   t.notOk(queue.push(3));
   t.equal(queue.shift(), 1);
   t.ok(queue.push(4));
-  t.same([queue.shift(), queue.shift(), queue.shift()], [2, 4, undefined]);
+  t.strictSame([queue.shift(), queue.shift(), queue.shift()], [2, 4, undefined]);
   t.end();
 });

@@ -12,7 +12,7 @@ void t.test('mounts of both versions of cgroups are found', (t) => {
       '32 29 0:28 / /sys/fs/cgroup/unified rw - cgroup2 cgroup2 rw,nsdelegate',
     ].join('\n'),
   );
-  t.same(Object.fromEntries(controllers), {
+  t.strictSame(Object.fromEntries(controllers), {
     cpu: '/sys/fs/cgroup/cpu,cpuacct',
     cpuacct: '/sys/fs/cgroup/cpu,cpuacct',
     memory: '/sys/fs/cgroup/memory',

@@ -45,7 +45,7 @@ void t.test('DeadlineTimer wakes at the next deadline, and never without one', (
   add(3000);
   t.equal(clock.timers.length, 1, 'one timer');
   for (let i = 0; i < 100; i++) clock.pass(100);
-  t.same(looks, [3000, 5000, 6000]);
+  t.strictSame(looks, [3000, 5000, 6000]);
   t.equal(clock.timers.length, 0);
   for (let i = 1; i <= 50; i++) add(clock.ms + i);
   for (let i = 0; i < 50; i++) clock.pass(10);

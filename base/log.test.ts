@@ -25,7 +25,7 @@ void t.test('a log line has each field once: the innermost part', async (t) => {
   const lines = await written();
   for (const line of lines) t.equal(line.match(/"part":/g)?.length, 1, line);
   const parts = lines.map((line) => JSON.parse(line) as { part: string; component: string; member: string });
-  t.same(
+  t.strictSame(
     parts.map(({ part, component, member }) => [part, component, member]),
     ['store', 'raft', 'disk'].map((part) => [part, 'replica-1', 'a']),
   );

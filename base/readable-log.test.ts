@@ -22,7 +22,7 @@ void t.test('readableLine keeps other lines, and escapes terminal codes', (t) =>
   for (const other of ['kuorum: no\n', '12\n', '{"a":1}\n', '']) t.equal(readableLine(other, true), other);
   const hostile = '\u001b[2Jgone\u202e';
   const shown = readableLine(line({ msg: hostile, path: hostile, error: `a\n${hostile}` }), false);
-  t.same(
+  t.strictSame(
     ['\u001b', '\u202e'].filter((unit) => shown.includes(unit)),
     [],
   );

@@ -17,7 +17,7 @@ void t.test('work in slices lets the event loop turn after each', async (t) => {
     if (slices.isOver) await slices.next();
     turnsAfter.push(turns);
   }
-  t.same(turnsAfter, [0, 1, 1, 2, 2, 3]);
+  t.strictSame(turnsAfter, [0, 1, 1, 2, 2, 3]);
 });
 
 void t.test('OneATurn begins each task in its own turn', async (t) => {
@@ -27,7 +27,7 @@ void t.test('OneATurn begins each task in its own turn', async (t) => {
   const all = Promise.all(['a', 'b', 'c'].map((name) => works.next().then(() => begun.push(name))));
   for (const expected of [[], ['a'], ['a', 'b'], ['a', 'b', 'c']]) {
     await new Promise((resolve) => setImmediate(resolve));
-    t.same(begun, expected);
+    t.strictSame(begun, expected);
     t.ok(turns.length <= 1);
     turns.shift()?.();
   }
@@ -47,7 +47,7 @@ void t.test('SharedTurns begins as many tasks in a turn as fit, in order', async
   const all = Promise.all([1, 2, 3, 4, 5, 6, 7].map(work));
   for (const expected of [3, 6, 7]) {
     await new Promise((resolve) => setImmediate(resolve));
-    t.same(begun, [1, 2, 3, 4, 5, 6, 7].slice(0, expected));
+    t.strictSame(begun, [1, 2, 3, 4, 5, 6, 7].slice(0, expected));
     soon.shift()?.();
   }
   await all;

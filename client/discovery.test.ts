@@ -59,9 +59,9 @@ void t.test('discoverResources reads aggregated discovery in two requests', asyn
     },
   });
   const { resources, failures } = await discoverResources(client);
-  t.same(resources, [pods, shirts]);
+  t.strictSame(resources, [pods, shirts]);
   t.match(failures, [{ groupVersion: 'b.io/v1' }], 'the resources of a silent server are unknown, not absent');
-  t.same(paths, ['/apis', '/api']);
+  t.strictSame(paths, ['/apis', '/api']);
 });
 
 void t.test('discoverResources asks older servers for each group', async (t) => {
@@ -81,6 +81,6 @@ void t.test('discoverResources asks older servers for each group', async (t) => 
     '/apis/a.io/v2': listed(shirts),
   });
   const { resources, failures } = await discoverResources(client);
-  t.same(resources, [pods, shirts]);
-  t.same(failures, [{ groupVersion: 'b.io/v1', message: 'no /apis/b.io/v1' }]);
+  t.strictSame(resources, [pods, shirts]);
+  t.strictSame(failures, [{ groupVersion: 'b.io/v1', message: 'no /apis/b.io/v1' }]);
 });

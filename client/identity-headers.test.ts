@@ -33,19 +33,19 @@ void t.test('kubeconfig: credentials become request headers', async (t) => {
     const tokenFile = join(folder, 'token');
     writeFileSync(tokenFile, 'first\n');
     const headers = headersOf('token: other, tokenFile: token');
-    t.same(headers(), { authorization: 'Bearer first' });
+    t.strictSame(headers(), { authorization: 'Bearer first' });
     writeFileSync(tokenFile, 'second\n');
-    t.same(headers(), { authorization: 'Bearer first' });
+    t.strictSame(headers(), { authorization: 'Bearer first' });
     nowMs += 60_000;
-    t.same(headers(), { authorization: 'Bearer second' });
+    t.strictSame(headers(), { authorization: 'Bearer second' });
     rmSync(tokenFile);
     nowMs += 60_000;
-    t.same(headers(), { authorization: 'Bearer second' }, 'a file that is away for a moment changes nothing');
+    t.strictSame(headers(), { authorization: 'Bearer second' }, 'a file that is away for a moment changes nothing');
   });
 
   await t.test('impersonation', async (t) => {
     const user = 'as: jane, as-uid: "7", as-groups: [a, b], as-user-extra: {example.com/team: [x, z]}';
-    t.same(headersOf(user)(), {
+    t.strictSame(headersOf(user)(), {
       'impersonate-user': 'jane',
       'impersonate-uid': '7',
       'impersonate-group': ['a', 'b'],
@@ -81,7 +81,7 @@ void t.test('proxy-url: all connections go through the proxy', async (t) => {
     rmSync(folder, { recursive: true, force: true });
   });
   t.match(await client.request('GET', '/livez'), { ok: true });
-  t.same(tunnelled, [`127.0.0.1:1 Basic ${Buffer.from('me:secret').toString('base64')}`]);
+  t.strictSame(tunnelled, [`127.0.0.1:1 Basic ${Buffer.from('me:secret').toString('base64')}`]);
 
   writeFileSync(file, kubeconfig('', ', proxy-url: "ftp://127.0.0.1:1"'));
   t.throws(() => loadKubeconfig(file), { message: /cluster "k": proxy-url must be .* not "ftp:/ });

@@ -37,13 +37,13 @@ void t.test('informer lists, then follows adds, updates and deletes', async (tes
   put('a');
   informer.start();
   await informer.synced();
-  test.same(log, ['+a']);
+  test.strictSame(log, ['+a']);
   put('b');
   server.store.patch(configMaps, 'default', 'a', { data: { x: '1' } }, '');
   server.store.delete(configMaps, 'default', 'b', undefined);
   await eventually('three events', () => log.length === 4);
-  test.same(log, ['+a', '+b', '~a', '-b']);
-  test.same(
+  test.strictSame(log, ['+a', '+b', '~a', '-b']);
+  test.strictSame(
     informer.lister.list('default').map((o) => o.metadata?.name),
     ['a'],
   );
@@ -60,7 +60,7 @@ void t.test('informer caches no managedFields, neither from lists nor from watch
   await informer.synced();
   put('watched');
   await eventually('both', () => log.length === 2);
-  test.same(
+  test.strictSame(
     informer.lister.list().map(({ metadata }) => metadata?.managedFields),
     [undefined, undefined],
   );
@@ -76,7 +76,7 @@ void t.test('informer resumes a dropped watch from the last version without a ne
   server.dropWatches();
   put('b');
   await eventually('b', () => log.length === 2);
-  test.same(log, ['+a', '+b']);
+  test.strictSame(log, ['+a', '+b']);
   test.equal(lists(), 1);
   test.match(watches()[1], /resourceVersion=2/);
 });
@@ -95,7 +95,7 @@ void t.test('informer lists again after 410 and reports deletions', async (test)
   server.store.compact();
   server.intercept = () => undefined;
   await eventually('relisted', () => log.length === 4);
-  test.same(log, ['+a', '+b', '~b', '-a']);
+  test.strictSame(log, ['+a', '+b', '~b', '-a']);
   test.equal(lists(), 2);
 });
 
@@ -112,7 +112,7 @@ void t.test('informer reports a delete and an add if a relist finds a new uid fo
   server.store.compact();
   server.intercept = () => undefined;
   await eventually('relisted', () => log.length === 3);
-  test.same(log, ['+a', '-a', '+a']);
+  test.strictSame(log, ['+a', '-a', '+a']);
 });
 
 void t.test('informer notices a silent watch', async (test) => {
@@ -143,7 +143,7 @@ void t.test('informer continues if a handler throws', async (test) => {
   put('b');
   informer.start();
   await informer.synced();
-  test.same(log, ['+a', '+b']);
+  test.strictSame(log, ['+a', '+b']);
 });
 
 void t.test('synced rejects when the informer stops before its first list', async (test) => {
@@ -216,7 +216,7 @@ void t.test(
     const informer = factory.informer(podGroups, { mayBeUnknown: true });
     factory.start();
     await informer.synced();
-    test.same(informer.lister.list(), []);
+    test.strictSame(informer.lister.list(), []);
   },
 );
 
@@ -233,5 +233,5 @@ void t.test('informer of a resource that may be forbidden has no objects if the 
   const informer = factory.informer(podGroups, { mayBeForbidden: true });
   factory.start();
   await informer.synced();
-  test.same(informer.lister.list(), []);
+  test.strictSame(informer.lister.list(), []);
 });

@@ -105,7 +105,7 @@ void t.test('watch delivers events and ends at once on its signal', async (test)
     seen.push(event.type);
     abort.abort();
   }
-  test.same(seen, ['ADDED']);
+  test.strictSame(seen, ['ADDED']);
 });
 
 void t.test('watch throws ApiError if it cannot begin', async (test) => {
@@ -129,12 +129,12 @@ void t.test('parseJsonLines', async (test) => {
     for await (const value of parseJsonLines<WatchEvent<object>>(chunks(...texts), bytesMax)) out.push(value);
     return out;
   };
-  test.same(
+  test.strictSame(
     await read(100, '{"a":1}\n{"b":', '2}', '\n\n{"c":3}\n{"cut'),
     [{ a: 1 }, { b: 2 }, { c: 3 }],
     'lines over chunks',
   );
-  test.same(await read(100, '{"a":"ä'.slice(0, 7), '"}\n'), [{ a: 'ä' }], 'letters of several bytes');
+  test.strictSame(await read(100, '{"a":"ä'.slice(0, 7), '"}\n'), [{ a: 'ä' }], 'letters of several bytes');
   await test.rejects(read(4, '{"a":1}\n'), { name: 'LineTooLongError' }, 'a whole line over the bound');
   await test.rejects(read(4, '{"a"', ':1'), { name: 'LineTooLongError' }, 'an unfinished line over the bound');
 });

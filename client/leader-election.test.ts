@@ -133,7 +133,7 @@ void t.test('a witness frees the Lease of a holder that is gone, and stops one t
   await eventually('b alone leads', () => leading.has('b') && leading.size === 1);
   gone = '';
   await eventually('a knows who leads', () => first.leader() === 'b');
-  test.same([...leading], ['b']);
+  test.strictSame([...leading], ['b']);
 });
 
 void t.test('with a witness, stop does not wait for a server that no longer answers', async (test) => {

@@ -11,20 +11,20 @@ const namesIn = (cache: ObjectCache<KubeObject>, value: string): (string | undef
 void t.test('an index has exactly the objects with a value', (t) => {
   const cache = new ObjectCache<KubeObject>();
   cache.addIndex('label', ({ metadata }) => Object.values(metadata?.labels ?? {}));
-  t.same(namesIn(cache, 'red'), []);
+  t.strictSame(namesIn(cache, 'red'), []);
   cache.set(pod('a', { color: 'red', again: 'red' }));
-  t.same(namesIn(cache, 'red'), ['a'], 'an object that has the value twice is there once');
+  t.strictSame(namesIn(cache, 'red'), ['a'], 'an object that has the value twice is there once');
   cache.set(pod('b', { color: 'red' }));
   cache.set(pod('c', { color: 'red' }));
-  t.same(namesIn(cache, 'red'), ['a', 'b', 'c']);
+  t.strictSame(namesIn(cache, 'red'), ['a', 'b', 'c']);
   cache.set(pod('b', { color: 'blue' }));
   cache.delete('shop/a');
-  t.same(namesIn(cache, 'red'), ['c']);
-  t.same(namesIn(cache, 'blue'), ['b']);
+  t.strictSame(namesIn(cache, 'red'), ['c']);
+  t.strictSame(namesIn(cache, 'blue'), ['b']);
   cache.set(pod('b', { color: 'blue' }, '2'));
   t.equal(cache.byIndex('label', 'blue')[0]?.metadata?.resourceVersion, '2', 'the newest version');
   cache.delete('shop/b');
   cache.delete('shop/c');
-  t.same([...namesIn(cache, 'red'), ...namesIn(cache, 'blue')], []);
+  t.strictSame([...namesIn(cache, 'red'), ...namesIn(cache, 'blue')], []);
   t.end();
 });

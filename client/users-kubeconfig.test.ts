@@ -70,7 +70,7 @@ echo "{\\"status\\":{\\"token\\":\\"$PREFIX$(wc -l < "$0.log" | tr -d ' ')\\"}}"
   await client.request('GET', '/version');
   await client.request('GET', '/version');
   const path = '/k8s/clusters/c-1/version';
-  t.same(asked, [`${path} Bearer t1`, `${path} Bearer t2`, `${path} Bearer t2`]);
+  t.strictSame(asked, [`${path} Bearer t1`, `${path} Bearer t2`, `${path} Bearer t2`]);
   t.match(JSON.parse(readFileSync(`${program}.log`, 'utf8').split('\n')[0] ?? ''), {
     kind: 'ExecCredential',
     spec: { interactive: false },

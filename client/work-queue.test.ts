@@ -10,7 +10,7 @@ void t.test('work queue returns a key once, even if it was added several times',
   test.equal(queue.depth, 2);
   queue.start(async (key) => void seen.push(key));
   await eventually('idle', () => queue.isIdle);
-  test.same(seen, ['a', 'b']);
+  test.strictSame(seen, ['a', 'b']);
   await queue.stop();
 });
 
@@ -63,7 +63,7 @@ void t.test('work queue retries a failed key with growing delays and forgets aft
   queue.add('a');
   await eventually('success', () => runs === 4 && queue.isIdle);
   test.equal(queue.failuresOf('a'), 0);
-  test.same(retried, ['q', 'q', 'q']);
+  test.strictSame(retried, ['q', 'q', 'q']);
   await queue.stop();
 });
 
@@ -91,7 +91,7 @@ void t.test('stop waits for workers, drops waiting keys and refuses new ones', a
   queue.addAfter('c', 1);
   await queue.stop();
   queue.add('d');
-  test.same(done, ['a']);
+  test.strictSame(done, ['a']);
   test.ok(queue.isIdle);
 });
 
@@ -111,5 +111,5 @@ void t.test('work queue looks at delayed keys again when the wall clock is advan
   queue.addAfter('hourly', 3_600_000);
   await queue.stop();
   advance();
-  test.same(seen, ['hourly']);
+  test.strictSame(seen, ['hourly']);
 });

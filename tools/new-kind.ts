@@ -138,7 +138,7 @@ ${refusals.join('\n')}
   const labels = { team: 'a' };
   const contentType = 'application/merge-patch+json';
   const changed = await admin.request('PATCH', \`\${path}/example\`, { body: { metadata: { labels } }, contentType });
-  t.same(changed.json.metadata?.labels, labels, changed.text);
+  t.strictSame(changed.json.metadata?.labels, labels, changed.text);
   const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
   const table = await admin.request('GET', path, { headers: { accept } });
   t.match(table.json, { rows: [{ cells: ['example'] }] });

@@ -1,2 +1,6 @@
 /** Functions over the limit that are known; the list only shrinks. `file#name` */
 export const knownLongFunctions: ReadonlySet<string> = new Set([]);
+
+/** Tests that may still use tap's `same`; the list only shrinks. */
+export const looseComparisons =
+  /^(apiserver|bench|chaos|cli|cluster|controllers\/cloud|e2e|library|node|sim|store|tools|wire)\/|\.(peers|e2e)\.test\.ts$/;

@@ -1,7 +1,7 @@
 /** Style as a test: what a reader would stumble over and no linter says. Run: npm run tidy */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { knownLongFunctions } from './tidy-exceptions.ts';
+import { knownLongFunctions, looseComparisons } from './tidy-exceptions.ts';
 import { emptyPatterns } from './empty-patterns.ts';
 import { functionLengths } from './function-lengths.ts';
 import { generatedFiles } from './kind-index.ts';
@@ -55,6 +55,11 @@ const rules: readonly Rule[] = [
     pattern: /\bt\.only\(|\.only\(/,
     what: 'runs only a part of the tests',
     except: (file) => file.startsWith('tools/'),
+  },
+  {
+    pattern: /\b(t|test)\.(same|notSame)\(/,
+    what: "takes '1' for 1; use strictSame or strictNotSame",
+    except: (file) => looseComparisons.test(file),
   },
 ];
 const grabBag = /(^|\/)(utils?|helpers?|misc|common|stuff)(\.|\/)|\d+\.test\.ts$/;

@@ -39,7 +39,7 @@ void t.test('path elements', (t) => {
     'f:b',
     'f:a',
   ];
-  t.same(sorted.sort(compareElements), [
+  t.strictSame(sorted.sort(compareElements), [
     'f:a',
     'f:b',
     'k:{"a":"x"}',
@@ -57,20 +57,20 @@ void t.test('path elements', (t) => {
 
 void t.test('sets of fields', (t) => {
   const a = setOf([spec], [spec, 'f:replicas'], [spec, 'f:template', 'f:metadata']);
-  t.same(a, { 'f:spec': { '.': {}, 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
-  t.same(texts(a), ['.spec', '.spec.replicas', '.spec.template.metadata']);
+  t.strictSame(a, { 'f:spec': { '.': {}, 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
+  t.strictSame(texts(a), ['.spec', '.spec.replicas', '.spec.template.metadata']);
   t.ok(hasPath(a, [spec]));
   t.notOk(hasPath(a, [spec, 'f:template']), 'a node with members below it is none itself');
   t.notOk(hasPath(a, []), 'nobody owns the whole object');
 
-  t.same(difference(a, setOf([spec])), { 'f:spec': { 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
-  t.same(recursiveDifference(a, setOf([spec])), {}, 'all below goes too');
-  t.same(recursiveDifference(a, setOf([spec, 'f:template'])), { 'f:spec': { '.': {}, 'f:replicas': {} } });
-  t.same(intersection(a, setOf([spec, 'f:replicas'])), { 'f:spec': { 'f:replicas': {} } });
-  t.same(intersection(a, setOf([spec, 'f:template'])), {});
-  t.same(union(setOf([spec, 'f:x']), setOf([spec])), { 'f:spec': { '.': {}, 'f:x': {} } });
-  t.same(union(setOf([spec]), setOf([spec, 'f:x'])), { 'f:spec': { '.': {}, 'f:x': {} } });
-  t.same(difference(setOf([spec, 'f:x']), setOf([spec, 'f:x'])), {}, 'no node is left empty');
+  t.strictSame(difference(a, setOf([spec])), { 'f:spec': { 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
+  t.strictSame(recursiveDifference(a, setOf([spec])), {}, 'all below goes too');
+  t.strictSame(recursiveDifference(a, setOf([spec, 'f:template'])), { 'f:spec': { '.': {}, 'f:replicas': {} } });
+  t.strictSame(intersection(a, setOf([spec, 'f:replicas'])), { 'f:spec': { 'f:replicas': {} } });
+  t.strictSame(intersection(a, setOf([spec, 'f:template'])), {});
+  t.strictSame(union(setOf([spec, 'f:x']), setOf([spec])), { 'f:spec': { '.': {}, 'f:x': {} } });
+  t.strictSame(union(setOf([spec]), setOf([spec, 'f:x'])), { 'f:spec': { '.': {}, 'f:x': {} } });
+  t.strictSame(difference(setOf([spec, 'f:x']), setOf([spec, 'f:x'])), {}, 'no node is left empty');
   t.equal(difference(a, setOf(['f:status'])), a, 'what does not change is shared');
   t.end();
 });
@@ -82,7 +82,7 @@ void t.test('FieldsV1 of other servers is readable', (t) => {
     'f:a': { '.': {} },
     'k:{ "name":"x" }': { 'f:y': {}, '.': {} },
   });
-  t.same(sortedSet(read), { 'f:a': {}, 'f:b': {}, 'k:{"name":"x"}': { '.': {}, 'f:y': {} } });
+  t.strictSame(sortedSet(read), { 'f:a': {}, 'f:b': {}, 'k:{"name":"x"}': { '.': {}, 'f:y': {} } });
   t.equal(
     JSON.stringify(sortedSet(read)),
     '{"f:a":{},"f:b":{},"k:{\\"name\\":\\"x\\"}":{".":{},"f:y":{}}}',

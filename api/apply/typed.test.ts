@@ -23,7 +23,7 @@ void t.test('mergeObjects keeps the right side’s order for common items', (t) 
     ['turned around', ['a', 'b', 'c'], ['c', 'b', 'a'], ['c', 'b', 'a']],
   ];
   for (const [title, left, right, merged] of cases) {
-    t.same(namesOf(mergeObjects(withContainers(...left), withContainers(...right), pod)), merged, title);
+    t.strictSame(namesOf(mergeObjects(withContainers(...left), withContainers(...right), pod)), merged, title);
   }
   t.end();
 });
@@ -31,11 +31,14 @@ void t.test('mergeObjects keeps the right side’s order for common items', (t) 
 void t.test('mergeObjects replaces atomic values and merges others', (t) => {
   const live = { spec: { nodeSelector: { a: '1', b: '2' } }, metadata: { labels: { a: '1', b: '2' } } };
   const config = { spec: { nodeSelector: { c: '3' } }, metadata: { labels: { b: '3' } } };
-  t.same(mergeObjects(live, config, pod), {
+  t.strictSame(mergeObjects(live, config, pod), {
     spec: { nodeSelector: { c: '3' } },
     metadata: { labels: { a: '1', b: '3' } },
   });
-  t.same(mergeObjects({ a: { b: 1 }, l: [1] }, { a: { c: 2 }, l: [2] }, deducedSchema), { a: { b: 1, c: 2 }, l: [2] });
+  t.strictSame(mergeObjects({ a: { b: 1 }, l: [1] }, { a: { c: 2 }, l: [2] }, deducedSchema), {
+    a: { b: 1, c: 2 },
+    l: [2],
+  });
   t.end();
 });
 
@@ -47,9 +50,9 @@ void t.test('compareObjects returns removed and changed fields', (t) => {
   const tcp = [...container, 'f:ports', 'k:{"containerPort":80,"protocol":"TCP"}'];
   const udp = [...container, 'f:ports', 'k:{"containerPort":80,"protocol":"UDP"}'];
   const { removed, changed } = compareObjects(left, right, pod);
-  t.same(removed, setOf(tcp, [...tcp, 'f:containerPort']), 'a key left out has its default');
+  t.strictSame(removed, setOf(tcp, [...tcp, 'f:containerPort']), 'a key left out has its default');
   const added = [udp, [...udp, 'f:containerPort'], [...udp, 'f:protocol']];
-  t.same(changed, setOf([...container, 'f:image'], ['f:spec', 'f:nodeSelector'], ...added));
+  t.strictSame(changed, setOf([...container, 'f:image'], ['f:spec', 'f:nodeSelector'], ...added));
   t.end();
 });
 
@@ -57,10 +60,10 @@ void t.test('duplicate items are compared as a group', (t) => {
   const twice = { metadata: { finalizers: ['x', 'x'] } };
   const once = { metadata: { finalizers: ['x'] } };
   const path = setOf(['f:metadata', 'f:finalizers', 'v:"x"']);
-  t.same(compareObjects(twice, twice, pod), { removed: {}, changed: {} });
-  t.same(compareObjects(once, twice, pod).changed, path);
-  t.same(compareObjects(twice, once, pod).removed, path);
-  t.same(fieldsOfObject(twice, pod), path);
+  t.strictSame(compareObjects(twice, twice, pod), { removed: {}, changed: {} });
+  t.strictSame(compareObjects(once, twice, pod).changed, path);
+  t.strictSame(compareObjects(twice, once, pod).removed, path);
+  t.strictSame(fieldsOfObject(twice, pod), path);
   t.end();
 });
 
@@ -71,13 +74,13 @@ void t.test('removeFields removes fields and items, but no parts of atomic value
     ['f:spec', 'f:containers', 'k:{"name":"b"}'],
     ['f:spec', 'f:containers', 'k:{"name":"a"}', 'f:image'],
   );
-  t.same(removeFields(object, gone, pod), { spec: { containers: [{ name: 'a' }] } });
+  t.strictSame(removeFields(object, gone, pod), { spec: { containers: [{ name: 'a' }] } });
   t.end();
 });
 
 void t.test('reconciled gives a value that has become atomic one owner', (t) => {
   const set = setOf(['f:spec', 'f:nodeSelector', 'f:a'], ['f:metadata', 'f:labels', 'f:a']);
-  t.same(reconciled(set, pod), setOf(['f:spec', 'f:nodeSelector'], ['f:metadata', 'f:labels', 'f:a']));
+  t.strictSame(reconciled(set, pod), setOf(['f:spec', 'f:nodeSelector'], ['f:metadata', 'f:labels', 'f:a']));
   const fine = setOf(['f:spec', 'f:nodeSelector'], ['f:unknown', 'f:x']);
   t.equal(reconciled(fine, pod), fine);
   t.equal(reconciled(set, deducedSchema), set);

@@ -256,7 +256,7 @@ void t.test('a schema gives values their types', async (t) => {
   ];
   for (const expression of holds) {
     const outcome = evaluate(compiled(expression, env), { self: valueOf(shape, self) });
-    t.same('error' in outcome ? outcome.error.message : outcome.value, true, expression);
+    t.strictSame('error' in outcome ? outcome.error.message : outcome.value, true, expression);
   }
   const unknown = compile('self.items[0].other == 1', env);
   t.match('error' in unknown && unknown.error, /^ERROR: <input>:1:14: undefined field 'other'/);

@@ -28,7 +28,7 @@ void t.test('hasShape is true for exactly the schemas that shapeOf gives a shape
     .flatMap((node) => [false, true].map((isResource) => ({ node, isResource })));
   const shaped = cases.filter(({ node, isResource }) => shapeOf(node, 'a', isResource) !== undefined);
   t.ok(shaped.length > 0 && shaped.length < cases.length);
-  t.same(
+  t.strictSame(
     cases.filter(({ node, isResource }) => hasShape(node, isResource)),
     shaped,
   );

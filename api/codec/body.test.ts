@@ -50,8 +50,8 @@ void t.test('fieldValidation decides what happens to unknown fields', (t) => {
   ];
   for (const [mode, warnings] of cases) {
     const decoded = decodeBody(body, 'application/json', pod, mode);
-    t.same(decoded.warnings, warnings, mode);
-    t.same(decoded.object['spec'], { containers: [{ name: 'b', resources: {} }] }, `${mode}: pruned`);
+    t.strictSame(decoded.warnings, warnings, mode);
+    t.strictSame(decoded.object['spec'], { containers: [{ name: 'b', resources: {} }] }, `${mode}: pruned`);
   }
   t.equal(
     messageOf(() => decodeBody(body, 'application/json', pod, 'Strict')),
@@ -63,7 +63,7 @@ void t.test('fieldValidation decides what happens to unknown fields', (t) => {
 void t.test('null in a map of bytes becomes empty, and a required field of bytes stays null', (t) => {
   const secret = encode('{"data":{"password":null,"user":"YQ=="}}');
   const { object } = decodeBody(secret, 'application/json', { ...pod, kind: 'Secret' }, 'Strict');
-  t.same(object['data'], { password: '', user: 'YQ==' });
+  t.strictSame(object['data'], { password: '', user: 'YQ==' });
   const request = { group: 'certificates.k8s.io', version: 'v1', kind: 'CertificateSigningRequest' };
   t.match(normalizeObject({ spec: { request: null } }, request), { spec: { request: null } });
   t.end();
@@ -130,7 +130,7 @@ void t.test('objects have Go’s form', (t) => {
     'application/json',
     deployment,
   );
-  t.same(object, {
+  t.strictSame(object, {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name: 'x' },
@@ -148,8 +148,8 @@ void t.test('objects have Go’s form', (t) => {
 void t.test('hostile keys stay data in maps, and are unknown as fields', (t) => {
   const body = '{"data":{"__proto__":"a","constructor":"b"},"__proto__":{"data":{"c":"d"}},"hasOwnProperty":1}';
   const { object, warnings } = decodeBody(encode(body), 'application/json', configMap);
-  t.same(Object.keys(object['data'] as object), ['__proto__', 'constructor']);
-  t.same(warnings, ['unknown field "__proto__"', 'unknown field "hasOwnProperty"']);
+  t.strictSame(Object.keys(object['data'] as object), ['__proto__', 'constructor']);
+  t.strictSame(warnings, ['unknown field "__proto__"', 'unknown field "hasOwnProperty"']);
   t.equal(Object.getPrototypeOf(object), Object.prototype);
   t.equal(({} as { data?: unknown }).data, undefined);
   t.end();
@@ -159,9 +159,9 @@ void t.test('YAML bodies decode like JSON, and duplicates are strict errors with
   const yaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: x\ndata:\n  a: "1"\n  a: "2"\n';
   const { object, warnings } = decodeBody(encode(yaml), 'application/yaml', configMap);
   // as files of old Mac editors have it
-  t.same(decodeBody(encode(yaml.replaceAll('\n', '\r')), 'application/yaml', configMap), { object, warnings });
-  t.same(object['data'], { a: '2' });
-  t.same(warnings, ['yaml: unmarshal errors:\n  line 7: key "a" already set in map']);
+  t.strictSame(decodeBody(encode(yaml.replaceAll('\n', '\r')), 'application/yaml', configMap), { object, warnings });
+  t.strictSame(object['data'], { a: '2' });
+  t.strictSame(warnings, ['yaml: unmarshal errors:\n  line 7: key "a" already set in map']);
   t.match(
     messageOf(() => decodeBody(encode(yaml), 'application/yaml', configMap, 'Strict')),
     /strict decoding error/,
@@ -187,6 +187,6 @@ void t.test('a patch whose result is no object is Invalid', (t) => {
 
 void t.test('normalizing twice changes nothing', (t) => {
   const once = normalizeObject({ spec: { containers: [{ name: 'a', resources: { limits: { cpu: '1000m' } } }] } }, pod);
-  t.same(normalizeObject(once, pod), once);
+  t.strictSame(normalizeObject(once, pod), once);
   t.end();
 });

@@ -38,7 +38,7 @@ void t.test('bytes of k8s.io/api decode to Go’s JSON', (t) => {
   for (const { json, hex, input } of vectors) {
     // Go reads a required list without items as nil
     const decoded = decodeObject(fromHex(hex));
-    t.same(nullAsEmpty(decoded), nullAsEmpty(json), input.slice(0, 80));
+    t.strictSame(nullAsEmpty(decoded), nullAsEmpty(json), input.slice(0, 80));
     t.equal(toHex(encodeObject(decoded, kindOf(json))), hex, 'and encode to the same bytes again');
   }
   t.end();
@@ -61,14 +61,14 @@ void t.test('unknown field numbers of any wire type are skipped', (t) => {
   const bytes = fromHex(
     known.slice(0, at + 2) + length.toString(16).padStart(2, '0') + known.slice(at + 4, -8) + extra + known.slice(-8),
   );
-  t.same(decodeObject(bytes), decodeObject(plain));
+  t.strictSame(decodeObject(bytes), decodeObject(plain));
   t.end();
 });
 
 void t.test('hostile map keys stay data', (t) => {
   const data = JSON.parse('{"__proto__":"x","constructor":"y","toString":"z"}') as Record<string, string>;
   const decoded = decodeObject(encodeObject({ metadata: {}, data }, configMap));
-  t.same(Object.keys(decoded['data'] as object).sort(), ['__proto__', 'constructor', 'toString']);
+  t.strictSame(Object.keys(decoded['data'] as object).sort(), ['__proto__', 'constructor', 'toString']);
   t.equal(Object.getPrototypeOf(decoded['data']), Object.prototype);
   t.end();
 });
@@ -128,7 +128,7 @@ void t.test('kubectl create in protobuf gives the same object as in JSON', (t) =
   const gvk = kindOf(vector.json);
   const fromBytes = decodeBody(fromHex(vector.hex), 'application/vnd.kubernetes.protobuf', gvk).object;
   const fromText = decodeBody(new TextEncoder().encode(vector.input), 'application/json', gvk).object;
-  t.same(applyDefaults(fromBytes, gvk), applyDefaults(fromText, gvk));
+  t.strictSame(applyDefaults(fromBytes, gvk), applyDefaults(fromText, gvk));
   t.end();
 });
 

@@ -31,7 +31,7 @@ const rows: [string, unknown[]][] = [
 void t.test('JSON paths of printer columns', (t) => {
   for (const [path, expected] of rows) {
     const parsed = parseJsonPath(path);
-    t.same(parsed && findByJsonPath(object, parsed), expected, path);
+    t.strictSame(parsed && findByJsonPath(object, parsed), expected, path);
   }
   for (const bad of ['items', '.a[', '.a[b]', '.a[?(b)]']) t.equal(parseJsonPath(bad), undefined, bad);
   t.end();
@@ -39,6 +39,6 @@ void t.test('JSON paths of printer columns', (t) => {
 
 void t.test('compareVersions sorts GA, beta, alpha, and newer versions first', (t) => {
   const order = ['v10', 'v2', 'v1', 'v11beta2', 'v10beta3', 'v3beta1', 'v12alpha1', 'v11alpha2', 'foo1', 'foo10'];
-  t.same([...order].reverse().sort(compareVersions), order);
+  t.strictSame([...order].reverse().sort(compareVersions), order);
   t.end();
 });

@@ -50,7 +50,7 @@ const rows: [title: string, value: unknown, schema: SchemaProps, expected: strin
 ];
 
 void t.test('validateValue answers like kube-openapi', (t) => {
-  for (const [title, value, schema, expected] of rows) t.same(texts(value, schema), expected, title);
+  for (const [title, value, schema, expected] of rows) t.strictSame(texts(value, schema), expected, title);
   t.end();
 });
 
@@ -73,12 +73,12 @@ void t.test('unchanged invalid values are accepted in updates', (t) => {
       items: object({ k: { type: 'string' }, v: short }),
     },
   });
-  t.same(texts({ a: 'long', b: 'x' }, schema, { a: 'long', b: 'y' }), [], 'a field beside one that changed');
-  t.same(texts({ a: 'longer' }, schema, { a: 'long' }), ['a: Too long: may not be more than 2 bytes']);
-  t.same(texts({ list: ['long'] }, schema, { list: ['long'] }), [], 'a list that is the same');
+  t.strictSame(texts({ a: 'long', b: 'x' }, schema, { a: 'long', b: 'y' }), [], 'a field beside one that changed');
+  t.strictSame(texts({ a: 'longer' }, schema, { a: 'long' }), ['a: Too long: may not be more than 2 bytes']);
+  t.strictSame(texts({ list: ['long'] }, schema, { list: ['long'] }), [], 'a list that is the same');
   t.equal(texts({ list: ['long', 'x'] }, schema, { list: ['long'] }).length, 1, 'items of plain lists are nobody’s');
   const before = { map: [{ k: 'a', v: 'long' }] };
-  t.same(
+  t.strictSame(
     texts(
       {
         map: [

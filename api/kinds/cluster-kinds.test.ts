@@ -182,7 +182,7 @@ void t.test('errors of cluster-wide kinds equal those of a real server', (t) => 
   for (const [apiVersion, kind, object, errors] of cases) {
     const gvk = gvkOf(apiVersion, kind);
     const whole = applyDefaults({ metadata: { name: 'x' }, ...structuredClone(object) }, gvk);
-    t.same(validateCreate(gvk, whole).map(errorText), errors, `${kind}: ${errors[0] ?? 'fine'}`);
+    t.strictSame(validateCreate(gvk, whole).map(errorText), errors, `${kind}: ${errors[0] ?? 'fine'}`);
   }
   t.end();
 });
@@ -192,19 +192,19 @@ const metadata = { name: 'x', resourceVersion: '1' };
 void t.test('updates cannot change immutable fields', (t) => {
   const update = (apiVersion: string, kind: string, after: KubeObject, before: KubeObject): string[] =>
     validateUpdate(gvkOf(apiVersion, kind), { metadata, ...after }, { metadata, ...before }).map(errorText);
-  t.same(update(storage, 'StorageClass', { provisioner: 'b' }, { provisioner: 'a' }), [
+  t.strictSame(update(storage, 'StorageClass', { provisioner: 'b' }, { provisioner: 'a' }), [
     'provisioner: Invalid value: null: field is immutable',
   ]);
-  t.same(update('scheduling.k8s.io/v1', 'PriorityClass', { value: 2 }, { value: 1 }), [
+  t.strictSame(update('scheduling.k8s.io/v1', 'PriorityClass', { value: 2 }, { value: 1 }), [
     'value: Forbidden: may not be changed in an update.',
   ]);
-  t.same(update('node.k8s.io/v1', 'RuntimeClass', { handler: 'b' }, { handler: 'a' }), [
+  t.strictSame(update('node.k8s.io/v1', 'RuntimeClass', { handler: 'b' }, { handler: 'a' }), [
     'handler: Invalid value: null: field is immutable',
   ]);
   const driver = (count: number, nodeID = 'a') => ({
     spec: { drivers: [{ name: 'd', nodeID, allocatable: { count } }] },
   });
-  t.same(update(storage, 'CSINode', driver(2), driver(1)), [], 'but for how many volumes a node takes');
+  t.strictSame(update(storage, 'CSINode', driver(2), driver(1)), [], 'but for how many volumes a node takes');
   t.equal(update(storage, 'CSINode', driver(1, 'b'), driver(1)).length, 1);
   t.end();
 });
@@ -222,19 +222,19 @@ void t.test('CertificateSigningRequest: /approval approves, /status issues', (t)
       ? validateUpdate(gvk, after, before)
       : validateSubresourceUpdate(gvk, subresource, after, before)
     ).map(errorText);
-  t.same(through('approval', approved, old), []);
-  t.same(through('status', issued, approved), []);
+  t.strictSame(through('approval', approved, old), []);
+  t.strictSame(through('status', issued, approved), []);
   const noAdd = ['status.conditions: Forbidden: updates may not add a condition of type "Approved"'];
-  t.same(through('status', approved, old), noAdd);
-  t.same(through('', approved, old), noAdd);
-  t.same(through('approval', issued, approved), [
+  t.strictSame(through('status', approved, old), noAdd);
+  t.strictSame(through('', approved, old), noAdd);
+  t.strictSame(through('approval', issued, approved), [
     'status.certificate: Forbidden: updates may not set certificate content',
   ]);
-  t.same(through('approval', old, approved), [
+  t.strictSame(through('approval', old, approved), [
     'status.conditions: Forbidden: updates may not remove a condition of type "Approved"',
   ]);
   const both = { ...old, status: { conditions: [condition('Approved'), condition('Denied')] } };
-  t.same(through('approval', both, approved), [
+  t.strictSame(through('approval', both, approved), [
     'status.conditions: Invalid value: "Denied": Approved and Denied conditions are mutually exclusive',
   ]);
   t.end();
@@ -243,7 +243,7 @@ void t.test('CertificateSigningRequest: /approval approves, /status issues', (t)
 void t.test('/status checks the status only', (t) => {
   const conditions = [{ type: 'a' }, { type: 'a' }];
   const object = { metadata, status: { conditions } };
-  t.same(validateStatusUpdate(gvkOf(flow, 'FlowSchema'), object, { metadata }).map(errorText), [
+  t.strictSame(validateStatusUpdate(gvkOf(flow, 'FlowSchema'), object, { metadata }).map(errorText), [
     'status.conditions[1].type: Duplicate value: "a"',
   ]);
   t.end();

@@ -8,7 +8,7 @@ import { builtInGroups } from './lookup.ts';
 const nameOf = ({ group, version, resource }: (typeof resources)[number]): string => `${resource}.${version}.${group}`;
 
 void t.test('every resource of the type table has one record', (t) => {
-  t.same(kinds.map(({ info }) => nameOf(info)).sort(), resources.map(nameOf).sort(), 'missing: npm run new-kind');
+  t.strictSame(kinds.map(({ info }) => nameOf(info)).sort(), resources.map(nameOf).sort(), 'missing: npm run new-kind');
   t.end();
 });
 
@@ -42,7 +42,7 @@ void t.test('subresources that are neither the object nor its scale have an acti
 
 void t.test('every built-in group has its place in the order of groups', (t) => {
   const groups = [...builtInGroups].filter((group) => group !== 'apiregistration.k8s.io');
-  t.same(Object.keys(groupOrder).sort(), groups.sort(), 'the groups of api/kinds/groups.ts');
+  t.strictSame(Object.keys(groupOrder).sort(), groups.sort(), 'the groups of api/kinds/groups.ts');
   t.end();
 });
 

@@ -8,23 +8,23 @@ void t.test('ConfigMaps and Secrets: keys, size and types', (t) => {
   const secret = gvkOf('Secret');
   const config = gvkOf('ConfigMap');
   const tls = completeObject(secret, { type: 'kubernetes.io/tls', data: { 'tls.crt': '' } });
-  t.same(errorsOfNew(secret, tls), ['data[tls.key]: Required value']);
-  t.same(
+  t.strictSame(errorsOfNew(secret, tls), ['data[tls.key]: Required value']);
+  t.strictSame(
     errorsOfNew(
       secret,
       completeObject(secret, { type: 'kubernetes.io/dockerconfigjson', data: { '.dockerconfigjson': 'eA==' } }),
     ).length,
     1,
   );
-  t.same(errorsOfNew(config, completeObject(config, { data: { '..a': '', b: '' }, binaryData: { b: '' } })), [
+  t.strictSame(errorsOfNew(config, completeObject(config, { data: { '..a': '', b: '' }, binaryData: { b: '' } })), [
     'data[..a]: Invalid value: "..a": must not start with \'..\'',
     'data[b]: Invalid value: "b": duplicate of key present in binaryData',
   ]);
   const big = completeObject(config, { data: { a: 'x'.repeat(1024 * 1024 + 1) } });
-  t.same(errorsOfNew(config, big), ['[]: Too long: may not be more than 1048576 bytes']);
+  t.strictSame(errorsOfNew(config, big), ['[]: Too long: may not be more than 1048576 bytes']);
   const opaque = completeObject(secret, { data: { a: 'YQ==' }, immutable: true });
   const changed = completeObject(secret, { data: { a: 'Yg==' }, immutable: true, type: 'x/y' });
-  t.same(validateUpdate(secret, changed, opaque).map(errorText), [
+  t.strictSame(validateUpdate(secret, changed, opaque).map(errorText), [
     'type: Invalid value: "x/y": field is immutable',
     'data: Forbidden: field is immutable when `immutable` is set',
   ]);
@@ -62,10 +62,10 @@ void t.test('metadata on create and update', (t) => {
       ['metadata.annotations: Too long: may not be more than 262144 bytes'],
     ],
   ];
-  for (const [name, metadata, errors] of cases) t.same(errorsOfNew(config, withMeta(metadata)), errors, name);
+  for (const [name, metadata, errors] of cases) t.strictSame(errorsOfNew(config, withMeta(metadata)), errors, name);
   const now = withMeta({ ...meta, name: 'y', resourceVersion: '', finalizers: ['a/b'] });
   const old = withMeta({ ...meta, deletionTimestamp: '2026-01-01T00:00:00Z' });
-  t.same(validateUpdate(config, now, old).map(errorText), [
+  t.strictSame(validateUpdate(config, now, old).map(errorText), [
     'metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, found new finalizers []string{"a/b"}',
     'metadata.resourceVersion: Invalid value: "": must be specified for an update',
     'metadata.name: Invalid value: "y": field is immutable',
@@ -129,6 +129,6 @@ void t.test('endpoints, leases, events, nodes and namespaces', (t) => {
       ['metadata.namespace: Forbidden: not allowed on this type'],
     ],
   ];
-  for (const [name, gvk, subject, errors] of cases) t.same(errorsOfNew(gvk, subject), errors, name);
+  for (const [name, gvk, subject, errors] of cases) t.strictSame(errorsOfNew(gvk, subject), errors, name);
   t.end();
 });

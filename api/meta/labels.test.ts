@@ -63,7 +63,7 @@ void t.test('LabelSelector objects', (t) => {
       { key: 'b', operator: 'Gt', values: ['1'] },
     ],
   };
-  t.same(validateLabelSelector(bad, 'spec.selector').map(errorText), [
+  t.strictSame(validateLabelSelector(bad, 'spec.selector').map(errorText), [
     "spec.selector.matchExpressions[0].values: Required value: must be specified when `operator` is 'In' or 'NotIn'",
     'spec.selector.matchExpressions[1].operator: Invalid value: "Gt": not a valid selector operator',
   ]);

@@ -31,7 +31,7 @@ void t.test('names', (t) => {
     ['port name of 16', fine(isPortName('abcdefghijklmnop')), false],
   ];
   for (const [name, is, should] of cases) t.equal(is, should, name);
-  t.same(isDns1123Label('a.b'), ['must not contain dots']);
+  t.strictSame(isDns1123Label('a.b'), ['must not contain dots']);
   t.equal(byteLength('aé€😀'), 10);
   t.end();
 });
@@ -94,14 +94,14 @@ void t.test('addresses', (t) => {
   }
   t.ok(isIpv4('1.2.3.4') && !isIpv6('1.2.3.4') && isIpv6('::1'));
   const words = (errors: readonly { detail: string }[]): string[] => errors.map((e) => e.detail);
-  t.same(words(validateIp('010.0.0.1', 'x')), ['must not have leading 0s']);
-  t.same(words(validateCidr('10.0.0.1/8', 'x')), ['must not have bits set beyond the prefix length']);
-  t.same(words(validateCidr('10.0.0.0/8', 'x')), []);
-  t.same(words(validateCidr('2001:db8::/129', 'x')).length, 1);
-  t.same(validateEndpointIp('127.0.0.1', 'x').map(errorText), [
+  t.strictSame(words(validateIp('010.0.0.1', 'x')), ['must not have leading 0s']);
+  t.strictSame(words(validateCidr('10.0.0.1/8', 'x')), ['must not have bits set beyond the prefix length']);
+  t.strictSame(words(validateCidr('10.0.0.0/8', 'x')), []);
+  t.strictSame(words(validateCidr('2001:db8::/129', 'x')).length, 1);
+  t.strictSame(validateEndpointIp('127.0.0.1', 'x').map(errorText), [
     'x: Invalid value: "127.0.0.1": may not be in the loopback range (127.0.0.0/8, ::1/128)',
   ]);
-  t.same(words(validateEndpointIp('0.0.0.0', 'x')), ['may not be unspecified (0.0.0.0)']);
-  t.same(words(validateEndpointIp('fe80::1', 'x')).length, 1);
+  t.strictSame(words(validateEndpointIp('0.0.0.0', 'x')), ['may not be unspecified (0.0.0.0)']);
+  t.strictSame(words(validateEndpointIp('fe80::1', 'x')).length, 1);
   t.end();
 });

@@ -6,7 +6,7 @@ const block = (type: string, body: string, end = type): string =>
 
 void t.test('pemBlocks finds blocks with matching first and last lines', (t) => {
   const text = `${block('A', 'x', 'B')}-----BEGIN A-----${block('A', 'y')}text ${block('B', 'z')}-----BEGIN C-----`;
-  t.same(
+  t.strictSame(
     [...pemBlocks(text)],
     [
       { type: 'A', body: 'y' },

@@ -22,7 +22,7 @@ void t.test('quantities are read like in apimachinery', (t) => {
       return `error: ${error.message}` !== want;
     }
   });
-  t.same(wrong, []);
+  t.strictSame(wrong, []);
   t.end();
 });
 

@@ -72,12 +72,12 @@ void t.test('strategic directives', (t) => {
   ];
   for (const [name, patch, result] of cases) {
     const spec = applyStrategicPatch(live, { spec: patch }, pod)['spec'] as Json;
-    for (const key of Object.keys(result)) t.same(spec[key], result[key], name);
+    for (const key of Object.keys(result)) t.strictSame(spec[key], result[key], name);
   }
-  t.same(live.spec.containers, containers, 'what was patched is not changed');
+  t.strictSame(live.spec.containers, containers, 'what was patched is not changed');
   const finalizers = { metadata: { finalizers: ['a/b', 'c/d'] } };
   const deletes = { metadata: { '$deleteFromPrimitiveList/finalizers': ['a/b'] } };
-  t.same(applyStrategicPatch(finalizers, deletes, pod), { metadata: { finalizers: ['c/d'] } });
+  t.strictSame(applyStrategicPatch(finalizers, deletes, pod), { metadata: { finalizers: ['c/d'] } });
   t.end();
 });
 
@@ -99,17 +99,18 @@ void t.test('merge patches follow RFC 7386', (t) => {
     [[1, 2], { a: 'b', c: null }, { a: 'b' }],
     [{}, { a: { bb: { ccc: null } } }, { a: { bb: {} } }],
   ];
-  for (const [target, patch, result] of cases) t.same(applyMergePatch(target, patch), result, JSON.stringify(patch));
+  for (const [target, patch, result] of cases)
+    t.strictSame(applyMergePatch(target, patch), result, JSON.stringify(patch));
   const hostile = JSON.parse('{"__proto__":{"polluted":1},"constructor":{"x":1}}') as unknown;
   const merged = applyMergePatch({}, hostile) as object;
-  t.same(Object.keys(merged), ['__proto__', 'constructor']);
+  t.strictSame(Object.keys(merged), ['__proto__', 'constructor']);
   t.equal(({} as { polluted?: unknown }).polluted, undefined);
   t.end();
 });
 
 void t.test('JSON patches', (t) => {
   const document = { a: [1, 2], b: { c: 'd' } };
-  t.same(
+  t.strictSame(
     applyJsonPatch(document, [
       { op: 'add', path: '/a/-', value: 3 },
       { op: 'remove', path: '/b/c' },
@@ -137,7 +138,7 @@ void t.test('JSON patches', (t) => {
     ['copies that grow', Array.from({ length: 60 }, () => ({ op: 'copy', from: '/a', path: '/a/-' })), 422],
   ];
   for (const [name, patch, code] of cases) t.equal(codeOf(patch), code, name);
-  t.same(document, { a: [1, 2], b: { c: 'd' } }, 'what was patched is not changed');
+  t.strictSame(document, { a: [1, 2], b: { c: 'd' } }, 'what was patched is not changed');
   t.end();
 });
 
@@ -145,10 +146,10 @@ void t.test('a JSON patch reads an absent member as null, like evanphx/json-patc
   const document = { a: { 'x/y': 1 }, list: [{}] };
   const patched = (op: string, path: string, value: unknown): unknown =>
     applyJsonPatch(document, [{ op, path, value }]);
-  t.same(patched('replace', '/a/b', 2), { ...document, a: { 'x/y': 1, b: 2 } });
-  t.same(patched('replace', '/a/x~1y', 2), { ...document, a: { 'x/y': 2 } });
-  t.same(patched('replace', '/list/-1/b', 2), { ...document, list: [{ b: 2 }] });
-  t.same(patched('test', '/a/b', null), document);
+  t.strictSame(patched('replace', '/a/b', 2), { ...document, a: { 'x/y': 1, b: 2 } });
+  t.strictSame(patched('replace', '/a/x~1y', 2), { ...document, a: { 'x/y': 2 } });
+  t.strictSame(patched('replace', '/list/-1/b', 2), { ...document, list: [{ b: 2 }] });
+  t.strictSame(patched('test', '/a/b', null), document);
   for (const [op, path, value] of [
     ['test', '/a/b', 1],
     ['test', '/a/x~1y', null],
@@ -172,8 +173,8 @@ void t.test('a patch body is read and its result decoded', (t) => {
     parsePatch(bytes('{"data":{"c":"d"},"foo":1}'), 'merge'),
     gvk,
   );
-  t.same(object['data'], { a: 'b', c: 'd' });
-  t.same(warnings, ['unknown field "foo"']);
+  t.strictSame(object['data'], { a: 'b', c: 'd' });
+  t.strictSame(warnings, ['unknown field "foo"']);
   t.throws(() => parsePatch(bytes('{'), 'merge'), { message: 'error decoding patch: unexpected end of JSON input' });
   t.throws(() => applyPatch('merge', current, { data: { c: 1 } }, gvk), {
     message: /cannot unmarshal number into Go struct field ConfigMap.data of type string/,
@@ -184,12 +185,12 @@ void t.test('a patch body is read and its result decoded', (t) => {
 void t.test('a negative index in a JSON patch counts from the end, like in Kubernetes', async (t) => {
   const list = { list: [{ a: 1 }, { a: 2 }, { a: 3 }], '-1': 'a key' };
   const patched = (...patch: object[]): unknown => (applyJsonPatch(list, patch) as typeof list).list.map(({ a }) => a);
-  t.same(patched({ op: 'remove', path: '/list/-1' }), [1, 2]);
-  t.same(patched({ op: 'replace', path: '/list/-3/a', value: 9 }), [9, 2, 3]);
-  t.same(patched({ op: 'add', path: '/list/-1', value: { a: 4 } }), [1, 2, 3, 4]);
-  t.same(patched({ op: 'add', path: '/list/-2', value: { a: 4 } }), [1, 2, 4, 3]);
-  t.same(patched({ op: 'copy', from: '/list/-1', path: '/list/0' }), [3, 1, 2, 3]);
-  t.same(patched({ op: 'move', from: '/list/0', path: '/list/-1' }), [2, 3, 1]);
+  t.strictSame(patched({ op: 'remove', path: '/list/-1' }), [1, 2]);
+  t.strictSame(patched({ op: 'replace', path: '/list/-3/a', value: 9 }), [9, 2, 3]);
+  t.strictSame(patched({ op: 'add', path: '/list/-1', value: { a: 4 } }), [1, 2, 3, 4]);
+  t.strictSame(patched({ op: 'add', path: '/list/-2', value: { a: 4 } }), [1, 2, 4, 3]);
+  t.strictSame(patched({ op: 'copy', from: '/list/-1', path: '/list/0' }), [3, 1, 2, 3]);
+  t.strictSame(patched({ op: 'move', from: '/list/0', path: '/list/-1' }), [2, 3, 1]);
   t.throws(() => patched({ op: 'remove', path: '/list/-4' }), { code: 422 });
   t.match(
     applyJsonPatch(list, [{ op: 'replace', path: '/-1', value: 'b' }]),

@@ -36,8 +36,8 @@ void t.test('podRequests is the peak over the pod’s life', (t) => {
     ],
     ['overhead comes on top', { containers: [container('a', { cpu: '1' })], overhead: { cpu: '250m' } }, { cpu: 1250 }],
   ];
-  for (const [name, spec, expected] of cases) t.same(podRequests(pod(spec)), expected, name);
-  t.same(podRequests(pod({ containers: [container('a')] }), assumedRequests), { cpu: 100, memory: 209715200 });
+  for (const [name, spec, expected] of cases) t.strictSame(podRequests(pod(spec)), expected, name);
+  t.strictSame(podRequests(pod({ containers: [container('a')] }), assumedRequests), { cpu: 100, memory: 209715200 });
   t.end();
 });
 

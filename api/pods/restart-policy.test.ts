@@ -47,7 +47,7 @@ for (const [name, restartPolicy, more, exitCodes] of cases) {
       code,
       restartsOnExit(container, { restartPolicy, containers: [] }, Number(code)),
     ]);
-    t.same(Object.fromEntries(found), exitCodes);
+    t.strictSame(Object.fromEntries(found), exitCodes);
     t.end();
   });
 }
@@ -55,7 +55,7 @@ for (const [name, restartPolicy, more, exitCodes] of cases) {
 void t.test('the first matching rule decides whether all containers restart', (t) => {
   const restartPolicyRules = [rule('In', [1]), rule('In', [1, 2], 'RestartAllContainers')];
   const container = { name: 'c', restartPolicy: 'Never', restartPolicyRules };
-  t.same(
+  t.strictSame(
     [0, 1, 2].map((code) => restartsAllContainers(container, code)),
     [false, false, true],
   );

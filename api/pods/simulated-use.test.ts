@@ -18,25 +18,25 @@ const useOf = (pod: Pod, index = 0, nowMs = 0, share?: Partial<Use>): [milliCore
 };
 
 void t.test('simulatedUse reads the annotations of the pod and of its container', (t) => {
-  t.same(useOf(podWith({})), [1, 10], 'an idle server');
+  t.strictSame(useOf(podWith({})), [1, 10], 'an idle server');
   const both = podWith({ 'kuorum.dev/simulate': 'cpu=250m memory=64Mi', 'kuorum.dev/simulate.sidecar': 'cpu=0' });
-  t.same(useOf(both), [250, 64]);
-  t.same(useOf(both, 1), [0, 10]);
+  t.strictSame(useOf(both), [250, 64]);
+  t.strictSame(useOf(both, 1), [0, 10]);
   for (const text of ['cpu=much', 'cpu=-1', 'cpu=', 'cpu=1..x', 'cpu=x..1']) {
-    t.same(useOf(podWith({ 'kuorum.dev/simulate': text })), [1, 10], text);
+    t.strictSame(useOf(podWith({ 'kuorum.dev/simulate': text })), [1, 10], text);
   }
   t.end();
 });
 
 void t.test('simulatedUse stays within the container’s limits', (t) => {
   const greedy = podWith({ 'kuorum.dev/simulate': 'cpu=2 memory=1Gi' }, { cpu: '300m', memory: '128Mi' });
-  t.same(useOf(greedy), [300, 128]);
+  t.strictSame(useOf(greedy), [300, 128]);
   t.end();
 });
 
 void t.test('a range rises and falls once a period, by the clock', (t) => {
   const wave = podWith({ 'kuorum.dev/simulate': 'cpu=100m..900m every=4m' });
-  t.same(
+  t.strictSame(
     [0, 1, 2, 3, 4].map((minutes) => Math.round(useOf(wave, 0, minutes * minuteMs)[0])),
     [100, 500, 900, 500, 100],
   );
@@ -45,10 +45,10 @@ void t.test('a range rises and falls once a period, by the clock', (t) => {
 
 void t.test('the first container bears the pod’s share of its workload’s load', (t) => {
   const share = loadIn('cpu=500m memory=20Mi', 0);
-  t.same(useOf(podWith({}), 0, 0, share), [500, 20]);
-  t.same(useOf(podWith({}), 1, 0, share), [1, 10]);
-  t.same(useOf(podWith({ 'kuorum.dev/simulate': 'cpu=50m' }), 0, 0, share), [550, 20]);
-  t.same(loadIn('every=5m', 0), {});
+  t.strictSame(useOf(podWith({}), 0, 0, share), [500, 20]);
+  t.strictSame(useOf(podWith({}), 1, 0, share), [1, 10]);
+  t.strictSame(useOf(podWith({ 'kuorum.dev/simulate': 'cpu=50m' }), 0, 0, share), [550, 20]);
+  t.strictSame(loadIn('every=5m', 0), {});
   t.end();
 });
 

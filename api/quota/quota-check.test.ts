@@ -88,7 +88,7 @@ const refused: [title: string, quota: ResourceQuota, write: QuotaWrite, refusal:
 ];
 
 void t.test('checkQuota refuses', (t) => {
-  for (const [title, own, asked, refusal] of refused) t.same(checkQuota(own, asked), { refusal }, title);
+  for (const [title, own, asked, refusal] of refused) t.strictSame(checkQuota(own, asked), { refusal }, title);
   t.end();
 });
 
@@ -98,8 +98,12 @@ void t.test('checkQuota adds the request to the usage', (t) => {
     { pods: '1', 'requests.memory': '10Mi', secrets: '0' },
   );
   const verdict = checkQuota(own, write('pods', small));
-  t.same('used' in verdict && quantityTexts(verdict.used), { pods: '2', 'requests.memory': '20Mi', secrets: '0' });
-  t.same(checkQuota(quota({ secrets: '1' }, { secrets: '0' }), write('pods', small)), { unchanged: true });
+  t.strictSame('used' in verdict && quantityTexts(verdict.used), {
+    pods: '2',
+    'requests.memory': '20Mi',
+    secrets: '0',
+  });
+  t.strictSame(checkQuota(quota({ secrets: '1' }, { secrets: '0' }), write('pods', small)), { unchanged: true });
   t.end();
 });
 
@@ -107,7 +111,7 @@ void t.test('checkQuota charges an update only for its increase', (t) => {
   const own = quota({ 'services.nodeports': '1', services: '1' }, { 'services.nodeports': '0', services: '1' });
   const old = { spec: { type: 'ClusterIP', ports: [{ port: 1 }] } };
   const verdict = checkQuota(own, write('services', { spec: { type: 'NodePort', ports: [{ port: 1 }] } }, { old }));
-  t.same('used' in verdict && quantityTexts(verdict.used), { services: '1', 'services.nodeports': '1' });
+  t.strictSame('used' in verdict && quantityTexts(verdict.used), { services: '1', 'services.nodeports': '1' });
   t.end();
 });
 
@@ -146,7 +150,7 @@ void t.test('usageOf counts resources of living pods, and all pods as objects', 
   const overdue = { deletionTimestamp: '1970-01-01T00:00:00Z', deletionGracePeriodSeconds: 30 };
   const pods = [small, { ...small, status: { phase: 'Failed' } }, { ...small, metadata: overdue }];
   const own = quota({ pods: '9', 'count/pods': '9', cpu: '1', 'limits.cpu': '1', memory: '1Gi' }, {});
-  t.same(quantityTexts(usageOf(own, evaluator, pods, 31_000)), {
+  t.strictSame(quantityTexts(usageOf(own, evaluator, pods, 31_000)), {
     'count/pods': '3',
     cpu: '100m',
     'limits.cpu': '200m',

@@ -99,12 +99,12 @@ void t.test('defaults are those of a real server', (t) => {
   for (const exchange of posts) {
     const { gvk, object, warnings } = created(exchange);
     const wanted = withoutServerParts(exchange.response);
-    t.same(withoutServerParts(clone(object)), wanted, exchange.title);
+    t.strictSame(withoutServerParts(clone(object)), wanted, exchange.title);
     if (exchange.warning !== undefined) {
       t.equal(`299 - ${JSON.stringify(warnings[0])}`, exchange.warning, `${exchange.title}: warning`);
     }
     // addresses and ports are allocated before a service is validated
-    if (gvk.kind !== 'Service') t.same(validateCreate(gvk, object), [], `${exchange.title}: valid`);
+    if (gvk.kind !== 'Service') t.strictSame(validateCreate(gvk, object), [], `${exchange.title}: valid`);
   }
   t.end();
 });
@@ -130,7 +130,7 @@ void t.test('bad objects are refused in a real server’s words', (t) => {
       const errors = validateCreate(gvk, object);
       if (errors.length > 0) throw newInvalid(gvk, (object['metadata'] as { name: string }).name, errors);
     });
-    t.same(JSON.parse(JSON.stringify(status)), exchange.response, exchange.title);
+    t.strictSame(JSON.parse(JSON.stringify(status)), exchange.response, exchange.title);
   }
   t.end();
 });
@@ -160,7 +160,7 @@ void t.test('status answers have a real server’s form', (t) => {
     ],
     ['delete configmap', successStatus({ name: 'x', kind: 'configmaps', uid: '64669061-f7fd-4766-a476-ee474a3dd7a8' })],
   ];
-  for (const [title, status] of cases) t.same(status, named(title).response, title);
+  for (const [title, status] of cases) t.strictSame(status, named(title).response, title);
   const selector = caught(() => {
     try {
       parseLabelSelector('a in (');
@@ -168,7 +168,7 @@ void t.test('status answers have a real server’s form', (t) => {
       throw newBadRequest((error as Error).message);
     }
   });
-  t.same(selector, named('bad: label selector invalid').response);
+  t.strictSame(selector, named('bad: label selector invalid').response);
   t.end();
 });
 
@@ -188,6 +188,6 @@ void t.test('patches have a real server’s results', (t) => {
   const status = caught(() =>
     applyPatch('json', config, request.body, { group: '', version: 'v1', kind: 'ConfigMap' }),
   );
-  t.same(status, response, 'a failed test operation');
+  t.strictSame(status, response, 'a failed test operation');
   t.end();
 });

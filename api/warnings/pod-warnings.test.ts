@@ -14,7 +14,7 @@ const portsOf = (...ports: ContainerPort[]): string[] =>
   );
 
 void t.test('overlapping volumes are reported in the order of the files', (t) => {
-  t.same(filesAt('a/b', 'a.b', 'c', 'a//', 'a/b/c', 'c'), [
+  t.strictSame(filesAt('a/b', 'a.b', 'c', 'a//', 'a/b/c', 'c'), [
     '"a" with "a/b"',
     '"a/b/c" with "a/b"',
     '"a/b/c" with "a"',
@@ -30,7 +30,7 @@ void t.test('conflicting ports are reported in the order of the ports', (t) => {
     ...(hostPort && { hostPort }),
     ...(hostIP && { hostIP }),
   });
-  t.same(portsOf(at(1, 'x'), at(1, 'y'), at(2), at(1), at(1, 'y'), at()), [
+  t.strictSame(portsOf(at(1, 'x'), at(1, 'y'), at(2), at(1), at(1, 'y'), at()), [
     '[3]: dangerously ambiguous with [0]',
     '[3]: dangerously ambiguous with [1]',
     '[4]: duplicate with [1]',

@@ -59,7 +59,7 @@ void t.test('calls above the server’s limit get another connection', async (te
     else stream.end(path);
   });
   const texts = await Promise.all(['/a', '/b', '/c'].map(async (path) => textOf(await connections.send(asking(path)))));
-  test.same(texts, ['/a', '/b', '/c']);
+  test.strictSame(texts, ['/a', '/b', '/c']);
   test.equal(sessions.length, 1);
   await Promise.all(Array.from({ length: 7 }, () => connections.send(asking('/watch'))));
   test.equal(held.length, 7, 'none waits for another to end');
@@ -149,7 +149,7 @@ void t.test('bodies and texts arrive whole', async (test) => {
     const answer = await connections.send(asking('/echo', { method: 'POST', body, headers: user }));
     test.ok((await textOf(answer)) === body, `${body.length} characters`);
   }
-  test.same(new Set(users), new Set([user['impersonate-user']]));
+  test.strictSame(new Set(users), new Set([user['impersonate-user']]));
 });
 
 void t.test('a closed port means that nothing was sent', async (test) => {

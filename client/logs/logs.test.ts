@@ -56,7 +56,7 @@ void t.test('mergeByTime merges by fractions of milliseconds, and keeps the orde
     log('c'),
     log('d', at(1, 'd1', '.000000900')),
   ]);
-  t.same(await textsOf(merged), ['a1', 'd1', 'b1', 'a3', 'a2 late', 'b3']);
+  t.strictSame(await textsOf(merged), ['a1', 'd1', 'b1', 'a3', 'a2 late', 'b3']);
 });
 
 void t.test('Position finds the first new line after a new connection', async (t) => {
@@ -68,7 +68,7 @@ void t.test('Position finds the first new line after a new connection', async (t
   const again = readLines(chunks(at(2, 'b', '.5') + at(2, 'c', '.5') + at(2, 'd', '.5') + at(3, 'e')), source('web'));
   const texts: string[] = [];
   for await (const lines of again) texts.push(...lines.filter(isNew).map(({ text }) => text));
-  t.same(texts, ['d', 'e']);
+  t.strictSame(texts, ['d', 'e']);
 });
 
 const podWith = (status: object): Pod => ({
@@ -88,13 +88,16 @@ void t.test('sourcesOfPod names the runs whose logs the API server has', (t) => 
   ];
   for (const [name, status, current, previous] of cases) {
     const found = sourcesOfPod(podWith(status));
-    t.same(
+    t.strictSame(
       [found.current, found.previous].map((list) => list.map((each) => each.containerId)),
       [current, previous],
       name,
     );
   }
-  t.same(sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c1' }), { includes: () => false }).current, []);
+  t.strictSame(
+    sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c1' }), { includes: () => false }).current,
+    [],
+  );
   t.end();
 });
 
@@ -102,10 +105,10 @@ void t.test('newSources also finds the run between two restarts', (t) => {
   const pod = sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c3', lastState: ended('c2') }));
   const found = (...known: string[]): string[] =>
     newSources(pod, new Map(known.map((id) => [`u/app/${id}`, false]))).map(({ source }) => source.containerId);
-  t.same(found(), ['c3'], 'runs before we began do not belong to it');
-  t.same(found('c1'), ['c2', 'c3']);
-  t.same(found('c2'), ['c3']);
-  t.same(found('c2', 'c3'), []);
+  t.strictSame(found(), ['c3'], 'runs before we began do not belong to it');
+  t.strictSame(found('c1'), ['c2', 'c3']);
+  t.strictSame(found('c2'), ['c3']);
+  t.strictSame(found('c2', 'c3'), []);
   t.end();
 });
 
@@ -130,6 +133,6 @@ void t.test('structuredLine finds the parts of JSON lines of many loggers', (t) 
     ['{ not JSON', undefined],
     ['null', undefined],
   ];
-  for (const [text, parts] of cases) t.same(structuredLine(text), parts, text);
+  for (const [text, parts] of cases) t.strictSame(structuredLine(text), parts, text);
   t.end();
 });

@@ -73,9 +73,9 @@ void t.test('podLogs merges the logs of matching pods, then follows them and new
     if (texts.at(-1) === 'a5') await client.resource(pods).create(pod('c', 'c1'));
     if (texts.includes('c7') && texts.includes('a6')) abort.abort();
   }
-  t.same(texts.slice(0, 5), ['a1', 'b2', 'b3', 'a4', 'a5']);
-  t.same(texts.slice(5).sort(), ['a6', 'c7']);
-  t.same(joined, ['found a', 'found b', 'joins c']);
+  t.strictSame(texts.slice(0, 5), ['a1', 'b2', 'b3', 'a4', 'a5']);
+  t.strictSame(texts.slice(5).sort(), ['a6', 'c7']);
+  t.strictSame(joined, ['found a', 'found b', 'joins c']);
   t.ok(requests.some((path) => path.includes('/a/log') && path.includes('sinceTime=2026-01-02T03%3A04%3A05Z')));
 });
 
@@ -93,6 +93,6 @@ void t.test('podLogs reports a log that cannot be read, and refuses too many', a
   const texts: string[] = [];
   const onProblem = (message: string): void => void problems.push(message);
   for await (const lines of podLogs({ ...options, onProblem })) texts.push(...lines.map(({ text }) => text));
-  t.same([texts, problems], [['b1'], ['the node is gone']]);
+  t.strictSame([texts, problems], [['b1'], ['the node is gone']]);
   await t.rejects(podLogs({ ...options, sourcesMax: 1 }).next(), TooManyLogsError);
 });

@@ -56,7 +56,7 @@ void t.test('a Deployment starts, scales, rolls out, rolls back and is deleted w
   patch(deployments, 'web', { spec: { template: template('web:2') } });
   await eventually('rolled', settled(5));
   test.ok(list(pods).every((pod) => pod.spec?.containers[0]?.image === 'web:2'));
-  test.same(
+  test.strictSame(
     list(replicaSets)
       .map((set: ReplicaSet) => set.spec?.replicas ?? 1)
       .sort((a, b) => a - b),
@@ -90,7 +90,7 @@ void t.test('foreground deletion removes dependents first, orphaning lets them g
   runPods();
   store.delete(deployments, 'default', 'web', { propagationPolicy: 'Orphan' });
   await eventually('deployment gone', () => list(deployments).length === 0);
-  test.same(list(replicaSets)[0]?.metadata?.ownerReferences ?? [], []);
+  test.strictSame(list(replicaSets)[0]?.metadata?.ownerReferences ?? [], []);
   test.equal(list(pods).length, 2);
   const set = list(replicaSets)[0]?.metadata?.name ?? '';
   store.delete(replicaSets, 'default', set, { propagationPolicy: 'Foreground' });
@@ -197,7 +197,7 @@ void t.test(
     });
     const taints = (): string[] => (node('n1').spec?.taints ?? []).map(({ key, effect }) => `${key}:${effect}`);
     await eventually('tainted', () => taints().length === 2);
-    test.same(taints().sort(), [
+    test.strictSame(taints().sort(), [
       'node.kubernetes.io/unreachable:NoExecute',
       'node.kubernetes.io/unreachable:NoSchedule',
     ]);

@@ -5,10 +5,10 @@ import { chosenControllers } from './controller-names.ts';
 void t.test('chosenControllers reads the list as kube-controller-manager does', (t) => {
   const chosen = (...list: string[]): string[] => chosenControllers(list, controllerNames);
   const usual = controllerNames.filter((name) => name !== 'selinux-warning-controller');
-  t.same(chosen('*'), usual);
-  t.same(chosen('*', 'selinux-warning-controller'), controllerNames, 'this one only if it is named');
-  t.same(chosen('deployment-controller'), ['deployment-controller']);
-  t.same(chosen('*', 'bootstrapsigner', 'tokencleaner'), usual, 'the list that kubeadm writes');
+  t.strictSame(chosen('*'), usual);
+  t.strictSame(chosen('*', 'selinux-warning-controller'), controllerNames, 'this one only if it is named');
+  t.strictSame(chosen('deployment-controller'), ['deployment-controller']);
+  t.strictSame(chosen('*', 'bootstrapsigner', 'tokencleaner'), usual, 'the list that kubeadm writes');
   t.notOk(chosen('*', '-cronjob').includes('cronjob-controller'));
   t.throws(() => chosen('nonsense'), /"nonsense" is not in the list of known controllers/);
   t.end();

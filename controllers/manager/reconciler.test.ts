@@ -65,7 +65,7 @@ void t.test('the example of the docs gives each team a quota, and replaces a del
   informers.delete(resourceQuotas, { metadata: { name: 'team', namespace: 'default' } });
   informers.delete(resourceQuotas, { metadata: { name: 'team', namespace: 'shop' } });
   await eventually('created again', () => created.length === 2);
-  test.same(created, ['shop', 'shop']);
+  test.strictSame(created, ['shop', 'shop']);
 });
 
 void t.test('docs and code quote the example as it is', async (test) => {
@@ -77,9 +77,9 @@ void t.test('docs and code quote the example as it is', async (test) => {
 
 void t.test('reconciler handles new and updated objects, and no deleted ones', async (test) => {
   const { informers, runs } = start(test);
-  test.same(await runs(() => informers.set(deployments, web())), ['default/web']);
-  test.same(await runs(() => informers.set(deployments, web())), ['default/web']);
-  test.same(await runs(() => informers.delete(deployments, web())), []);
+  test.strictSame(await runs(() => informers.set(deployments, web())), ['default/web']);
+  test.strictSame(await runs(() => informers.set(deployments, web())), ['default/web']);
+  test.strictSame(await runs(() => informers.delete(deployments, web())), []);
 });
 
 void t.test('reconciler leaves out what `only` and `when` refuse', async (test) => {
@@ -88,10 +88,10 @@ void t.test('reconciler leaves out what `only` and `when` refuse', async (test) 
     when: changed(({ spec }) => spec),
   });
   const scaled = (replicas: number, more: object = {}) => web({ spec: { ...web().spec, replicas, ...more } });
-  test.same(await runs(() => informers.set(deployments, scaled(1))), ['default/web']);
-  test.same(await runs(() => informers.set(deployments, { ...scaled(1), status: { replicas: 1 } })), []);
-  test.same(await runs(() => informers.set(deployments, scaled(2))), ['default/web']);
-  test.same(await runs(() => informers.set(deployments, scaled(3, { paused: true }))), []);
+  test.strictSame(await runs(() => informers.set(deployments, scaled(1))), ['default/web']);
+  test.strictSame(await runs(() => informers.set(deployments, { ...scaled(1), status: { replicas: 1 } })), []);
+  test.strictSame(await runs(() => informers.set(deployments, scaled(2))), ['default/web']);
+  test.strictSame(await runs(() => informers.set(deployments, scaled(3, { paused: true }))), []);
 });
 
 void t.test(
@@ -105,12 +105,12 @@ void t.test(
     informers.set(deployments, web({ metadata: { name: 'api', namespace: 'default', uid: 'a1' }, spec: {} }));
     const set = (metadata: object) => () => informers.set(replicaSets, replicaSet(metadata));
     await runs(() => {});
-    test.same(await runs(set(ownedBy('web', 'w1'))), ['default/web']);
-    test.same(await runs(set(ownedBy('api', 'a1'))), ['default/web', 'default/api']);
-    test.same(await runs(set(ownedBy('api', 'an earlier one'))), ['default/api']);
-    test.same(await runs(set({ labels: { app: 'other' } })), []);
-    test.same(await runs(set({ labels: { app: 'web' } })), ['default/web']);
-    test.same(await runs(() => informers.delete(replicaSets, replicaSet(ownedBy('web', 'w1')))), ['default/web']);
+    test.strictSame(await runs(set(ownedBy('web', 'w1'))), ['default/web']);
+    test.strictSame(await runs(set(ownedBy('api', 'a1'))), ['default/web', 'default/api']);
+    test.strictSame(await runs(set(ownedBy('api', 'an earlier one'))), ['default/api']);
+    test.strictSame(await runs(set({ labels: { app: 'other' } })), []);
+    test.strictSame(await runs(set({ labels: { app: 'web' } })), ['default/web']);
+    test.strictSame(await runs(() => informers.delete(replicaSets, replicaSet(ownedBy('web', 'w1')))), ['default/web']);
   },
 );
 
@@ -123,10 +123,10 @@ void t.test('watch reports only the chosen events, and updates only of the chose
   informers.set(deployments, web());
   await runs(() => {});
   const node = (spec: object, status: object = {}) => ({ metadata: { name: 'n1' }, spec, status });
-  test.same(await runs(() => informers.set(nodes, node({}))), ['default/web']);
-  test.same(await runs(() => informers.set(nodes, node({}, { phase: 'Running' }))), []);
-  test.same(await runs(() => informers.set(nodes, node({ unschedulable: true }))), ['default/web']);
-  test.same(await runs(() => informers.delete(nodes, node({}))), []);
+  test.strictSame(await runs(() => informers.set(nodes, node({}))), ['default/web']);
+  test.strictSame(await runs(() => informers.set(nodes, node({}, { phase: 'Running' }))), []);
+  test.strictSame(await runs(() => informers.set(nodes, node({ unschedulable: true }))), ['default/web']);
+  test.strictSame(await runs(() => informers.delete(nodes, node({}))), []);
 });
 
 void t.test('reconciler forgets a deleted object once more if it was deleted during a run', async (test) => {
@@ -141,7 +141,7 @@ void t.test('reconciler forgets a deleted object once more if it was deleted dur
   });
   informers.set(deployments, web());
   await eventually('cleaned up', () => calls.includes('gone'));
-  test.same(calls, ['forget', 'run ends', 'forget', 'gone']);
+  test.strictSame(calls, ['forget', 'run ends', 'forget', 'gone']);
 });
 
 void t.test('reconciler runs again after `requeueAfterMs` and after an error', async (test) => {

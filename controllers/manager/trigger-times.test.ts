@@ -22,10 +22,10 @@ void t.test('TriggerTimes returns the time of the earliest change since the last
 
 void t.test('withTriggerTime replaces the annotation, or removes it', (t) => {
   const object = { metadata: { annotations: { a: 'b', 'endpoints.kubernetes.io/last-change-trigger-time': at(1) } } };
-  t.same(withTriggerTime(object, at(2)).metadata.annotations, {
+  t.strictSame(withTriggerTime(object, at(2)).metadata.annotations, {
     a: 'b',
     'endpoints.kubernetes.io/last-change-trigger-time': at(2),
   });
-  t.same(withTriggerTime(object, undefined).metadata.annotations, { a: 'b' });
+  t.strictSame(withTriggerTime(object, undefined).metadata.annotations, { a: 'b' });
   t.end();
 });

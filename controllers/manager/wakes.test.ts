@@ -72,10 +72,14 @@ async function wokenBy(ref: ResourceRef, changed: KubeObject): Promise<string[]>
 }
 
 void t.test('only the controllers that need an event are woken', async (t) => {
-  t.same(await wokenBy(nodes, node('08:05')), ['node-lifecycle'], 'a heartbeat');
-  t.same(await wokenBy(nodes, node('08:05', [{ key: 'a' }])), ['daemonset', 'node-lifecycle'], 'a taint');
+  t.strictSame(await wokenBy(nodes, node('08:05')), ['node-lifecycle'], 'a heartbeat');
+  t.strictSame(await wokenBy(nodes, node('08:05', [{ key: 'a' }])), ['daemonset', 'node-lifecycle'], 'a taint');
   const running = ['disruption', 'endpoints', 'endpointslice', 'replicaset'];
-  t.same(await wokenBy(pods, pod('Running')), running, 'a pod runs');
-  t.same(await wokenBy(pods, pod('Succeeded')), [...running, 'resourcequota', 'selinux_warning'], 'a pod ends');
-  t.same(await wokenBy(resourceQuotas, object('quota', { status: { hard: { pods: '9' }, used: {} } })), [], 'a count');
+  t.strictSame(await wokenBy(pods, pod('Running')), running, 'a pod runs');
+  t.strictSame(await wokenBy(pods, pod('Succeeded')), [...running, 'resourcequota', 'selinux_warning'], 'a pod ends');
+  t.strictSame(
+    await wokenBy(resourceQuotas, object('quota', { status: { hard: { pods: '9' }, used: {} } })),
+    [],
+    'a count',
+  );
 });

@@ -276,7 +276,7 @@ void t.test('an assumed pod counts until it is forgotten', (t) => {
 });
 
 void t.test('feasibleEnough is a share of the nodes in large clusters', (t) => {
-  t.same(
+  t.strictSame(
     [3, 100, 1000, 5000].map((nodes) => feasibleEnough(nodes)),
     [3, 100, 420, 500],
   );

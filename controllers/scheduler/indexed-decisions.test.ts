@@ -227,12 +227,12 @@ void t.test('indexed decisions equal those from all objects after random changes
       };
       for (const reason of [...expected.affinity, ...expected.spread]) seen.add(reason);
       if (JSON.stringify(found) === JSON.stringify(expected)) continue;
-      t.same(found, expected, `seed ${seed}, step ${step}`);
+      t.strictSame(found, expected, `seed ${seed}, step ${step}`);
       t.end();
       return;
     }
   }
-  t.same(
+  t.strictSame(
     [...seen].map(String).sort(),
     ['affinity', 'anti-affinity', 'existing', 'label', 'skew', 'undefined'],
     'each answer was met',
@@ -263,7 +263,7 @@ void t.test('a filter with added and removed pods equals a new one', (t) => {
     const after = answers(filter);
     for (const pod of leaving) cache.removePod(pod.metadata?.uid ?? '');
     for (const pod of cache.nodes.length === 0 ? [] : coming) cache.setPod(pod);
-    t.same(after, answers(new PodFilter(info, cache)), `seed ${seed}`);
+    t.strictSame(after, answers(new PodFilter(info, cache)), `seed ${seed}`);
   }
   t.end();
 });

@@ -201,7 +201,7 @@ void t.test('Nominations reserve room for a pod against less important ones', (t
   t.ok(fits(pod('more', { cpu: '2', priority: 101 })));
   t.ok(fits(important()), 'it is not in its own way');
   t.match(nominations.lowerOn('a', 101), [{ metadata: { name: 'important' } }]);
-  t.same(nominations.lowerOn('a', 100), []);
+  t.strictSame(nominations.lowerOn('a', 100), []);
   nominations.delete('important');
   t.ok(fits(pod('less', { cpu: '2' })));
   t.end();

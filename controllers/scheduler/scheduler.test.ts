@@ -96,7 +96,7 @@ void t.test('hundreds of pods per second are bound without overloading a node', 
     const name = pod.spec?.nodeName ?? '';
     perNode.set(name, (perNode.get(name) ?? 0) + 1);
   }
-  t.same(new Set(perNode.values()), new Set([20]), 'each node is filled to the brim');
+  t.strictSame(new Set(perNode.values()), new Set([20]), 'each node is filled to the brim');
 });
 
 void t.test('with leader election the holder of kube-system/kube-scheduler works', async (t) => {

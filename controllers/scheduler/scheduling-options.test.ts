@@ -88,7 +88,7 @@ void t.test('an extender chooses among the nodes whose pods may be evicted', asy
   create('urgent', 100);
   await eventually('the urgent pod has a node', () => isBound('urgent'));
   t.equal(get('urgent').spec?.nodeName, 'n2');
-  t.same(Object.keys(asked[0]?.['NodeNameToMetaVictims'] ?? {}).sort(), ['n1', 'n2']);
+  t.strictSame(Object.keys(asked[0]?.['NodeNameToMetaVictims'] ?? {}).sort(), ['n1', 'n2']);
 });
 
 /** Binds no pod of a group before all have a node. */
@@ -127,5 +127,5 @@ void t.test('a waiting pod that is deleted gives its room back', async (t) => {
   t.notOk(isBound('a'));
   server.store.delete(pods, 'default', 'a', undefined);
   await eventually('the first is unreserved', () => gang.unreserved.length > 0);
-  t.same(gang.unreserved, ['a']);
+  t.strictSame(gang.unreserved, ['a']);
 });

@@ -20,7 +20,7 @@ void t.test('the heap gives its items in order', (t) => {
   for (const n of [5, 3, 8, 1, 9, 2, 2]) heap.push(n);
   const out: (number | undefined)[] = [];
   while (heap.size > 0) out.push(heap.pop());
-  t.same(out, [1, 2, 2, 3, 5, 8, 9]);
+  t.strictSame(out, [1, 2, 2, 3, 5, 8, 9]);
   t.equal(heap.pop(), undefined);
   t.end();
 });
@@ -30,7 +30,10 @@ void t.test('pop takes the highest priority first, then the oldest', (t) => {
   queue.set(pod('old'), 1);
   queue.set(pod('new'), 2);
   queue.set(pod('urgent', { priority: 10 }), 3);
-  t.same([popped(queue, 4), popped(queue, 4), popped(queue, 4), popped(queue, 4)], ['urgent', 'old', 'new', undefined]);
+  t.strictSame(
+    [popped(queue, 4), popped(queue, 4), popped(queue, 4), popped(queue, 4)],
+    ['urgent', 'old', 'new', undefined],
+  );
   t.end();
 });
 
@@ -79,7 +82,7 @@ void t.test('a removed pod does not leave the queue', (t) => {
   t.equal(popped(queue, 1), 'a', 'and one of that uid that comes again is');
   queue.remove('a');
   queue.retry('a', 2);
-  t.same(queue.counts(), { active: 0, backoff: 0, unschedulable: 0 });
+  t.strictSame(queue.counts(), { active: 0, backoff: 0, unschedulable: 0 });
   t.end();
 });
 

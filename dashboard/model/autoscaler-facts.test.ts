@@ -23,7 +23,7 @@ void t.test('an autoscaler shows its arithmetic', (t) => {
     const status = { currentReplicas: 4, desiredReplicas: 10, currentMetrics: [cpu(percent), requests] };
     return autoscalerFacts({ ...object, status }).map(({ label, text }) => `${label}: ${text}`);
   };
-  t.same(textsAt(150), [
+  t.strictSame(textsAt(150), [
     'Scales: web',
     'cpu: 4 pods × 150% ÷ 50% = 12',
     'requests: 4 pods × 1050 ÷ 1k = 5, which is close enough to 4',

@@ -21,12 +21,12 @@ const pod = (image: string, ready: string, more: object = {}): AnyObject =>
   }) as unknown as AnyObject;
 
 void t.test('differencesOf names the fields, and the programs that set them', (t) => {
-  t.same(differencesOf(pod('web:1', 'True'), pod('web:2', 'False')), [
+  t.strictSame(differencesOf(pod('web:1', 'True'), pod('web:2', 'False')), [
     { path: 'spec.containers[web].image', before: 'web:1', after: 'web:2', by: 'kubectl-edit' },
     { path: 'status.conditions[Ready].status', before: 'True', after: 'False', by: 'kubelet' },
   ]);
   const [added] = differencesOf(pod('a', 'True'), pod('a', 'True', { nodeName: 'node-1' }));
-  t.same(added, { path: 'spec.nodeName', after: 'node-1', by: undefined });
+  t.strictSame(added, { path: 'spec.nodeName', after: 'node-1', by: undefined });
   const [removed] = differencesOf(pod('a', 'True'), pod('a', 'True', { containers: [{ name: 'web', image: 'a' }] }));
   t.match(removed, { path: 'spec.containers[log]', before: 'name: log\n', after: undefined });
   t.end();

@@ -26,7 +26,7 @@ void t.test('a replica that does not run is a problem, with what it means for th
       advice: 'Run `kuorum start c`.',
     },
   });
-  t.same(others, []);
+  t.strictSame(others, []);
   t.match(
     replicaProblems([replica('a', 'paused'), stopped, replica('b', 'healthy')])[0]?.cause.why,
     /cannot write until/,

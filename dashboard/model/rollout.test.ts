@@ -40,7 +40,7 @@ void t.test('a rollout begins with the last change of the spec, and shows each p
   ];
   const { since, frames } = rolloutOf(workload, sets, pods, beganMs);
   t.equal(since, '2026-01-02T03:00:00.000Z');
-  t.same(
+  t.strictSame(
     frames.map(({ afterMs, event, groups }) => [
       afterMs,
       event,
@@ -55,7 +55,7 @@ void t.test('a rollout begins with the last change of the spec, and shows each p
       [400, 'web-1-a is gone', 'web-2 1/1'],
     ],
   );
-  t.same(rolloutOf(life('deployments.apps', 'web', [-5000, web('web:1')]), sets, pods, beganMs), {
+  t.strictSame(rolloutOf(life('deployments.apps', 'web', [-5000, web('web:1')]), sets, pods, beganMs), {
     since: '',
     frames: [],
   });

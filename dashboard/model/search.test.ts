@@ -16,9 +16,9 @@ void t.test('searchRank puts names before kinds and namespaces', (t) => {
       })
       .sort((a, b) => a.rank - b.rank)
       .map(({ name }) => name);
-  t.same(find('web'), ['web', 'web-7d4f', 'my-web', 'other']);
-  t.same(find('web pod'), ['web-7d4f', 'other']);
-  t.same(find('shop serv'), ['my-web']);
-  t.same(find('nothing'), []);
+  t.strictSame(find('web'), ['web', 'web-7d4f', 'my-web', 'other']);
+  t.strictSame(find('web pod'), ['web-7d4f', 'other']);
+  t.strictSame(find('shop serv'), ['my-web']);
+  t.strictSame(find('nothing'), []);
   t.end();
 });

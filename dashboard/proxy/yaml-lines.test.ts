@@ -11,6 +11,6 @@ const object = {
 void t.test('the YAML of an object leaves out managedFields, which are for programs', (t) => {
   t.equal(yamlOf(object), 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  color: red\n  size: M\n');
   const marked = excerptOf(object, 'data.color').filter(({ isMarked }) => isMarked);
-  t.same(marked, [{ number: 6, text: '  color: red', isMarked: true }]);
+  t.strictSame(marked, [{ number: 6, text: '  color: red', isMarked: true }]);
   t.end();
 });

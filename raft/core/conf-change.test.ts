@@ -74,8 +74,8 @@ void t.test('a change survives encoding, and damaged bytes are refused', (t) => 
     data: new Uint8Array([0, 255, 7]),
   };
   const bytes = encodeConfChange(change);
-  t.same(decodeConfChange(bytes), change);
-  t.same(decodeConfChange(encodeConfChange(changeOf('auto'))), changeOf('auto'));
+  t.strictSame(decodeConfChange(bytes), change);
+  t.strictSame(decodeConfChange(encodeConfChange(changeOf('auto'))), changeOf('auto'));
   for (const cut of [0, 3, 5, 10]) t.throws(() => decodeConfChange(bytes.slice(0, cut)), RangeError, `cut at ${cut}`);
   t.throws(() => decodeConfChange(Uint8Array.of(9, 0, 0, 0)), /unknown version 9/);
   t.throws(() => decodeConfChange(Uint8Array.of(1, 9, 0, 0)), /unknown code 9/);

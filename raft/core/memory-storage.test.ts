@@ -30,7 +30,7 @@ void t.test('append replaces the log from its first entry on, ignores compacted 
   for (const { name, appended, terms } of cases) {
     const storage = storageOf(3, [1, 1, 2]);
     storage.append(appended);
-    t.same(termsOf(storage), terms, name);
+    t.strictSame(termsOf(storage), terms, name);
   }
   t.throws(() => storageOf(3, [1, 1, 2]).append([entry(7, 3)]), LogCorruptionError);
   t.end();
@@ -39,7 +39,7 @@ void t.test('append replaces the log from its first entry on, ignores compacted 
 void t.test('compact cuts, remembers the last term cut, and asks below or above are refused by kind', (t) => {
   const storage = storageOf(1, [1, 1, 2, 2]);
   storage.compact(2);
-  t.same([storage.firstIndex(), storage.lastIndex(), storage.term(2)], [3, 4, 1]);
+  t.strictSame([storage.firstIndex(), storage.lastIndex(), storage.term(2)], [3, 4, 1]);
   t.throws(() => storage.term(1), LogCompactedError);
   t.throws(() => storage.term(5), LogUnavailableError);
   t.throws(() => storage.entries(2, 4, 100), LogCompactedError);
@@ -47,7 +47,7 @@ void t.test('compact cuts, remembers the last term cut, and asks below or above 
   t.throws(() => storage.compact(9), LogUnavailableError);
   storage.compact(1);
   t.equal(storage.firstIndex(), 3, 'an older compaction changes nothing');
-  t.same(
+  t.strictSame(
     storage.entries(3, 5, 0).map((e) => e.index),
     [3],
     'at least one',
@@ -58,7 +58,7 @@ void t.test('compact cuts, remembers the last term cut, and asks below or above 
 void t.test('applySnapshot restarts the log behind it; an older one is ignored', (t) => {
   const storage = storageOf(1, [1, 1, 2]);
   storage.applySnapshot({ index: 9, term: 4, confState });
-  t.same([storage.firstIndex(), storage.lastIndex(), storage.term(9)], [10, 9, 4]);
+  t.strictSame([storage.firstIndex(), storage.lastIndex(), storage.term(9)], [10, 9, 4]);
   t.equal(storage.snapshot()?.index, 9);
   storage.applySnapshot({ index: 5, term: 2, confState });
   t.equal(storage.lastIndex(), 9);

@@ -81,9 +81,9 @@ void t.test('5.1: a greater term is adopted, and makes a leader or candidate a f
 
 void t.test('5.1: a request of an older term is refused', (t) => {
   const subject = new Subject({ term: 5 });
-  t.same(subject.receive('vote', '2', 4, { index: 9, logTerm: 4 }), []);
-  t.same(subject.receive('app', '2', 4, { index: 0, logTerm: 0, entries: [entry(1, 4)] }), []);
-  t.same(subject.terms, []);
+  t.strictSame(subject.receive('vote', '2', 4, { index: 9, logTerm: 4 }), []);
+  t.strictSame(subject.receive('app', '2', 4, { index: 0, logTerm: 0, entries: [entry(1, 4)] }), []);
+  t.strictSame(subject.terms, []);
   t.equal(subject.node.status().term, 5);
   t.end();
 });
@@ -95,7 +95,7 @@ void t.test('5.2: a member starts as a follower, and campaigns without a leader'
   t.equal(subject.node.status().role, 'follower');
   subject.node.tick();
   t.match(subject.node.status(), { role: 'candidate', term: 2 });
-  t.same(
+  t.strictSame(
     text(subject.drain().sent).map((line) => line.split(' last')[0]),
     ['1->2 vote t2', '1->3 vote t2'],
   );
@@ -106,15 +106,19 @@ void t.test('5.2: a leader sends heartbeats to each follower', (t) => {
   const subject = new Subject();
   subject.lead();
   subject.node.tick();
-  t.same(text(subject.drain().sent), ['1->2 heartbeat t1 commit 0', '1->3 heartbeat t1 commit 0']);
+  t.strictSame(text(subject.drain().sent), ['1->2 heartbeat t1 commit 0', '1->3 heartbeat t1 commit 0']);
   t.end();
 });
 
 void t.test('5.2: a member votes once in each term, also after a restart', (t) => {
   const subject = new Subject();
-  t.same(text(subject.receive('vote', '2', 1, { index: 0, logTerm: 0 })), ['1->2 vote-resp t1']);
-  t.same(text(subject.receive('vote', '2', 1, { index: 0, logTerm: 0 })), ['1->2 vote-resp t1'], 'again the same');
-  t.same(text(subject.receive('vote', '3', 1, { index: 0, logTerm: 0 })), ['1->3 vote-resp t1 reject']);
+  t.strictSame(text(subject.receive('vote', '2', 1, { index: 0, logTerm: 0 })), ['1->2 vote-resp t1']);
+  t.strictSame(
+    text(subject.receive('vote', '2', 1, { index: 0, logTerm: 0 })),
+    ['1->2 vote-resp t1'],
+    'again the same',
+  );
+  t.strictSame(text(subject.receive('vote', '3', 1, { index: 0, logTerm: 0 })), ['1->3 vote-resp t1 reject']);
   const storage = new MemoryStorage({
     voters: ['1', '2', '3'],
     votersOutgoing: [],
@@ -125,7 +129,7 @@ void t.test('5.2: a member votes once in each term, also after a restart', (t) =
   storage.setHardState({ term: 1, vote: '2', commit: 0 });
   const restarted = new RawNode({ ...paperConfig, id: '1', storage, applied: 0 });
   restarted.step({ type: 'vote', from: '3', to: '1', term: 1, index: 0, logTerm: 0 });
-  t.same(text(restarted.ready().afterAppend), ['1->3 vote-resp t1 reject']);
+  t.strictSame(text(restarted.ready().afterAppend), ['1->3 vote-resp t1 reject']);
   t.end();
 });
 
@@ -172,7 +176,7 @@ void t.test('5.2: election timeouts are spread over [timeout, 1.5 * timeout)', (
     }
     seen.add(ticks);
   }
-  t.same(
+  t.strictSame(
     [...seen].sort((a, b) => a - b),
     [10, 11, 12, 13, 14],
   );
@@ -187,7 +191,7 @@ void t.test('5.3: an entry on a majority is committed, applied, and made known',
   t.equal(subject.node.status().commit, 0);
   subject.node.step({ type: 'app-resp', from: '2', to: '1', term: 1, index: 2 });
   const { sent, applied } = subject.drain();
-  t.same(
+  t.strictSame(
     applied.map((e) => e.index),
     [1, 2],
   );
@@ -203,7 +207,7 @@ void t.test('5.3: a follower refuses an append that does not fit its log, with a
     ['a smaller term there', 2, 1, '1->2 app-resp t3 reject 2 hint 1@1'],
   ];
   for (const [name, index, logTerm, answer] of cases) {
-    t.same(text(new Subject({ log: [1, 2] }).receive('app', '2', 3, { index, logTerm })), [answer], name);
+    t.strictSame(text(new Subject({ log: [1, 2] }).receive('app', '2', 3, { index, logTerm })), [answer], name);
   }
   t.end();
 });
@@ -218,7 +222,7 @@ void t.test('5.3: a follower replaces conflicting entries by the leader’s', (t
   for (const [name, index, logTerm, entries, terms] of cases) {
     const subject = new Subject({ log: [1, 2] });
     subject.receive('app', '2', 4, { index, logTerm, entries });
-    t.same(subject.terms, terms, name);
+    t.strictSame(subject.terms, terms, name);
   }
   t.end();
 });
@@ -273,24 +277,32 @@ void t.test('5.4.2: a leader counts only entries of its term', (t) => {
 void t.test('6: members refuse votes soon after a leader’s heartbeat', (t) => {
   const subject = new Subject({ log: [1], config: { checkQuorum: true } });
   subject.receive('heartbeat', '2', 1);
-  t.same(subject.receive('vote', '3', 5, { index: 9, logTerm: 4 }), []);
+  t.strictSame(subject.receive('vote', '3', 5, { index: 9, logTerm: 4 }), []);
   t.match(subject.node.status(), { term: 1, leader: '2' });
   for (let i = 0; i < 9; i++) subject.node.tick();
-  t.same(subject.receive('vote', '3', 5, { index: 9, logTerm: 4 }), []);
+  t.strictSame(subject.receive('vote', '3', 5, { index: 9, logTerm: 4 }), []);
   const moved = new Subject({ log: [1], config: { checkQuorum: true, random: () => 9 } });
   moved.receive('heartbeat', '2', 1);
   for (let i = 0; i < 10; i++) moved.node.tick();
-  t.same(text(moved.receive('vote', '3', 5, { index: 9, logTerm: 4 })), ['1->3 vote-resp t5'], 'after it is granted');
+  t.strictSame(
+    text(moved.receive('vote', '3', 5, { index: 9, logTerm: 4 })),
+    ['1->3 vote-resp t5'],
+    'after it is granted',
+  );
   t.end();
 });
 
 void t.test('7: a snapshot replaces the log, unless the log contains it', (t) => {
   const confState = { voters: ['1', '2', '3'], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const behind = new Subject({ log: [1, 1] });
-  t.same(text(behind.receive('snap', '2', 3, { snapshot: { index: 9, term: 3, confState } })), ['1->2 app-resp t3 9']);
+  t.strictSame(text(behind.receive('snap', '2', 3, { snapshot: { index: 9, term: 3, confState } })), [
+    '1->2 app-resp t3 9',
+  ]);
   t.match(behind.node.status(), { lastIndex: 9, commit: 9 });
   const has = new Subject({ log: [1, 1, 1] });
-  t.same(text(has.receive('snap', '2', 3, { snapshot: { index: 2, term: 1, confState } })), ['1->2 app-resp t3 2']);
+  t.strictSame(text(has.receive('snap', '2', 3, { snapshot: { index: 2, term: 1, confState } })), [
+    '1->2 app-resp t3 2',
+  ]);
   t.match(has.node.status(), { lastIndex: 3, commit: 2 }, 'the entries behind it stay');
   t.end();
 });
@@ -298,6 +310,6 @@ void t.test('7: a snapshot replaces the log, unless the log contains it', (t) =>
 void t.test('8: a leader commits an empty entry at the start of its term', (t) => {
   const subject = new Subject({ log: [1] });
   subject.lead();
-  t.same(subject.terms, [1, 2]);
+  t.strictSame(subject.terms, [1, 2]);
   t.end();
 });

@@ -29,8 +29,8 @@ function heartbeatTicks(group: CheckedGroup, ticks: number, answered = true): nu
 }
 
 void t.test('a leader with up-to-date followers sends a heartbeat every restingHeartbeatTicks', (t) => {
-  t.same(heartbeatTicks(settled(), 40), [10, 20, 30, 40]);
-  t.same(heartbeatTicks(settled({ readOnly: 'lease' }), 12), [4, 8, 12], 'under lease reads each heartbeatTicks');
+  t.strictSame(heartbeatTicks(settled(), 40), [10, 20, 30, 40]);
+  t.strictSame(heartbeatTicks(settled({ readOnly: 'lease' }), 12), [4, 8, 12], 'under lease reads each heartbeatTicks');
   t.end();
 });
 
@@ -39,16 +39,16 @@ void t.test('a leader sends a heartbeat every heartbeatTicks while a member lack
   behind.cut.add('1>3').add('3>1');
   behind.member('1').node.propose(Uint8Array.of(1));
   behind.settle();
-  t.same(heartbeatTicks(behind, 12), [4, 8, 12], 'one follower is cut off');
+  t.strictSame(heartbeatTicks(behind, 12), [4, 8, 12], 'one follower is cut off');
   behind.cut.clear();
   heartbeatTicks(behind, 4);
-  t.same(heartbeatTicks(behind, 20), [10, 20], 'it has caught up');
+  t.strictSame(heartbeatTicks(behind, 20), [10, 20], 'it has caught up');
 
   const reading = settled();
   reading.read('1');
   reading.takeReady('1');
   reading.network = []; // the heartbeats of the read are lost
-  t.same(heartbeatTicks(reading, 8, false), [4, 8]);
+  t.strictSame(heartbeatTicks(reading, 8, false), [4, 8]);
   t.end();
 });
 
@@ -64,7 +64,7 @@ void t.test('heartbeatAhead: an idle leader sends its heartbeat early, and a bus
   t.ok(sendsAhead());
   group.settle();
   t.notOk(sendsAhead(), 'the last one was just sent');
-  t.same(heartbeatTicks(group, 20), [10, 20], 'the next one counts from there');
+  t.strictSame(heartbeatTicks(group, 20), [10, 20], 'the next one counts from there');
   group.cut.add('1>3').add('3>1');
   node.propose(Uint8Array.of(1));
   group.settle();

@@ -31,14 +31,14 @@ void t.test(
     const both = [applier.restore(meta(5), image), applier.restore(meta(8), image)];
     applier.enqueue([entry(4), entry(5)]);
     await turn();
-    t.same(happened, ['begin 5']);
+    t.strictSame(happened, ['begin 5']);
     finish[0]!();
     await turn();
-    t.same(happened, ['begin 5', 'end 5', 'begin 8']);
+    t.strictSame(happened, ['begin 5', 'end 5', 'begin 8']);
     finish[1]!();
     await Promise.all(both);
     applier.enqueue([entry(9)]);
-    t.same(happened, ['begin 5', 'end 5', 'begin 8', 'end 8', 'apply 9']);
+    t.strictSame(happened, ['begin 5', 'end 5', 'begin 8', 'end 8', 'apply 9']);
     t.equal(applier.applied, 9);
   },
 );

@@ -18,13 +18,13 @@ void t.test('a leader hands over if its state machine hangs for some election ti
     for (const endMs = nowMs + ms; nowMs < endMs; nowMs += 25) watch.onTick();
   };
   pass(20_000);
-  t.same(handed, [], 'nothing to apply');
+  t.strictSame(handed, [], 'nothing to apply');
   applying.isHeldUp = true;
   for (let i = 0; i < 10; i++) {
     applying.applied++;
     pass(4000);
   }
-  t.same(handed, [], 'slow is not stuck');
+  t.strictSame(handed, [], 'slow is not stuck');
   pass(2000);
   t.match(handed, [/^b: the state machine has taken nothing for 5\d{3} ms$/]);
   pass(4000);

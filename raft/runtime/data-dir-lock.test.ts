@@ -21,7 +21,7 @@ void t.test('a second process for a data directory gets an error that names the 
   });
   await lock.release();
   await (await lockDataDir(dir)).release();
-  t.same(await readdir(dir), [], 'nothing stays behind');
+  t.strictSame(await readdir(dir), [], 'nothing stays behind');
 });
 
 const noSuchPid = 2 ** 22 - 1;
@@ -36,7 +36,7 @@ void t.test('only one of many simultaneous processes gets the lock, and a later 
     t.ok(held.length <= 1, `${held.length} held it`);
     for (const lock of held) await lock.release();
     await (await lockDataDir(dir)).release();
-    t.same(await readdir(dir), []);
+    t.strictSame(await readdir(dir), []);
   }
 });
 

@@ -16,7 +16,7 @@ void t.test('warns of a heartbeat that is late, and not of the intervals of an i
     nowMs += gapMs;
     watch.onMessages([heartbeat]);
   }
-  t.same(warnings, [{ leader: 'a', term: 1, gapMs: 900 }]);
+  t.strictSame(warnings, [{ leader: 'a', term: 1, gapMs: 900 }]);
   t.equal(watch.gapMaxMs, 900);
   t.end();
 });

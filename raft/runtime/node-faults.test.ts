@@ -55,8 +55,8 @@ void t.test('a failed fsync ends the member with advice, and the others continue
   await group.open(leader.id);
   await group.agreeOn('without it');
   const all = [...group.live.values()].map(({ machine }) => machine.values);
-  t.same(all[1], all[0]);
-  t.same(all[2], all[0]);
+  t.strictSame(all[1], all[0]);
+  t.strictSame(all[2], all[0]);
 });
 
 void t.test('a slow disk delays writes, but neither heartbeats nor reads: the leader stays', async (t) => {
@@ -101,7 +101,7 @@ void t.test(
     };
     const late = await group.open(id);
     await eventually('the restore to begin', () => entered || undefined);
-    t.same((await readdir(join(late.dataDir, 'snap'))).length, 1);
+    t.strictSame((await readdir(join(late.dataDir, 'snap'))).length, 1);
     group.duringRestore = undefined;
     // what the machine had done so far is lost with the process
     const crashed = group.crash(id);
@@ -177,7 +177,7 @@ void t.test('writes and reads survive lost and cut messages', async (t) => {
   await group.agreeOn('end');
   const { values } = group.follower().machine;
   t.ok(written.length > 5, `${written.length} of 20 acknowledged`);
-  t.same(
+  t.strictSame(
     written.filter((value) => !values.includes(value)),
     [],
     'all that was acknowledged is there',

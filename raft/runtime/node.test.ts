@@ -8,7 +8,7 @@ void t.test('three members elect a leader, and each accepts writes', async (t) =
   await group.write(leader, 'through the leader');
   await group.write(group.follower(), 'through a follower');
   await group.agreeOn('through a follower');
-  t.same(leader.machine.values, ['through the leader', 'through a follower']);
+  t.strictSame(leader.machine.values, ['through the leader', 'through a follower']);
   const status = leader.member.status();
   t.ok(status.lastLeaderChange?.reason, `last leader change: ${status.lastLeaderChange?.reason}`);
   t.ok(status.fsyncMaxMs > 0);
@@ -20,7 +20,7 @@ void t.test('a group of five works without two', async (t) => {
   for (const id of [(await group.leader()).id, group.follower().id]) await group.crash(id);
   await group.write(await group.leader(), 'three');
   await group.agreeOn('three');
-  t.same(group.follower().machine.values, ['five', 'three']);
+  t.strictSame(group.follower().machine.values, ['five', 'three']);
 });
 
 void t.test('a single member leads at once, also after a restart', async (t) => {
@@ -57,7 +57,7 @@ void t.test('repeated kills of the leader lose no acknowledged write', async (t)
   }
   await group.agreeOn('after 4');
   for (const { machine } of group.live.values()) {
-    t.same(
+    t.strictSame(
       machine.values.filter((value) => !value.startsWith('after')),
       acknowledged,
     );
@@ -72,7 +72,7 @@ void t.test('after a kill of all members, all acknowledged writes are there', as
   await Promise.all(ids.map((id) => group.open(id)));
   await group.write(await group.leader(), 'after');
   await group.agreeOn('after');
-  for (const { machine } of group.live.values()) t.same(machine.values, ['before', 'after']);
+  for (const { machine } of group.live.values()) t.strictSame(machine.values, ['before', 'after']);
 });
 
 void t.test('a follower that lags too far gets a snapshot, and keeps it after a crash', async (t) => {

@@ -31,7 +31,7 @@ void t.test('a snapshot file returns its content', async (t) => {
   await store.save(metaAt(9), chunksOf());
   t.equal(await contentOf(store, 7), 'one, two, three');
   t.equal(await contentOf(store, 9), '');
-  t.same((await store.load(7)).meta, metaAt(7));
+  t.strictSame((await store.load(7)).meta, metaAt(7));
 });
 
 void t.test('an interrupted stream leaves nothing behind', async (t) => {
@@ -41,14 +41,14 @@ void t.test('an interrupted stream leaves nothing behind', async (t) => {
     throw new Error('connection closed');
   }
   await t.rejects(store.save(metaAt(7), broken()), { message: 'connection closed' });
-  t.same(await readdir(dir), []);
+  t.strictSame(await readdir(dir), []);
 });
 
 void t.test('files that the state machine holds and a crash’s remains are deleted', async (t) => {
   const { store, dir } = await openStore(t);
   for (const index of [3, 11, 300, 20]) await store.save(metaAt(index), chunksOf('x'));
   await store.prune(11);
-  t.same(await store.indexes(), [20, 300]);
+  t.strictSame(await store.indexes(), [20, 300]);
   await writeFile(join(dir, '0000000000000007.snap.1.tmp'), 'half');
   await (await SnapshotStore.open(dir, true, silentLog)).prune(20);
   t.strictSame(await readdir(dir), ['000000000000012c.snap']);

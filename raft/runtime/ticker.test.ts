@@ -128,7 +128,7 @@ void t.test('a delay counts for heartbeats, but a pause does not', (t) => {
   t.equal(delayed.ticker.lateMaxMs, 500);
   const paused = start({ ticksAtRest: () => 4 });
   paused.clock.pass(5000, 5000);
-  t.same(paused.seen, { ticks: 1, pauses: 1 });
+  t.strictSame(paused.seen, { ticks: 1, pauses: 1 });
   t.ok(paused.ticker.hasJustSlept);
   paused.clock.pass(101);
   t.notOk(paused.ticker.hasJustSlept);

@@ -46,13 +46,13 @@ void t.test('Deployments: selector, strategy and counts', (t) => {
       ['spec.progressDeadlineSeconds: Invalid value: 5: must be greater than minReadySeconds'],
     ],
   ];
-  for (const [name, subject, errors] of cases) t.same(errorsOfNew(deployment, subject), errors, name);
+  for (const [name, subject, errors] of cases) t.strictSame(errorsOfNew(deployment, subject), errors, name);
   const other = spec({ a: 'c' }, { matchLabels: { a: 'c' } });
-  t.same(validateUpdate(deployment, other, fine).map(errorText), [
+  t.strictSame(validateUpdate(deployment, other, fine).map(errorText), [
     'spec.selector: Invalid value: {"matchLabels":{"a":"c"}}: field is immutable',
   ]);
   const status = { ...fine, status: { replicas: 1, readyReplicas: 2 } };
-  t.same(validateStatusUpdate(deployment, status, fine).map(errorText), [
+  t.strictSame(validateStatusUpdate(deployment, status, fine).map(errorText), [
     'status.readyReplicas: Invalid value: 2: cannot be greater than status.replicas',
   ]);
   t.end();

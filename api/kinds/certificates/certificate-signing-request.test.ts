@@ -53,7 +53,7 @@ void t.test('the server sets the requester; subresources set approval and certif
   });
   t.equal(made.status, 201, made.text);
   t.match(made.json, { spec: { username: 'admin', groups: ['system:masters', 'system:authenticated'] } });
-  t.same((made.json as { status?: unknown }).status, {}, 'nobody creates an approved request');
+  t.strictSame((made.json as { status?: unknown }).status, {}, 'nobody creates an approved request');
 
   const conditions = [{ type: 'Approved', status: 'True', reason: 'Because' }];
   const withStatus = (status: object): object => ({ ...made.json, metadata: { name: 'r' }, status });

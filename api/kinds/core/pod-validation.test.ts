@@ -124,7 +124,7 @@ void t.test('new pods: errors of each field', (t) => {
       ],
     ],
   ];
-  for (const [name, subject, errors] of cases) t.same(errorsOfNew(pod, subject), errors, name);
+  for (const [name, subject, errors] of cases) t.strictSame(errorsOfNew(pod, subject), errors, name);
   t.end();
 });
 
@@ -135,21 +135,21 @@ void t.test('updates of pods can change few fields', (t) => {
     change(now['spec'] as Json);
     return validateUpdate(pod, now, old).map((e) => errorText(e).split('\n')[0] as string);
   };
-  t.same(
+  t.strictSame(
     changed(() => undefined),
     [],
   );
-  t.same(
+  t.strictSame(
     changed((spec) => ((spec['containers'] as Json[])[0]!['image'] = 'j')),
     [],
     'the image',
   );
-  t.same(
+  t.strictSame(
     changed((spec) => (spec['tolerations'] as Json[]).push({ key: 'b', operator: 'Exists' })),
     [],
     'a new toleration',
   );
-  t.same(
+  t.strictSame(
     changed((spec) => (spec['activeDeadlineSeconds'] = 5)),
     [],
     'a deadline',
@@ -158,11 +158,11 @@ void t.test('updates of pods can change few fields', (t) => {
     changed((spec) => (spec['nodeName'] = 'n')),
     [/^spec: Forbidden: pod updates may not change fields other than `spec.containers\[\*\].image`/],
   );
-  t.same(
+  t.strictSame(
     changed((spec) => (spec['tolerations'] = [])),
     ['spec.tolerations: Forbidden: existing toleration can not be modified except its tolerationSeconds'],
   );
-  t.same(
+  t.strictSame(
     changed((spec) => (spec['containers'] as Json[]).push({ name: 'd', image: 'i' })).at(-1),
     'spec.containers: Forbidden: pod updates may not add or remove containers',
   );

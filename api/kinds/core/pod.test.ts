@@ -40,12 +40,12 @@ void t.test('matchLabelKeys and mismatchLabelKeys of affinity terms become part 
       ],
     },
   };
-  t.same(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution, [merged]);
-  t.same(podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution?.[0]?.podAffinityTerm, merged);
+  t.strictSame(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution, [merged]);
+  t.strictSame(podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution?.[0]?.podAffinityTerm, merged);
   const relabeled = { ...made.json, metadata: { ...made.json.metadata, labels: { hash: '2' } } };
   const changed = await admin.request('PUT', `${path}/p`, { body: relabeled });
   t.equal(changed.status, 200, 'what was merged is valid');
-  t.same((changed.json as Pod).spec, (made.json as Pod).spec, 'and is merged once');
+  t.strictSame((changed.json as Pod).spec, (made.json as Pod).spec, 'and is merged once');
 
   const labelSelector = { matchLabels: { hash: '1' } };
   const refused = await admin.request('POST', path, { body: pod('twice', { ...keys, labelSelector }) });

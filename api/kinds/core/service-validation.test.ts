@@ -40,9 +40,10 @@ void t.test('Services: ports, addresses and types', (t) => {
       ['spec.externalTrafficPolicy: Invalid value: "Local": may only be set for externally-accessible services'],
     ],
   ];
-  for (const [name, subject, errors] of cases) t.same(errorsOfNew(service, subject), errors, name);
-  t.same(validateUpdate(service, spec({ clusterIP: '10.0.0.9', clusterIPs: ['10.0.0.9'] }), spec({})).map(errorText), [
-    'spec.clusterIPs[0]: Invalid value: ["10.0.0.9"]: may not change once set',
-  ]);
+  for (const [name, subject, errors] of cases) t.strictSame(errorsOfNew(service, subject), errors, name);
+  t.strictSame(
+    validateUpdate(service, spec({ clusterIP: '10.0.0.9', clusterIPs: ['10.0.0.9'] }), spec({})).map(errorText),
+    ['spec.clusterIPs[0]: Invalid value: ["10.0.0.9"]: may not change once set'],
+  );
   t.end();
 });

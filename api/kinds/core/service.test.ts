@@ -22,12 +22,12 @@ void t.test('a PUT without node ports keeps the allocated ones', async (t) => {
       ...more,
     });
     const [a, b] = nodePorts(await send('POST', 'named', { ports: [port('a', 80), port('b', 81)] }));
-    t.same(nodePorts(await send('PUT', 'named', { ports: [port('b', 91), port('a', 90)] })), [b, a]);
+    t.strictSame(nodePorts(await send('PUT', 'named', { ports: [port('b', 91), port('a', 90)] })), [b, a]);
     const taken = await send('PUT', 'named', { ports: [port('a', 90), port('b', 91, { nodePort: a as number })] });
     t.equal(nodePorts(taken)[1], a);
     t.not(nodePorts(taken)[0], a, 'a number that another port has now is not given twice');
     const [only] = nodePorts(await send('POST', 'unnamed', { ports: [{ port: 80 }] }));
-    t.same(nodePorts(await send('PUT', 'unnamed', { ports: [{ port: 8080 }] })), [only]);
+    t.strictSame(nodePorts(await send('PUT', 'unnamed', { ports: [{ port: 8080 }] })), [only]);
   });
 
   await t.test('the port of health checks stays, too', async (t) => {

@@ -58,27 +58,27 @@ const ingresses: [title: string, object: KubeObject, errors: string[]][] = [
 ];
 
 void t.test('Ingress: errors equal those of a real server', (t) => {
-  for (const [title, object, errors] of ingresses) t.same(texts('Ingress', object), errors, title);
+  for (const [title, object, errors] of ingresses) t.strictSame(texts('Ingress', object), errors, title);
   const old = { metadata: { name: 'x', namespace: 'd', resourceVersion: '1' } };
   const status = { loadBalancer: { ingress: [{ hostname: '1.2.3.4' }] } };
-  t.same(validateStatusUpdate(gvk('Ingress'), { ...old, status }, old).map(errorText), [
+  t.strictSame(validateStatusUpdate(gvk('Ingress'), { ...old, status }, old).map(errorText), [
     'status.loadBalancer.ingress[0].hostname: Invalid value: "1.2.3.4": must be a DNS name, not an IP address',
   ]);
   t.end();
 });
 
 void t.test('IngressClass: the controller is a path below a domain and cannot change', (t) => {
-  t.same(clusterTexts('IngressClass', { spec: { controller: 'acme.io/foo' } }), []);
-  t.same(clusterTexts('IngressClass', { spec: { controller: 'foo' } }), [
+  t.strictSame(clusterTexts('IngressClass', { spec: { controller: 'acme.io/foo' } }), []);
+  t.strictSame(clusterTexts('IngressClass', { spec: { controller: 'foo' } }), [
     'spec.controller: Invalid value: "foo": must be a domain-prefixed path (such as "acme.io/foo")',
   ]);
   const parameters = { kind: 'K', name: 'n', scope: 'Namespace' };
-  t.same(clusterTexts('IngressClass', { spec: { controller: 'a.io/b', parameters } }), [
+  t.strictSame(clusterTexts('IngressClass', { spec: { controller: 'a.io/b', parameters } }), [
     "spec.parameters.namespace: Required value: `parameters.scope` is set to 'Namespace'",
   ]);
   const metadata = { name: 'x', resourceVersion: '1' };
   const change = [{ controller: 'a.io/c' }, { controller: 'a.io/b' }].map((spec) => ({ metadata, spec }));
-  t.same(validateUpdate(gvk('IngressClass'), change[0] as KubeObject, change[1] as KubeObject).map(errorText), [
+  t.strictSame(validateUpdate(gvk('IngressClass'), change[0] as KubeObject, change[1] as KubeObject).map(errorText), [
     'spec.controller: Invalid value: "a.io/c": field is immutable',
   ]);
   t.end();
@@ -114,7 +114,7 @@ const policies: [title: string, spec: KubeObject, errors: string[]][] = [
 
 void t.test('NetworkPolicy: errors equal those of a real server', (t) => {
   for (const [title, spec, errors] of policies) {
-    t.same(texts('NetworkPolicy', { spec: { podSelector: {}, ...spec } }), errors, title);
+    t.strictSame(texts('NetworkPolicy', { spec: { podSelector: {}, ...spec } }), errors, title);
   }
   t.end();
 });
@@ -133,12 +133,12 @@ const cidrs: [cidrs: string[], errors: string[]][] = [
 ];
 
 void t.test('ServiceCIDR: one range a family, in canonical form; an update can add the second', (t) => {
-  for (const [spec, errors] of cidrs) t.same(clusterTexts('ServiceCIDR', { spec: { cidrs: spec } }), errors);
+  for (const [spec, errors] of cidrs) t.strictSame(clusterTexts('ServiceCIDR', { spec: { cidrs: spec } }), errors);
   const cidr = (...list: string[]) => ({ metadata: { name: 'x', resourceVersion: '1' }, spec: { cidrs: list } });
   const update = (after: KubeObject, before: KubeObject): string[] =>
     validateUpdate(gvk('ServiceCIDR'), after, before).map(errorText);
-  t.same(update(cidr('10.0.0.0/16', 'fd00::/64'), cidr('10.0.0.0/16')), []);
-  t.same(update(cidr('10.1.0.0/16'), cidr('10.0.0.0/16')), [
+  t.strictSame(update(cidr('10.0.0.0/16', 'fd00::/64'), cidr('10.0.0.0/16')), []);
+  t.strictSame(update(cidr('10.1.0.0/16'), cidr('10.0.0.0/16')), [
     'spec.cidrs[0]: Invalid value: "10.1.0.0/16": field is immutable',
   ]);
   t.end();
@@ -148,10 +148,10 @@ void t.test('IPAddress: its name is an address in canonical form, and it has a p
   const parentRef = { resource: 'services', name: 's', namespace: 'd' };
   const named = (name: string): string[] =>
     validateCreate(gvk('IPAddress'), { metadata: { name }, spec: { parentRef } }).map(errorText);
-  t.same(named('10.0.0.1'), []);
-  t.same(named('::1:0'), []);
-  t.same(named('FD00::1'), ['metadata.name: Invalid value: "FD00::1": must be in canonical form ("fd00::1")']);
-  t.same(validateCreate(gvk('IPAddress'), { metadata: { name: '10.0.0.1' }, spec: {} }).map(errorText), [
+  t.strictSame(named('10.0.0.1'), []);
+  t.strictSame(named('::1:0'), []);
+  t.strictSame(named('FD00::1'), ['metadata.name: Invalid value: "FD00::1": must be in canonical form ("fd00::1")']);
+  t.strictSame(validateCreate(gvk('IPAddress'), { metadata: { name: '10.0.0.1' }, spec: {} }).map(errorText), [
     'spec.parentRef: Required value',
   ]);
   t.end();

@@ -76,7 +76,7 @@ const cases: { name: string; kind: string; object: KubeObject; errors: string[] 
 
 void t.test('errors of roles and bindings equal those of a real server', (t) => {
   for (const { name, kind, object, errors } of cases) {
-    t.same(validateCreate(gvk(kind), object).map(errorText), errors, name);
+    t.strictSame(validateCreate(gvk(kind), object).map(errorText), errors, name);
   }
   t.end();
 });
@@ -98,7 +98,7 @@ void t.test('defaults set the API group of roles, users and groups', (t) => {
     ],
   };
   applyDefaults(binding, gvk('RoleBinding'));
-  t.same(binding, {
+  t.strictSame(binding, {
     roleRef: { kind: 'Role', name: 'r', apiGroup: group },
     subjects: [
       { kind: 'User', name: 'u', apiGroup: group },

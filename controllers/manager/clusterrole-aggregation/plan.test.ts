@@ -8,7 +8,11 @@ const rule = { verbs: ['get'], apiGroups: [''], resources: ['pods'] };
 
 void t.test('aggregatedRules accepts roles with missing fields', (t) => {
   const all = [role('a', { rules: [rule] }), role('b', { rules: null }), role('c', { rules: [rule] })];
-  t.same(aggregatedRules(role('sum', { aggregationRule, rules: null }), all), [rule], 'rules are null, and doubled');
+  t.strictSame(
+    aggregatedRules(role('sum', { aggregationRule, rules: null }), all),
+    [rule],
+    'rules are null, and doubled',
+  );
   t.equal(aggregatedRules(role('sum', { aggregationRule, rules: [rule] }), all), undefined, 'it has them');
   t.equal(aggregatedRules(role('none', { aggregationRule, rules: null }), []), undefined, 'null and none are one');
   t.equal(aggregatedRules(role('plain', { rules: [rule] }), all), undefined);

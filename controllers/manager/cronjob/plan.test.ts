@@ -74,12 +74,12 @@ void t.test('observedStatus follows the Jobs', (test) => {
   const active = ['ended', 'gone', 'new', 'runs'].map((name) => ({ name, uid: name }));
   const jobs = [job('ended', 'Complete', 5), job('runs'), job('stranger'), job('older', 'Complete', 1)];
   const { status, notes } = observedStatus(cronJob({}, { active }), jobs, (uid) => uid === 'gone');
-  test.same(
+  test.strictSame(
     status.active?.map(({ name }) => name),
     ['new', 'runs'],
   );
   test.equal(status.lastSuccessfulTime, '2026-01-02T09:05:00Z');
-  test.same(
+  test.strictSame(
     notes.map(({ reason }) => reason),
     ['SawCompletedJob', 'MissingJob', 'UnexpectedJob'],
   );
@@ -96,9 +96,9 @@ void t.test('surplusHistory returns the oldest Jobs for each result', (test) => 
   ];
   const names = (spec: Partial<CronJobSpec>) =>
     surplusHistory(cronJob(spec), jobs).map(({ metadata }) => metadata?.name);
-  test.same(names({ successfulJobsHistoryLimit: 1, failedJobsHistoryLimit: 1 }), ['s1', 's2']);
-  test.same(names({ successfulJobsHistoryLimit: 3, failedJobsHistoryLimit: 0 }), ['f1']);
-  test.same(names({}), []);
+  test.strictSame(names({ successfulJobsHistoryLimit: 1, failedJobsHistoryLimit: 1 }), ['s1', 's2']);
+  test.strictSame(names({ successfulJobsHistoryLimit: 3, failedJobsHistoryLimit: 0 }), ['f1']);
+  test.strictSame(names({}), []);
   test.end();
 });
 

@@ -97,10 +97,10 @@ void t.test('certificateSeconds is at least ten minutes, and at most the authori
 
 void t.test('recognitionsOf finds renewals before first certificates', (t) => {
   const names = (of: CertificateSigningRequest): string[] => recognitionsOf(of, asked()).map((own) => own.subresource);
-  t.same(names(request([], {}, { username: 'system:node:n' })), ['selfnodeclient', 'nodeclient']);
-  t.same(names(request([], {}, { username: 'boot' })), ['nodeclient']);
-  t.same(names(request([approved])), []);
-  t.same(names(request([], {}, { usages: server })), []);
+  t.strictSame(names(request([], {}, { username: 'system:node:n' })), ['selfnodeclient', 'nodeclient']);
+  t.strictSame(names(request([], {}, { username: 'boot' })), ['nodeclient']);
+  t.strictSame(names(request([approved])), []);
+  t.strictSame(names(request([], {}, { usages: server })), []);
   t.end();
 });
 

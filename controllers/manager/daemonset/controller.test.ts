@@ -34,7 +34,7 @@ void t.test('a DaemonSet has a pod on every node, including new ones, and rolls 
   test.equal(JSON.stringify(list(controllerRevisions)[0]?.data), data, 'the bytes are those that Go would write');
   create(nodes, { metadata: { name: 'n3' } });
   await eventually('on the new node too', rolledOut('web:1', 3));
-  test.same(new Set(list(pods).map(nodeOf)), new Set(['n1', 'n2', 'n3']));
+  test.strictSame(new Set(list(pods).map(nodeOf)), new Set(['n1', 'n2', 'n3']));
   patch(daemonSets, 'agent', { spec: { template: template('web:2') } });
   await eventually('rolled', rolledOut('web:2', 3));
 });

@@ -50,7 +50,7 @@ void t.test('a paused Deployment scales but does not roll out until it is resume
   await eventually('noted', () => condition('Progressing')?.reason === 'DeploymentPaused');
   patch(deployments, 'web', { spec: { replicas: 3, template: template('web:2') } });
   await eventually('scaled', () => list(pods).length === 3);
-  test.same([...images()], ['web:1']);
+  test.strictSame([...images()], ['web:1']);
   patch(deployments, 'web', { spec: { paused: false } });
   await eventually('rolled', () => available(3)() && !images().has('web:1'));
 });
@@ -75,7 +75,7 @@ void t.test("a name that another template's ReplicaSet has is avoided", async (t
   await eventually('available', available(1));
   test.equal(deployment().status?.collisionCount, 1);
   test.equal(list(replicaSets).length, 2);
-  test.same(store.get(replicaSets, 'default', taken).metadata?.ownerReferences ?? [], []);
+  test.strictSame(store.get(replicaSets, 'default', taken).metadata?.ownerReferences ?? [], []);
 });
 
 void t.test('a refused pod is reported by ReplicaSet and Deployment, and tried again', async (test) => {

@@ -57,13 +57,13 @@ void t.test('fenceposts round surge up and unavailable down, and never leave bot
     [0, '25%', '25%', 0, 0],
   ];
   for (const [replicas, surge, unavailable, maxSurge, maxUnavailable] of cases) {
-    test.same(
+    test.strictSame(
       fenceposts(deployment(replicas, surge, unavailable)),
       { maxSurge, maxUnavailable },
       `${replicas} ${surge} ${unavailable}`,
     );
   }
-  test.same(fenceposts(deployment(10, 3, 3, 'Recreate')), { maxSurge: 0, maxUnavailable: 0 }, 'Recreate');
+  test.strictSame(fenceposts(deployment(10, 3, 3, 'Recreate')), { maxSurge: 0, maxUnavailable: 0 }, 'Recreate');
   test.equal(resolveIntOrPercent('nonsense', 10, true), 0);
   test.end();
 });
@@ -113,7 +113,7 @@ void t.test('planOldSets removes broken pods first and keeps the minimum availab
     const wanted = Object.fromEntries(
       Object.entries(expected).filter(([k, v]) => old.find((s) => s.metadata?.name === k)?.spec?.replicas !== v),
     );
-    test.same(sizes(changed), wanted, name);
+    test.strictSame(sizes(changed), wanted, name);
   }
   test.end();
 });
@@ -140,7 +140,7 @@ void t.test('a rolling update completes within its bounds for all small sizes', 
         else old = planOldSets(d, newSet, [set('a', old)])[0]?.replicas ?? old;
         if (fresh + old > replicas + maxSurge || fresh + old < replicas - maxUnavailable) break;
       }
-      test.same([fresh, old], [replicas, 0], `${replicas} replicas, ${surge}/${unavailable}, ${steps} steps`);
+      test.strictSame([fresh, old], [replicas, 0], `${replicas} replicas, ${surge}/${unavailable}, ${steps} steps`);
     }
   }
   test.end();
@@ -171,7 +171,8 @@ void t.test('planScale', (test) => {
     ['to zero', deployment(0, 3, 2), set('z', 5, at(13, 10)), [set('a', 8, at(13, 10))], { a: 0, z: 0 }],
     ['Recreate with two active: not here', deployment(10, 0, 0, 'Recreate'), set('z', 5), [set('a', 5)], {}],
   ];
-  for (const [name, d, newSet, old, expected] of cases) test.same(sizes(planScale(d, newSet, old)), expected, name);
+  for (const [name, d, newSet, old, expected] of cases)
+    test.strictSame(sizes(planScale(d, newSet, old)), expected, name);
   test.ok(isScalingEvent(deployment(5), [set('a', 3, { desired: 3 })]), 'resized');
   test.notOk(
     isScalingEvent(deployment(3), [set('a', 3, { desired: 3 }), set('b', 0, { desired: 9 })]),
@@ -191,10 +192,10 @@ void t.test('planCleanup keeps the history limit and never takes a set with pods
     planCleanup({ ...deployment(1), spec: { template: {}, revisionHistoryLimit: limit } }, old).map(
       (s) => s.metadata?.name,
     );
-  test.same(names(10), []);
-  test.same(names(3), ['b']);
-  test.same(names(2), ['b'], 'c has pods');
-  test.same(names(0), ['b', 'a', 'd']);
+  test.strictSame(names(10), []);
+  test.strictSame(names(3), ['b']);
+  test.strictSame(names(2), ['b'], 'c has pods');
+  test.strictSame(names(0), ['b', 'a', 'd']);
   test.end();
 });
 
@@ -206,7 +207,7 @@ void t.test('newSetAnnotations number a set and remember its earlier revisions',
     },
   };
   const fresh = newSetAnnotations(d, {}, 1n, true);
-  test.same(fresh, {
+  test.strictSame(fresh, {
     'kubernetes.io/change-cause': 'x',
     'deployment.kubernetes.io/revision': '1',
     'deployment.kubernetes.io/desired-replicas': '3',
@@ -216,7 +217,7 @@ void t.test('newSetAnnotations number a set and remember its earlier revisions',
   test.equal(again['deployment.kubernetes.io/revision'], '3');
   test.equal(again['deployment.kubernetes.io/revision-history'], '1');
   test.equal(newSetAnnotations(d, again, 5n, false)['deployment.kubernetes.io/revision-history'], '1,3');
-  test.same(newSetAnnotations(d, again, 2n, false), again, 'a lower number changes nothing');
+  test.strictSame(newSetAnnotations(d, again, 2n, false), again, 'a lower number changes nothing');
   const adopted = { metadata: { annotations: { 'deployment.kubernetes.io/revision': '3546343826724305832' } } };
   test.equal(maxRevision([adopted as ReplicaSet]) + 1n, 3546343826724305833n, 'no digit is lost');
   test.end();
@@ -233,7 +234,7 @@ void t.test('templateHash is stable, depends on the collision count, and does no
     1n,
   );
   test.ok(sameTemplate(made.spec?.template, template));
-  test.same(made.spec?.selector?.matchLabels, made.spec?.template?.metadata?.labels);
+  test.strictSame(made.spec?.selector?.matchLabels, made.spec?.template?.metadata?.labels);
   test.notOk(sameTemplate(template, { ...template, spec: { containers: [{ name: 'c', image: 'j' }] } }));
   const spread = (more: object): typeof template => {
     const constraint = { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', ...more };

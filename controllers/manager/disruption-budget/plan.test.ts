@@ -36,7 +36,7 @@ void t.test('planBudget', (test) => {
   ];
   for (const [name, of, expected, desired, healthy, allowed] of cases) {
     const { expectedPods, desiredHealthy, currentHealthy, disruptionsAllowed, conditions } = planBudget(of).status;
-    test.same(
+    test.strictSame(
       [expectedPods, desiredHealthy, currentHealthy, disruptionsAllowed],
       [expected, desired, healthy, allowed],
       name,

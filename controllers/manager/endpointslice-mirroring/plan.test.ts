@@ -61,16 +61,16 @@ void t.test('planMirror keeps one slice for each set of ports and type of addres
     { addresses: [{ ip: '10.0.0.3' }], ports: sql },
   ]);
   const first = planMirror(two, []);
-  t.same(shapeOf(first.create), ['new IPv4 5432 3', 'new IPv6 5432 1', 'new IPv4 80 1']);
+  t.strictSame(shapeOf(first.create), ['new IPv4 5432 3', 'new IPv6 5432 1', 'new IPv4 80 1']);
   t.match(first.create[0]?.endpoints, [
     { addresses: ['10.0.0.1'], conditions: { ready: true }, nodeName: 'n1' },
     { addresses: ['10.0.0.2'], conditions: { ready: false } },
     { addresses: ['10.0.0.3'], conditions: { ready: true } },
   ]);
   const existing = named(first.create);
-  t.same(planMirror(two, existing), { create: [], update: [], remove: [] }, 'nothing to do');
+  t.strictSame(planMirror(two, existing), { create: [], update: [], remove: [] }, 'nothing to do');
   const moved = planMirror(endpoints([{ addresses: addresses(2), ports: [{ port: 90 }] }]), existing);
-  t.same(
+  t.strictSame(
     [shapeOf(moved.create), shapeOf(moved.update), shapeOf(moved.remove)],
     [[], ['db-0 IPv4 90 2'], ['db-1 IPv6 5432 1', 'db-2 IPv4 80 1']],
     'what would go becomes what would come',
@@ -82,7 +82,7 @@ void t.test('planMirror copies labels and annotations, except those of kubectl a
   const annotations = { why: 'x', 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
   const object = endpoints([{ addresses: addresses(1), ports: sql }], { annotations });
   const [slice] = planMirror(object, []).create;
-  t.same(slice?.metadata, {
+  t.strictSame(slice?.metadata, {
     generateName: 'db-',
     namespace: 'n',
     labels: {

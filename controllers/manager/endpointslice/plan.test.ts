@@ -49,15 +49,15 @@ void t.test('an invalid address does not affect the other endpoints', (test) => 
   const pods = [pod(1), ...[...refused, mapped].map((ip, i) => pod(i + 2, { ip })), pod(50, { ip: 'FD00:0::1' })];
   const both = service({ ipFamilies: ['IPv4', 'IPv6'] });
   const addresses = plan(both, pods).create.flatMap(({ endpoints }) => endpoints?.flatMap((e) => e.addresses));
-  test.same(addresses, ['10.0.0.1', 'fd00::1']);
+  test.strictSame(addresses, ['10.0.0.1', 'fd00::1']);
   const { subsets } = desiredEndpoints(service(), pods, undefined);
-  test.same(
+  test.strictSame(
     subsets?.map((subset) => subset.addresses?.map(({ ip }) => ip)),
     [['10.0.0.1']],
   );
   const onHost = pod(1, { ip: '127.0.0.1' });
   const [alone] = plan(service(), [onHost]).create;
-  test.same(alone?.endpoints, [], 'a service without others knows that it has none');
+  test.strictSame(alone?.endpoints, [], 'a service without others knows that it has none');
   const dual = { ...onHost, status: { ...onHost.status, podIPs: [{ ip: '127.0.0.1' }, { ip: '10.0.0.7' }] } };
   test.match(plan(service(), [dual]).create[0]?.endpoints, [{ addresses: ['10.0.0.7'] }]);
   test.end();
@@ -91,7 +91,7 @@ void t.test('planSlices: conditions of endpoints', (test) => {
         { conditions, nodeName: 'node', zone: 'z1', targetRef: { kind: 'Pod', uid: 'u1' } },
         name,
       );
-    else test.same(slice?.endpoints, [], name);
+    else test.strictSame(slice?.endpoints, [], name);
   }
   test.end();
 });
@@ -100,9 +100,9 @@ void t.test('planSlices gives hints for trafficDistribution to ready endpoints',
   const hintsWith = (trafficDistribution: string | undefined, ready = true): unknown =>
     plan(service({ trafficDistribution }), [pod(1, { ready })]).create[0]?.endpoints?.[0]?.hints;
   const forZones = [{ name: 'z1' }];
-  test.same(hintsWith('PreferSameZone'), { forZones });
-  test.same(hintsWith('PreferClose'), { forZones });
-  test.same(hintsWith('PreferSameNode'), { forNodes: [{ name: 'node' }], forZones });
+  test.strictSame(hintsWith('PreferSameZone'), { forZones });
+  test.strictSame(hintsWith('PreferClose'), { forZones });
+  test.strictSame(hintsWith('PreferSameNode'), { forNodes: [{ name: 'node' }], forZones });
   test.equal(hintsWith('PreferSameNode', false), undefined);
   test.equal(hintsWith(undefined), undefined);
   const near = named(plan(service({ trafficDistribution: 'PreferSameZone' }), [pod(1)]).create);
@@ -128,28 +128,36 @@ void t.test('planSlices labels and owns the slices that it creates', (test) => {
 void t.test('planSlices fills slices to 100, groups by ports, and changes as little as it can', (test) => {
   const pods = Array.from({ length: 250 }, (_, i) => pod(i));
   const first = plan(service(), pods);
-  test.same(
+  test.strictSame(
     first.create.map((s) => s.endpoints?.length),
     [100, 100, 50],
   );
   const existing = named(first.create);
-  test.same(plan(service(), pods, existing), { create: [], update: [], remove: [], spreadProblem: undefined }, 'nothing to do');
+  test.strictSame(
+    plan(service(), pods, existing),
+    { create: [], update: [], remove: [], spreadProblem: undefined },
+    'nothing to do',
+  );
   const grown = plan(service(), [...pods, pod(300)], existing);
-  test.same(
+  test.strictSame(
     grown.update.map((s) => [s.metadata?.name, s.endpoints?.length]),
     [['s-2', 51]],
     'one more goes where there is room',
   );
   const shrunk = plan(service(), pods.slice(0, 200), existing);
-  test.same([shrunk.update.length, shrunk.remove.map((s) => s.metadata?.name)], [0, ['s-2']], 'an empty slice goes');
+  test.strictSame(
+    [shrunk.update.length, shrunk.remove.map((s) => s.metadata?.name)],
+    [0, ['s-2']],
+    'an empty slice goes',
+  );
   const mixed = plan(service(), [pod(1), pod(2, { port: 9090 })]);
-  test.same(
+  test.strictSame(
     mixed.create.map((s) => s.ports?.[0]?.port),
     [8080, 9090],
     'a named port differs from pod to pod',
   );
   const none = plan(service(), [], named(plan(service(), [pod(1)]).create));
-  test.same(
+  test.strictSame(
     [none.create.length, none.update[0]?.endpoints, none.remove.length],
     [0, [], 0],
     'the last slice is emptied, not removed',
@@ -160,7 +168,7 @@ void t.test('planSlices fills slices to 100, groups by ports, and changes as lit
 void t.test('planSlices reuses a slice instead of replacing it', (test) => {
   const placeholder = named(plan(service(), []).create);
   const { create, update, remove } = plan(service(), [pod(1)], placeholder);
-  test.same([create, remove], [[], []]);
+  test.strictSame([create, remove], [[], []]);
   test.match(update, [
     { metadata: { name: 's-0' }, ports: [{ port: 8080 }], endpoints: [{ addresses: ['10.0.0.1'] }] },
   ]);

@@ -17,7 +17,7 @@ const spread = (shares: Record<string, number>, zones: string): string => {
 void t.test('zoneSharesOf counts the CPUs of ready workers', (t) => {
   const control = node('c', '4', { 'node-role.kubernetes.io/control-plane': '' });
   const all = [node('a'), node('b', '12000m'), node('c', '4', {}, 'False'), control];
-  t.same(Object.fromEntries(zoneSharesOf(all) ?? []), { a: 0.25, b: 0.75 });
+  t.strictSame(Object.fromEntries(zoneSharesOf(all) ?? []), { a: 0.25, b: 0.75 });
   t.equal(zoneSharesOf([node('a'), node('b'), node('')]), undefined, 'a node without a zone');
   t.equal(zoneSharesOf([node('a'), node('a')]), undefined, 'one zone');
   t.end();

@@ -29,24 +29,24 @@ function graph() {
 
 void t.test('the graph: removing an owner examines its dependents, all the way down', (test) => {
   const { g, put } = graph();
-  test.same(examined(put(meta('d'))), []);
-  test.same(examined(put(meta('r', [owner('d')]))), []);
+  test.strictSame(examined(put(meta('d'))), []);
+  test.strictSame(examined(put(meta('r', [owner('d')]))), []);
   put(meta('p', [owner('r')]));
-  test.same(examined(g.remove('d')), ['r']);
-  test.same(examined(g.remove('r')), ['p']);
-  test.same(examined(g.remove('p')), []);
+  test.strictSame(examined(g.remove('d')), ['r']);
+  test.strictSame(examined(g.remove('r')), ['p']);
+  test.strictSame(examined(g.remove('p')), []);
   test.equal(g.size, 0, 'nothing is left behind');
   test.end();
 });
 
 void t.test('the graph: an owner that was never seen is a virtual node to be checked, until it comes', (test) => {
   const { g, put } = graph();
-  test.same(examined(put(meta('p', [owner('r')]))), ['r']);
+  test.strictSame(examined(put(meta('p', [owner('r')]))), ['r']);
   test.equal(g.get('r')?.ref, undefined);
   put(meta('r'));
   test.equal(g.get('r')?.ref, configMaps);
-  test.same([...(g.get('r')?.dependents ?? [])], ['p']);
-  test.same(examined(put(meta('q', [owner('r')]))), []);
+  test.strictSame([...(g.get('r')?.dependents ?? [])], ['p']);
+  test.strictSame(examined(put(meta('q', [owner('r')]))), []);
   test.end();
 });
 
@@ -58,14 +58,14 @@ void t.test(
     put(meta('p', [owner('r', true)]));
     put(meta('q', [owner('r', true)]));
     const outside = put(meta('outside', [owner('r', true)], { namespace: '' }));
-    test.same(examined(outside), ['outside'], 'may stay, and does not block');
+    test.strictSame(examined(outside), ['outside'], 'may stay, and does not block');
     const leaving = { deletionTimestamp: 'x', finalizers: ['foregroundDeletion'] };
-    test.same(examined(put(meta('r', [], leaving))), ['outside', 'p', 'q', 'r']);
+    test.strictSame(examined(put(meta('r', [], leaving))), ['outside', 'p', 'q', 'r']);
     const node = g.get('r');
     if (!node) throw new Error('no node');
     test.equal(g.blockingDependentsOf(node).length, 2);
-    test.same(examined(g.remove('p')), ['r']);
-    test.same(examined(put(meta('q', [owner('r', false)]))), ['r']);
+    test.strictSame(examined(g.remove('p')), ['r']);
+    test.strictSame(examined(put(meta('q', [owner('r', false)]))), ['r']);
     test.equal(g.blockingDependentsOf(node).length, 0);
     test.end();
   },
@@ -74,7 +74,7 @@ void t.test(
 void t.test('the graph: the finalizer requests orphaning', (test) => {
   const { put } = graph();
   put(meta('r'));
-  test.same([...put(meta('r', [], { deletionTimestamp: 'x', finalizers: ['orphan'] })).orphan], ['r']);
+  test.strictSame([...put(meta('r', [], { deletionTimestamp: 'x', finalizers: ['orphan'] })).orphan], ['r']);
   test.end();
 });
 
@@ -109,7 +109,7 @@ void t.test('planItem', (test) => {
     ],
   ];
   for (const [name, states, hasDependents, finalizers, expected] of cases) {
-    test.same(planItem({ finalizers }, owners(...states), hasDependents), expected, name);
+    test.strictSame(planItem({ finalizers }, owners(...states), hasDependents), expected, name);
   }
   test.equal(ownerState(owner('a'), undefined), 'dangling');
   test.equal(ownerState(owner('a'), { uid: 'b' }), 'dangling', 'another object of the same name');
@@ -137,15 +137,15 @@ void t.test('the graph: dependents that name an owner wrongly are examined, whic
   const first = graph();
   first.put(meta('boss'));
   const after = dependents.map(first.put);
-  test.same(after.flatMap(examined).sort(), wrong, 'the owner first');
-  test.same(after.flatMap(misplaced), ['foreign', 'cluster-wide']);
-  test.same(examined(first.put(named('good', { name: 'chief' }))), ['good'], 'a reference that becomes wrong');
+  test.strictSame(after.flatMap(examined).sort(), wrong, 'the owner first');
+  test.strictSame(after.flatMap(misplaced), ['foreign', 'cluster-wide']);
+  test.strictSame(examined(first.put(named('good', { name: 'chief' }))), ['good'], 'a reference that becomes wrong');
   const last = graph();
   dependents.forEach(last.put);
   const seen = last.put(meta('boss'));
-  test.same(examined(seen), wrong, 'the owner last');
-  test.same(misplaced(seen), ['foreign', 'cluster-wide']);
-  test.same(examined(last.put(meta('boss'))), [], 'once');
+  test.strictSame(examined(seen), wrong, 'the owner last');
+  test.strictSame(misplaced(seen), ['foreign', 'cluster-wide']);
+  test.strictSame(examined(last.put(meta('boss'))), [], 'once');
   test.end();
 });
 
@@ -153,6 +153,6 @@ void t.test('the graph: an owner without a namespace owns objects everywhere', (
   const { put } = graph();
   put(meta('boss', [], { namespace: '' }));
   for (const namespace of ['n', 'm', ''])
-    test.same(examined(put(meta(`in ${namespace}`, [owner('boss')], { namespace }))), []);
+    test.strictSame(examined(put(meta(`in ${namespace}`, [owner('boss')], { namespace }))), []);
   test.end();
 });

@@ -38,10 +38,10 @@ void t.test('it adds up the containers of a pod, and leaves out pods that are on
   const items = [measured('a', '250m', '1'), measured('b', '1', undefined)];
   const { metrics, asked } = clientWith({ '/apis/metrics.k8s.io/v1beta1/namespaces/shop/pods': { items } });
   const sample = { atMs, windowMs: 15_500 };
-  t.same(await fetchOne(metrics, cpuShare(50)), { samples: new Map([['a', { ...sample, value: 1250n }]]) });
+  t.strictSame(await fetchOne(metrics, cpuShare(50)), { samples: new Map([['a', { ...sample, value: 1250n }]]) });
   t.match(asked, [/labelSelector=app=web$/]);
   const ofContainer = { type: 'ContainerResource', containerResource: { name: 'cpu', container: 'c0', target } };
-  t.same(await fetchOne(metrics, ofContainer), {
+  t.strictSame(await fetchOne(metrics, ofContainer), {
     samples: new Map([
       ['a', { ...sample, value: 250n }],
       ['b', { ...sample, value: 1000n }],
@@ -64,7 +64,7 @@ void t.test('it reads custom metrics of pods and objects in the version that the
     [`${root}/metrics/requests`]: { items: [{ timestamp, value: '8' }] },
   });
   const metric = { name: 'requests', selector: { matchLabels: { path: 'cart' } } };
-  t.same(await fetchOne(metrics, { type: 'Pods', pods: { metric, target } }), {
+  t.strictSame(await fetchOne(metrics, { type: 'Pods', pods: { metric, target } }), {
     samples: new Map([['a', { value: 1500n, atMs, windowMs: 30_000 }]]),
   });
   t.match(asked.at(-1), /\?labelSelector=app=web&metricLabelSelector=path=cart$/);
@@ -72,8 +72,8 @@ void t.test('it reads custom metrics of pods and objects in the version that the
     type: 'Object',
     object: { describedObject: { apiVersion, kind, name: 'main' }, metric: { name: 'requests' }, target },
   });
-  t.same(await fetchOne(metrics, ofObject('networking.k8s.io/v1', 'Ingress')), { values: [7000n] });
-  t.same(await fetchOne(metrics, ofObject('v1', 'Namespace')), { values: [8000n] });
+  t.strictSame(await fetchOne(metrics, ofObject('networking.k8s.io/v1', 'Ingress')), { values: [7000n] });
+  t.strictSame(await fetchOne(metrics, ofObject('v1', 'Namespace')), { values: [8000n] });
   t.match(await fetchOne(metrics, ofObject('example.com/v1', 'Thing')), {
     error: /unable to map kind Thing.example.com to resource: no matches for kind "Thing" in group "example.com"$/,
   });
@@ -83,7 +83,7 @@ void t.test('it reads external metrics', async (t) => {
   const path = '/apis/external.metrics.k8s.io/v1beta1/namespaces/shop/jobs';
   const { metrics, asked } = clientWith({ [path]: { items: [{ value: '3' }, { value: '250m' }] } });
   const metric = { name: 'jobs', selector: { matchLabels: { queue: 'mail' } } };
-  t.same(await fetchOne(metrics, { type: 'External', external: { metric, target } }), { values: [3000n, 250n] });
+  t.strictSame(await fetchOne(metrics, { type: 'External', external: { metric, target } }), { values: [3000n, 250n] });
   t.match(asked, [/\?labelSelector=queue=mail$/]);
 });
 
@@ -105,5 +105,5 @@ void t.test('its errors have the texts of kube-controller-manager', async (t) =>
       'no metrics returned from external metrics API',
     ],
   ];
-  for (const [spec, error] of cases) t.same(await fetchOne(metrics, spec), { error });
+  for (const [spec, error] of cases) t.strictSame(await fetchOne(metrics, spec), { error });
 });

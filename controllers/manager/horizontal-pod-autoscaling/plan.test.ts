@@ -77,8 +77,8 @@ void t.test('planAutoscaler compares the use of pods with their requests', (t) =
 
 void t.test('the scale alone decides if it is outside the limits, or zero', (t) => {
   const planFor = (wanted: number): Plan => planAutoscaler(viewOf({ wanted, spec: { minReplicas: 2 } }));
-  t.same(planFor(12).rescale, { replicas: 10, reason: 'Current number of replicas above Spec.MaxReplicas' });
-  t.same(planFor(1).rescale, { replicas: 2, reason: 'Current number of replicas below Spec.MinReplicas' });
+  t.strictSame(planFor(12).rescale, { replicas: 10, reason: 'Current number of replicas above Spec.MaxReplicas' });
+  t.strictSame(planFor(1).rescale, { replicas: 2, reason: 'Current number of replicas below Spec.MinReplicas' });
   t.equal(planFor(0).rescale, undefined, 'zero replicas are a pause');
   t.match(reasonsOf(planFor(0)), { ScalingActive: 'ScalingDisabled' });
   const { autoscaler, scale } = viewOf({ wanted: 12 });
@@ -121,7 +121,7 @@ void t.test('kubernetes#79365: a missing request is an error that names the cont
   t.equal(plan.rescale, undefined);
   const why = 'failed to get cpu utilization: missing request for cpu in container c of Pod p0';
   const first = `first error is: failed to get cpu resource metric value: ${why}`;
-  t.same(plan.events, [
+  t.strictSame(plan.events, [
     { type: 'Warning', reason: 'FailedGetResourceMetric', message: why },
     {
       type: 'Warning',
@@ -189,7 +189,7 @@ const sources: Record<string, readonly [spec: MetricSpec, fetched: FetchedMetric
 void t.test('all sources of metrics give proposals', (t) => {
   for (const [title, [spec, fetched, expected, name]] of Object.entries(sources)) {
     const plan = planAutoscaler(viewOf({ pods: times(2, {}), spec: { metrics: [spec] }, fetched: [fetched] }));
-    t.same(plan.rescale, { replicas: expected, reason: `${name} above target` }, title);
+    t.strictSame(plan.rescale, { replicas: expected, reason: `${name} above target` }, title);
     t.equal(plan.status.currentMetrics?.[0]?.type, spec.type);
   }
   t.end();
@@ -209,7 +209,7 @@ void t.test('if one metric fails, the others may scale up but not down', (t) => 
   const lag: FetchedMetric = { values: [50_000n] };
   const up = planAutoscaler(viewOf({ pods: times(2, {}), spec: { metrics }, fetched: [{ error: 'it is down' }, lag] }));
   t.equal(up.rescale?.replicas, 4);
-  t.same(
+  t.strictSame(
     up.status.currentMetrics?.map(({ type }) => type),
     ['', 'External'],
     'each metric keeps its place',

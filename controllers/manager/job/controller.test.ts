@@ -35,7 +35,7 @@ void t.test('a Job creates pods until enough succeed, and counts each once', asy
     return condition('Complete') !== undefined;
   });
   test.match(job()?.status, { succeeded: 5, failed: 0, active: 0 });
-  test.same([list(pods).length, tracked()], [5, 0]);
+  test.strictSame([list(pods).length, tracked()], [5, 0]);
   test.ok(most <= 2, 'no more than two ran at once');
   await eventually('told', () => list(events).some((event) => (event as { reason?: string }).reason === 'Completed'));
 });
@@ -55,7 +55,7 @@ void t.test('a finished Job is deleted after its time', async (test) => {
   list(pods).forEach((pod) => end(pod, 'Succeeded'));
   await eventually('complete', () => condition('Complete') !== undefined);
   await eventually('on its way out', () => job()?.metadata?.deletionTimestamp !== undefined);
-  test.same(job()?.metadata?.finalizers, ['foregroundDeletion']);
+  test.strictSame(job()?.metadata?.finalizers, ['foregroundDeletion']);
 });
 
 void t.test('pods of a deleted Job lose their finalizer', async (test) => {

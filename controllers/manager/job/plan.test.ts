@@ -74,9 +74,9 @@ void t.test('IndexSet reads and writes the short form', (test) => {
     test.equal(String(IndexSet.parse(text, 10)), short, text);
   }
   const set = IndexSet.of([5, 1, 2, 2]);
-  test.same([set.size, set.has(2), set.has(3)], [3, true, false]);
-  test.same(set.missing(3, 10), [0, 3, 4]);
-  test.same(set.missing(9, 6), [0, 3, 4]);
+  test.strictSame([set.size, set.has(2), set.has(3)], [3, true, false]);
+  test.strictSame(set.missing(3, 10), [0, 3, 4]);
+  test.strictSame(set.missing(9, 6), [0, 3, 4]);
   test.equal(set.overlap(IndexSet.parse('2-5', 10)), 2);
   test.end();
 });
@@ -221,19 +221,19 @@ void t.test('an ended pod is counted once, even if the controller dies at any st
     failed: 0,
     uncountedTerminatedPods: { succeeded: ['a'], failed: ['b'] },
   });
-  test.same(
+  test.strictSame(
     release.map(({ metadata }) => metadata?.name),
     ['a', 'b'],
   );
   // it died after the first write: both are still tracked, and named already
   const again = view({ ...of, status }, [done('a'), failed('b'), pod('c')]);
-  test.same([again.succeeded, again.failed], [1, 1]);
-  test.same(accountFor(again, undefined, countsOf(again), status, now).status, status);
+  test.strictSame([again.succeeded, again.failed], [1, 1]);
+  test.strictSame(accountFor(again, undefined, countsOf(again), status, now).status, status);
   // it died after the finalizer of one was taken off
   const counted = countReleased(status, new Set(['b', 'c']));
   test.match(counted, { succeeded: 1, failed: 0, uncountedTerminatedPods: { failed: ['b'] } });
   const last = view({ ...of, status: counted }, [done('a', { isCounted: true }), failed('b'), pod('c')]);
-  test.same([last.succeeded, last.failed], [1, 1]);
+  test.strictSame([last.succeeded, last.failed], [1, 1]);
   test.end();
 });
 

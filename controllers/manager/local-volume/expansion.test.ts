@@ -25,5 +25,5 @@ void t.test('a claim of a local volume can grow', async (t) => {
   const volume = (): PersistentVolume => store.get(persistentVolumes, '', 'v');
   const claimed = (): PersistentVolumeClaim => store.get(persistentVolumeClaims, 'default', 'c');
   await eventually('the claim tells', () => claimed().status?.capacity?.['storage'] === '2Gi');
-  t.same(volume().spec?.capacity, requests);
+  t.strictSame(volume().spec?.capacity, requests);
 });

@@ -106,7 +106,7 @@ void t.test('planRemoval: the folder goes first, then the volume', (t) => {
 void t.test('removalsOf refuses names that lead out of the folder', (t) => {
   const names = [name, '..', 'pvc-..', `${name}/..`, `x${name}`];
   const annotations = Object.fromEntries(names.map((each) => [removalAnnotation(each), 'remove']));
-  t.same(removalsOf(annotations, 'remove'), [name]);
-  t.same(removalsOf(annotations, 'removed'), []);
+  t.strictSame(removalsOf(annotations, 'remove'), [name]);
+  t.strictSame(removalsOf(annotations, 'removed'), []);
   t.end();
 });

@@ -21,7 +21,7 @@ void t.test('a new leader keeps the taints of dead nodes with their times', asyn
   test.teardown(() => next.stop());
   const node = (name: string): Node => store.get(nodes, '', name);
   await eventually('at work', () => node('well').spec?.taints?.length === 1);
-  test.same(node('dead').spec?.taints, taints);
+  test.strictSame(node('dead').spec?.taints, taints);
   test.notOk(server.requests.some((line) => line.startsWith('PATCH') && line.includes('/nodes/dead')));
 });
 
@@ -43,5 +43,5 @@ void t.test('a silent node gets all of its taints in one change, and its pods le
     patch(nodes, 'well', { status: { conditions: [{ ...ready, lastHeartbeatTime: String(++heartbeat) }] } });
     return list(pods).length === 0;
   });
-  test.same([...seen], ['', 'NoSchedule,NoExecute']);
+  test.strictSame([...seen], ['', 'NoSchedule,NoExecute']);
 });

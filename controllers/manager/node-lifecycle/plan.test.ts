@@ -43,7 +43,7 @@ void t.test('planTaints', (test) => {
     ['cordoned', node('n', 'True', { unschedulable: true }), false, ['unschedulable:NoSchedule']],
   ];
   for (const [name, given, mayEvict, expected] of cases)
-    test.same(text(planTaints(given, mayEvict, 'now')), expected, name);
+    test.strictSame(text(planTaints(given, mayEvict, 'now')), expected, name);
   test.end();
 });
 
@@ -78,19 +78,19 @@ void t.test('planEvictions: one node at a time, and none when everything looks d
     return [...planEvictions({ ...input, budgets, allowed: mayEvict, nowMs: secondsLater * 1000 }).mayEvict];
   };
   const [a, b, ok] = [node('a', 'Unknown'), node('b', 'Unknown'), node('ok', 'True')];
-  test.same(names([a, b, ok, node('ok2', 'True')]), ['a']);
-  test.same(names([a, b, ok, node('ok2', 'True')], 5), ['a'], 'also if its taint comes late');
-  test.same(names([a, b, ok, node('ok2', 'True')], 10), ['a', 'b'], 'the next one ten seconds later');
-  test.same(
+  test.strictSame(names([a, b, ok, node('ok2', 'True')]), ['a']);
+  test.strictSame(names([a, b, ok, node('ok2', 'True')], 5), ['a'], 'also if its taint comes late');
+  test.strictSame(names([a, b, ok, node('ok2', 'True')], 10), ['a', 'b'], 'the next one ten seconds later');
+  test.strictSame(
     names([node('a', 'Unknown', { taints: unreachable }), b, ok, ok]),
     ['a', 'b'],
     'those that have the taint keep it',
   );
-  test.same(names([a, b]), [], 'a blackout');
-  test.same(names([node('a', 'Unknown', { taints: unreachable })]), [], 'a blackout withdraws');
-  test.same(names([a, node('c', 'True', { zone: 'z2' })]), ['a'], 'one zone of two');
+  test.strictSame(names([a, b]), [], 'a blackout');
+  test.strictSame(names([node('a', 'Unknown', { taints: unreachable })]), [], 'a blackout withdraws');
+  test.strictSame(names([a, node('c', 'True', { zone: 'z2' })]), ['a'], 'one zone of two');
   test.equal(zoneState([a, b, node('c', 'Unknown'), ok]), 'partial');
-  test.same(names([a, b, node('c', 'Unknown'), ok]), [], 'a small zone with much broken');
+  test.strictSame(names([a, b, node('c', 'Unknown'), ok]), [], 'a small zone with much broken');
   test.end();
 });
 

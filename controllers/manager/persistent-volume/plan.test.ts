@@ -129,8 +129,8 @@ void t.test('planClaim writes both objects like Kubernetes, and then nothing mor
   });
   const { volume: held, claim: holding } = first;
   if (!held || !holding) throw new Error('not bound');
-  t.same(planClaim(holding, view([held])), { volume: held, claim: holding });
-  t.same(planVolume(held, view([held], [holding])).volume, held);
+  t.strictSame(planClaim(holding, view([held])), { volume: held, claim: holding });
+  t.strictSame(planVolume(held, view([held], [holding])).volume, held);
   t.end();
 });
 

@@ -49,6 +49,6 @@ void t.test('planPodGc finds pods that nobody else will delete', (t) => {
   t.equal(namesOf(plan.abandoned), 'lost unscheduled');
   t.equal(namesOf(plan.orphaned), 'orphan');
   t.equal(namesOf(plan.excess), 'evicted oldest');
-  t.same([...plan.missingNodes], ['gone', 'just-gone']);
+  t.strictSame([...plan.missingNodes], ['gone', 'just-gone']);
   t.end();
 });

@@ -14,7 +14,7 @@ void t.test('a deleted pod group stays while it has pods that have not ended', a
   const names = (): (string | undefined)[] => store.list(podGroups, 'default').map(({ metadata }) => metadata?.name);
   await eventually('the unused one is gone', () => names().length === 1);
   await client.resource(pods).delete('a', 'default');
-  test.same(names(), ['used']);
+  test.strictSame(names(), ['used']);
   patch(pods, 'b', { status: { phase: 'Succeeded' } });
   await eventually('both are gone', () => names().length === 0);
 });

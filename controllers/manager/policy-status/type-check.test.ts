@@ -35,13 +35,16 @@ const warningsOf = (spec: ValidatingAdmissionPolicySpec): string[] =>
 void t.test('typeWarnings names fields that a matched kind does not have', (t) => {
   const fine =
     'object.spec.replicas < 5 && object.metadata.name != "" && quantity(object.spec.limits["cpu"]).isInteger()';
-  t.same(warningsOf({ validations: [{ expression: fine }, { expression: 'object.spec.next.next.replicas > 0' }] }), [
-    // types that contain themselves are known to their first repetition
+  t.strictSame(
+    warningsOf({ validations: [{ expression: fine }, { expression: 'object.spec.next.next.replicas > 0' }] }),
     [
-      'spec.validations[1].expression: apps/v1, Kind=Deployment: ERROR: <input>:1:17: undefined field ',
-      "'next'\n | object.spec.next.next.replicas > 0\n | ................^\n",
-    ].join(''),
-  ]);
+      // types that contain themselves are known to their first repetition
+      [
+        'spec.validations[1].expression: apps/v1, Kind=Deployment: ERROR: <input>:1:17: undefined field ',
+        "'next'\n | object.spec.next.next.replicas > 0\n | ................^\n",
+      ].join(''),
+    ],
+  );
   const [warning] = warningsOf({ validations: [{ expression: 'true', messageExpression: 'object.spec.replica' }] });
   t.match(warning, /^spec\.validations\[0\]\.messageExpression: .*undefined field 'replica'/);
   t.end();

@@ -16,7 +16,7 @@ void t.test('poolsStatus counts the devices of the wanted pools', (t) => {
       pool.availableDevices,
       pool.unavailableDevices,
     ]);
-  t.same(counts('all'), [
+  t.strictSame(counts('all'), [
     ['changed', 2, 0, 2, 0],
     ['declared', 3, 0, 3, 0],
     ['divided', 3, 1, 2, 0],
@@ -24,7 +24,7 @@ void t.test('poolsStatus counts the devices of the wanted pools', (t) => {
     ['shared', 3, 1, 2, 0],
     ['uneven', 2, 0, 2, 0],
   ]);
-  t.same(counts('one'), [['plain', 5, 1, 2, 2]]);
+  t.strictSame(counts('one'), [['plain', 5, 1, 2, 2]]);
   t.match(answer('few'), { poolCount: 6, pools: { length: 2 } });
   t.match(answer('other'), { poolCount: 0, pools: undefined, conditions: [{ type: 'Complete' }] });
   const published = slices.filter(({ metadata }) => metadata?.name !== 'new-2');
@@ -36,7 +36,7 @@ void t.test('poolsStatus adds up partitions and shared capacity', (t) => {
   const { pools = [] } = poolsStatus({ driver: 'd.io' }, devices, now) ?? {};
   const pool = (name: string) => pools.find(({ poolName }) => poolName === name);
   const attribute = 'd.io/profile';
-  t.same(pool('declared')?.partitionSummary, [
+  t.strictSame(pool('declared')?.partitionSummary, [
     { attribute, type: 'Half', total: 2, allocatable: 2 },
     { attribute, type: 'Whole', total: 1, allocatable: 1 },
   ]);
@@ -46,11 +46,11 @@ void t.test('poolsStatus adds up partitions and shared capacity', (t) => {
     devices,
     now,
   );
-  t.same(named?.pools?.[0]?.partitionSummary, [
+  t.strictSame(named?.pools?.[0]?.partitionSummary, [
     { attribute, type: 'Half', total: 2, allocatable: 1 },
     { attribute, type: 'Whole', total: 1, allocatable: 0 },
   ]);
-  t.same(pool('shared')?.shareableSummary, {
+  t.strictSame(pool('shared')?.shareableSummary, {
     fullyAvailableDevices: 1,
     partiallyAvailableDevices: 1,
     capacity: [

@@ -55,12 +55,16 @@ void t.test('podsToDelete has Kubernetes’ order', (test) => {
     ['ages of one magnitude: by uid', pod('a', { age: 2000 }), pod('x', { age: 1999 })],
   ];
   for (const [name, goes, stays] of cases) {
-    test.same(podsToDelete([stays, goes], [], 1, nowMs), [goes], name);
-    test.same(podsToDelete([goes, stays], [], 1, nowMs), [goes], `${name}, in the other order`);
+    test.strictSame(podsToDelete([stays, goes], [], 1, nowMs), [goes], name);
+    test.strictSame(podsToDelete([goes, stays], [], 1, nowMs), [goes], `${name}, in the other order`);
   }
   const crowded = pod('x', { node: 'crowded' });
   const related = [crowded, pod('b', { node: 'crowded' }), pod('a')];
-  test.same(podsToDelete([pod('a'), crowded], related, 1, nowMs), [crowded], 'from the node with more related pods');
+  test.strictSame(
+    podsToDelete([pod('a'), crowded], related, 1, nowMs),
+    [crowded],
+    'from the node with more related pods',
+  );
   test.end();
 });
 
@@ -71,15 +75,15 @@ const set = (replicas: number, minReadySeconds = 0): ReplicaSet => ({
 
 void t.test('planReplicas', (test) => {
   const two = [pod('a'), pod('b')];
-  test.same(
+  test.strictSame(
     planReplicas(set(2), two, () => two, nowMs),
     { action: 'none' },
   );
-  test.same(
+  test.strictSame(
     planReplicas(set(5), two, () => two, nowMs),
     { action: 'create', count: 3 },
   );
-  test.same(
+  test.strictSame(
     planReplicas(set(2000), two, () => two, nowMs),
     { action: 'create', count: 500 },
     'bounded',
@@ -109,8 +113,8 @@ void t.test('replicaSetStatus counts and reports failures once', (test) => {
     { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', lastTransitionTime: 'now' },
   ]);
   const again = replicaSetStatus({ ...set(3), status: failed }, pods, failure, nowMs, 'later');
-  test.same(again.conditions, failed.conditions);
-  test.same(replicaSetStatus({ ...set(3), status: failed }, pods, undefined, nowMs, 'later').conditions, []);
+  test.strictSame(again.conditions, failed.conditions);
+  test.strictSame(replicaSetStatus({ ...set(3), status: failed }, pods, undefined, nowMs, 'later').conditions, []);
   test.end();
 });
 
@@ -128,13 +132,13 @@ void t.test('podFromTemplate is owned by its set', (test) => {
 
 void t.test('slowStart doubles its batches and stops after a failure', async (test) => {
   let calls = 0;
-  test.same(await slowStart(10, async () => void calls++), { succeeded: 10 });
+  test.strictSame(await slowStart(10, async () => void calls++), { succeeded: 10 });
   test.equal(calls, 10);
   calls = 0;
   const refused = new Error('quota');
   const result = await slowStart(100, async () => {
     if (++calls > 3) throw refused;
   });
-  test.same(result, { succeeded: 3, error: refused });
+  test.strictSame(result, { succeeded: 3, error: refused });
   test.equal(calls, 7, 'batches of 1, 2 and 4');
 });

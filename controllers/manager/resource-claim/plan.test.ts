@@ -34,11 +34,11 @@ void t.test('claimFromTemplate makes a claim that the pod owns', (t) => {
 void t.test('planClaim frees the devices with the last consumer', (t) => {
   t.equal(planClaim(claimOf(['a']), [consumer('a')]), undefined);
   t.equal(planClaim(claimOf([]), []), undefined, 'not reserved yet');
-  t.same(planClaim(claimOf(['a', 'b']), [consumer('b')]), {
+  t.strictSame(planClaim(claimOf(['a', 'b']), [consumer('b')]), {
     status: { reservedFor: [consumer('b')], allocation: {} },
     release: false,
   });
-  t.same(planClaim(claimOf(['a']), []), { status: { reservedFor: [], allocation: undefined }, release: true });
+  t.strictSame(planClaim(claimOf(['a']), []), { status: { reservedFor: [], allocation: undefined }, release: true });
   const deletionTimestamp = '2026-01-01T00:00:00Z';
   t.match(planClaim(claimOf([], true, { deletionTimestamp }), []), { status: Object, release: true }, 'deleted');
   t.equal(planClaim(claimOf(['a'], true, { deletionTimestamp }), [consumer('a')]), undefined, 'deleted, but used');

@@ -14,9 +14,9 @@ const podOf = (name: string, options: SELinuxOptions, policy?: string): Pod => (
 });
 
 void t.test('labelsOf looks only at the containers that mount the volume', (t) => {
-  t.same(labelsOf(podOf('p', { level: 's0:c1,c2' }), 'v'), [':::s0:c1,c2']);
-  t.same(labelsOf(podOf('p', {}), 'v'), ['']);
-  t.same(labelsOf(podOf('p', {}), 'w'), []);
+  t.strictSame(labelsOf(podOf('p', { level: 's0:c1,c2' }), 'v'), [':::s0:c1,c2']);
+  t.strictSame(labelsOf(podOf('p', {}), 'v'), ['']);
+  t.strictSame(labelsOf(podOf('p', {}), 'w'), []);
   t.end();
 });
 

@@ -64,7 +64,7 @@ void t.test('planRange', (t) => {
 void t.test('rangeOffers leaves out the network and the broadcast address', (t) => {
   const small = range('small', '10.0.0.0/30 fd00::/126');
   const offered = ['10.0.0.0', '10.0.0.1', '10.0.0.3', 'fd00::', 'fd00::3', '10.0.1.1'];
-  t.same(
+  t.strictSame(
     offered.filter((ip) => rangeOffers(small, ip)),
     ['10.0.0.1', 'fd00::3'],
   );

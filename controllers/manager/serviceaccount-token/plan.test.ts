@@ -19,12 +19,12 @@ void t.test('planToken', (t) => {
     needsToken: true,
     secret: { metadata: { annotations: full }, data: { namespace: data.namespace, 'ca.crt': data['ca.crt'] } },
   });
-  t.same(planToken(secret(full, data), account, 'CA'), { action: 'none' }, 'it has all');
+  t.strictSame(planToken(secret(full, data), account, 'CA'), { action: 'none' }, 'it has all');
   t.match(planToken(secret(full, data), account, 'CB'), { action: 'fill', needsToken: false }, 'another authority');
-  t.same(planToken(secret(full), undefined, 'CA'), { action: 'delete' }, 'its account is gone');
-  t.same(planToken(secret({ ...full, 'kubernetes.io/service-account.uid': 'old' }), account, 'CA'), {
+  t.strictSame(planToken(secret(full), undefined, 'CA'), { action: 'delete' }, 'its account is gone');
+  t.strictSame(planToken(secret({ ...full, 'kubernetes.io/service-account.uid': 'old' }), account, 'CA'), {
     action: 'delete',
   });
-  t.same(planToken(secret({}), account, 'CA'), { action: 'none' }, 'it names nobody');
+  t.strictSame(planToken(secret({}), account, 'CA'), { action: 'none' }, 'it names nobody');
   t.end();
 });

@@ -25,7 +25,7 @@ void t.test('a StatefulSet comes up, rolls, rolls back to the same revision, and
   };
   const names = (): (string | undefined)[] => list(pods).map(({ metadata }) => metadata?.name);
   await eventually('up', rolledOut('web:1'));
-  test.same(names(), ['web-0', 'web-1']);
+  test.strictSame(names(), ['web-0', 'web-1']);
   const claims = (): string[] =>
     list(persistentVolumeClaims).map(
       ({ metadata }) => `${metadata?.name ?? ''} of ${metadata?.ownerReferences?.[0]?.name ?? 'nobody'}`,
@@ -41,7 +41,7 @@ void t.test('a StatefulSet comes up, rolls, rolls back to the same revision, and
   patch(statefulSets, 'web', { spec: { template: template('web:1') } });
   await eventually('rolled back', rolledOut('web:1'));
   const revisions = list(controllerRevisions).map(({ revision }: ControllerRevision) => revision);
-  test.same(new Set(revisions), new Set([2, 3]), 'the first revision is the newest again');
+  test.strictSame(new Set(revisions), new Set([2, 3]), 'the first revision is the newest again');
 
   patch(statefulSets, 'web', { spec: { replicas: 1 } });
   await eventually('smaller', () => names().join() === 'web-0');

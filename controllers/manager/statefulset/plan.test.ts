@@ -127,7 +127,7 @@ void t.test('claimOwners carries out the retention policy', (test) => {
   ];
   for (const [name, persistentVolumeClaimRetentionPolicy, isScaledAway, claim, expected] of cases) {
     const owners = claimOwners(setOf({ persistentVolumeClaimRetentionPolicy }), podOf('0'), isScaledAway, claim);
-    test.same(
+    test.strictSame(
       owners?.map(({ uid }) => uid),
       expected,
       name,

@@ -32,7 +32,7 @@ void t.test('a deleted claim stays while a pod on a node uses it, and no longer'
   create(pods, { metadata: { name: 'waits' }, spec: spec('pending') });
   for (const name of ['used', 'unused', 'pending']) await remove(persistentVolumeClaims, name);
   await eventually('unused ones are gone', () => names(persistentVolumeClaims).length === 1);
-  test.same(names(persistentVolumeClaims), ['used']);
+  test.strictSame(names(persistentVolumeClaims), ['used']);
   await remove(pods, 'p');
   await eventually('all are gone', () => names(persistentVolumeClaims).length === 0);
 });
@@ -43,7 +43,7 @@ void t.test('a deleted volume stays while it is bound', async (test) => {
   make(persistentVolumes, 'free', 'pv-protection', { status: { phase: 'Available' } });
   for (const name of ['bound', 'free']) await remove(persistentVolumes, name);
   await eventually('the free one is gone', () => names(persistentVolumes).length === 1);
-  test.same(names(persistentVolumes), ['bound']);
+  test.strictSame(names(persistentVolumes), ['bound']);
   patch(persistentVolumes, 'bound', { status: { phase: 'Released' } });
   await eventually('released', () => names(persistentVolumes).length === 0);
 });
@@ -55,7 +55,7 @@ void t.test('a deleted class stays while a claim names it', async (test) => {
   make(volumeAttributesClasses, 'silver', 'vac-protection');
   for (const name of ['gold', 'silver']) await remove(volumeAttributesClasses, name);
   await eventually('silver is gone', () => names(volumeAttributesClasses).length === 1);
-  test.same(names(volumeAttributesClasses), ['gold']);
+  test.strictSame(names(volumeAttributesClasses), ['gold']);
   await remove(persistentVolumeClaims, 'c');
   await eventually('gold is gone', () => names(volumeAttributesClasses).length === 0);
 });

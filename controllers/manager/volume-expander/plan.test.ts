@@ -7,6 +7,6 @@ void t.test('expanderOf names the driver that replaced an old plugin', (t) => {
     message: /^CSI migration enabled for kubernetes\.io\/aws-ebs/,
   });
   for (const spec of [{ csi: { driver: 'disks', volumeHandle: 'v' } }, { nfs: { server: 's', path: '/' } }])
-    t.same(expanderOf({ spec }), { message: 'waiting for an external controller to expand this PVC' });
+    t.strictSame(expanderOf({ spec }), { message: 'waiting for an external controller to expand this PVC' });
   t.end();
 });

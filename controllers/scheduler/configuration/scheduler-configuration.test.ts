@@ -17,7 +17,7 @@ void t.test('an empty file means the defaults of Kubernetes', (t) => {
   const { scheduling, election } = read('');
   t.match(scheduling.profiles, [{ schedulerName: 'default-scheduler', volumesBoundMs: 600_000 }]);
   t.match(election, { leaderElect: true, leaseDurationMs: 15_000, leaseName: 'kube-scheduler' });
-  t.same(pluginsOf('').scores.sort(), [
+  t.strictSame(pluginsOf('').scores.sort(), [
     'DynamicResources:2',
     'ImageLocality:1',
     'InterPodAffinity:2',
@@ -38,8 +38,8 @@ void t.test('profiles turn plugins on and off, and change weights', (t) => {
   const only = pluginsOf(
     profile("{ score: { disabled: [{ name: '*' }], enabled: [{ name: ImageLocality, weight: 7 }] } }"),
   );
-  t.same(only.scores, ['ImageLocality:7']);
-  t.same(only.filters, pluginsOf('').filters);
+  t.strictSame(only.scores, ['ImageLocality:7']);
+  t.strictSame(only.filters, pluginsOf('').filters);
   const heavier = pluginsOf(profile('{ multiPoint: { enabled: [{ name: NodeAffinity, weight: 9 }] } }'));
   t.ok(heavier.scores.includes('NodeAffinity:9'));
   t.equal(

@@ -45,7 +45,7 @@ void t.test('a pod gets its devices written into the claim, and leaves the claim
     } as Pod);
   create('gone');
   await eventually('the binding fails', () => onFailure.length > 0);
-  t.same(onFailure[0], 'gone', 'the claim is reserved before the binding');
+  t.strictSame(onFailure[0], 'gone', 'the claim is reserved before the binding');
   const uid = get('gone').metadata?.uid;
   const released = [{ $patch: 'delete', uid }];
   await eventually('the claim is free', () => isDeepStrictEqual(claimNow().status?.reservedFor, released));

@@ -133,7 +133,7 @@ void t.test('an allocation names its node, unless all nodes reach the devices', 
     return typeof found === 'string' ? found : found[0]?.nodeSelector;
   };
   const matchFields = [{ key: 'metadata.name', operator: 'In', values: ['n1'] }];
-  t.same(of({}), { nodeSelectorTerms: [{ matchFields }] });
+  t.strictSame(of({}), { nodeSelectorTerms: [{ matchFields }] });
   t.equal(of({ nodeName: undefined, allNodes: true }), undefined);
   t.end();
 });

@@ -71,7 +71,7 @@ for (const [title, { pods, minCount, scheduled = 0, tried, refusal, says }] of O
       const texts = [infos[0]!, infos.at(-1)!].map((info) =>
         refusalOf(info, placed.has(info), outcome, { text: '', helps: false }),
       );
-      t.same(texts, says);
+      t.strictSame(texts, says);
     }
     t.end();
   });

@@ -50,7 +50,7 @@ void t.test('a gang is bound when minCount of its pods fit together', async (t) 
   await eventually('all pods say why', () => ['a', 'b', 'c'].every(why));
   t.equal(why('a'), `pod group is unschedulable, ${state('gang')?.message}`);
   t.equal(why('c'), '0/1 nodes are available: 1 Insufficient cpu.');
-  t.same(bound(), [], 'none has a node, although two would fit');
+  t.strictSame(bound(), [], 'none has a node, although two would fit');
   store.create(nodes, '', node('n2'));
   await eventually('all are bound', () => bound().length === 3);
   await eventually('the group is scheduled', () => state('gang')?.status === 'True');
@@ -70,7 +70,7 @@ void t.test('a gang waits for its group and for minCount pods; later ones follow
   member('c', 'gang', '4');
   create('last', '100m');
   await eventually('others continue', () => isBound('last'));
-  t.same(bound().length, 5, 'there is no room for a later pod');
+  t.strictSame(bound().length, 5, 'there is no room for a later pod');
 });
 
 void t.test('of two gangs that compete for the room one gets all, and the other one follows', async (t) => {
@@ -109,11 +109,11 @@ void t.test('a gang preempts less important pods only if that makes room for all
     state('large')?.message,
     /pod group preemption: minCount \(3\) cannot be satisfied: 2 scheduled, 0 remaining$/,
   );
-  t.same(bound(), ['low']);
+  t.strictSame(bound(), ['low']);
   group('small', 2, { priority: 10 });
   for (const name of ['s1', 's2']) member(name, 'small', '2', { priority: 10 });
   await eventually('the small gang is bound', () => isBound('s1') && isBound('s2'));
-  t.same(bound(), ['s1', 's2'], 'the other pod is gone');
+  t.strictSame(bound(), ['s1', 's2'], 'the other pod is gone');
 });
 
 void t.test('pods that differ from their group are not scheduled', async (t) => {

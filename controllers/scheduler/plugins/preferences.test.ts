@@ -49,7 +49,7 @@ void t.test('new volumes come where their driver has the most room', (t) => {
       } as KubeObject);
     }
   });
-  t.same(choices, ['n2']);
+  t.strictSame(choices, ['n2']);
   t.end();
 });
 
@@ -74,7 +74,7 @@ void t.test('a pod comes where its claim gets the alternative that it names firs
       } as KubeObject);
     }
   });
-  t.same(choices, ['n3']);
+  t.strictSame(choices, ['n3']);
   t.end();
 });
 

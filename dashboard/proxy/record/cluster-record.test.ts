@@ -44,12 +44,12 @@ void t.test('versionAt finds each version of the last hour', (t) => {
   const seen = [0, 20, 29, 30, 45, 50].map((seconds) =>
     replicasOf(web && record.versionAt(web, startMs + seconds * 1000)),
   );
-  t.same(seen, [1, 2, 2, 3, 4, undefined]);
+  t.strictSame(seen, [1, 2, 2, 3, 4, undefined]);
   const changes = [...record.changes()].map((change) => {
     const { before, after } = record.versionsOf(change);
     return [change.type, replicasOf(before), replicasOf(after)];
   });
-  t.same(changes, [
+  t.strictSame(changes, [
     ['deleted', 4, undefined],
     ['changed', 3, 4],
     ['changed', 2, 3],
@@ -67,7 +67,7 @@ void t.test('a write that changes nothing for people is no change, and the past 
   at(20);
   record.put(kind, deployment('web', 2, { managedFields: [{ manager: 'x' }] }));
   const [change, ...others] = record.changes();
-  t.same(others, []);
+  t.strictSame(others, []);
   t.equal(change && replicasOf(record.versionsOf(change).before), 1);
   t.end();
 });
@@ -89,9 +89,9 @@ void t.test('addPast puts the changes of another record before its own', (t) => 
   record.addPast(past);
   const web = record.objects.get('uid-web');
   const seen = [0, 10, 30].map((seconds) => replicasOf(web && record.versionAt(web, startMs + seconds * 1000)));
-  t.same(seen, [1, 2, 3]);
+  t.strictSame(seen, [1, 2, 3]);
   const changes = [...record.changes()].map(({ type, object }) => `${object.link.name} ${type}`);
-  t.same(changes, ['web changed', 'gone deleted', 'gone created', 'web changed']);
+  t.strictSame(changes, ['web changed', 'gone deleted', 'gone created', 'web changed']);
   t.end();
 });
 
@@ -105,7 +105,7 @@ void t.test('the record forgets what is older than an hour', (t) => {
   at(changeAgeMsMax / 1000 + 20);
   record.put(kind, deployment('b', 3));
   t.equal([...record.changes()].length, 1);
-  t.same([...record.objects.keys()], ['uid-b']);
+  t.strictSame([...record.objects.keys()], ['uid-b']);
   t.equal(record.beginMs, startMs + 10_000);
   const b = record.objects.get('uid-b');
   t.equal(b && replicasOf(record.versionAt(b, startMs + 20_000)), 2);

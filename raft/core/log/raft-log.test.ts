@@ -65,7 +65,7 @@ void t.test('maybeAppend keeps what matches, replaces from the first conflict on
   for (const { name, prev, sent, commit, last, terms, committed } of cases) {
     const log = logOf([1, 2, 3], 1);
     t.equal(log.maybeAppend(prev[0], prev[1], commit, ofTerms(sent, prev[0] + 1)), last, name);
-    t.same(termsOf(log), terms, name);
+    t.strictSame(termsOf(log), terms, name);
     t.equal(log.committed, committed, name);
   }
   t.throws(
@@ -106,14 +106,14 @@ void t.test('handOutCommitted returns only durable entries, and no more than the
   log.unstable.handOut();
   log.commitTo(4);
   const taken = (): number[] => log.handOutCommitted().map((e) => e.index);
-  t.same(taken(), [1, 2], 'about 60 bytes');
-  t.same(taken(), [3], 'one entry may go over the bound');
-  t.same(taken(), []);
+  t.strictSame(taken(), [1, 2], 'about 60 bytes');
+  t.strictSame(taken(), [3], 'one entry may go over the bound');
+  t.strictSame(taken(), []);
   log.appliedTo(3);
-  t.same(taken(), [], '4 is committed, but not on our disk');
+  t.strictSame(taken(), [], '4 is committed, but not on our disk');
   storage.append([entry(4, 1)]);
   log.unstable.acknowledge(4, 1);
-  t.same(taken(), [4]);
+  t.strictSame(taken(), [4]);
   t.end();
 });
 
@@ -121,12 +121,12 @@ void t.test('entriesFrom joins stored and unstable entries, in about maxBytes an
   const log = logOf([1, 1]);
   log.append([entry(3, 1), entry(4, 1, 100)]);
   const indexes = (low: number, bytes: number): number[] => (log.entriesFrom(low, bytes) ?? []).map((e) => e.index);
-  t.same(indexes(1, large), [1, 2, 3, 4]);
-  t.same(indexes(1, 72), [1, 2, 3]);
-  t.same(indexes(1, 0), [1]);
-  t.same(indexes(2, 30), [2]);
-  t.same(indexes(4, 0), [4]);
-  t.same(indexes(5, large), []);
+  t.strictSame(indexes(1, large), [1, 2, 3, 4]);
+  t.strictSame(indexes(1, 72), [1, 2, 3]);
+  t.strictSame(indexes(1, 0), [1]);
+  t.strictSame(indexes(2, 30), [2]);
+  t.strictSame(indexes(4, 0), [4]);
+  t.strictSame(indexes(5, large), []);
   t.end();
 });
 

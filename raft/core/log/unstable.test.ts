@@ -42,7 +42,7 @@ void t.test('handOut gives each entry once, and again only where it was overwrit
   t.equal(unstable.handOut().entries.length, 2);
   t.notOk(unstable.hasNext());
   unstable.truncateAndAppend(entries([6, 2], [7, 2]));
-  t.same(
+  t.strictSame(
     unstable.handOut().entries.map((e) => e.index),
     [6, 7],
   );

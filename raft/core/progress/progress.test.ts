@@ -33,7 +33,7 @@ void t.test('probe pauses after each append until an answer or a heartbeat', (t)
   t.ok(p.isPaused, 'an empty one too');
   t.ok(p.maybeUpdate(5));
   t.notOk(p.isPaused);
-  t.same([p.match, p.next], [5, 6]);
+  t.strictSame([p.match, p.next], [5, 6]);
   t.end();
 });
 

@@ -331,7 +331,7 @@ void t.test('RaftInvariants accepts correct runs', (t) => {
   Object.assign(one, { term: 2, role: 'follower' });
   one.log = [...two.log];
   checks.observe(one);
-  t.same(one.termAt(2), 2, 'an uncommitted entry of a deposed leader is replaced');
+  t.strictSame(one.termAt(2), 2, 'an uncommitted entry of a deposed leader is replaced');
   checks.restarted('3', true);
   Object.assign(three, { term: 0, vote: '', log: [] });
   checks.observe(three);

@@ -8,17 +8,17 @@ const shown = (book: AddressBook): string[] =>
 void t.test('AddressBook contains listed members and callers, but not this member', (t) => {
   const book = new AddressBook('a');
   book.list([at('a', 'http://a'), at('b', 'http://b')]);
-  t.same(shown(book), ['b=http://b']);
+  t.strictSame(shown(book), ['b=http://b']);
   t.equal(book.called('c', ['http://c']), true, 'one that is not listed yet');
   t.equal(book.called('c', ['http://c']), false, 'nothing new');
   t.equal(book.called('b', ['http://b']), false, 'nothing new of one that is listed');
   t.equal(book.called('b', []), false, 'an older member says nothing');
   t.equal(book.called('a', ['http://x']), false, 'this member knows better');
-  t.same(shown(book), ['b=http://b', 'c=http://c']);
+  t.strictSame(shown(book), ['b=http://b', 'c=http://c']);
   t.equal(book.called('b', ['http://b2']), true, 'it has moved: both are tried');
-  t.same(shown(book), ['b=http://b+http://b2', 'c=http://c']);
+  t.strictSame(shown(book), ['b=http://b+http://b2', 'c=http://c']);
   book.list([at('b', 'http://b2'), at('c', 'http://c')]);
-  t.same(shown(book), ['b=http://b2', 'c=http://c'], 'the list has caught up');
+  t.strictSame(shown(book), ['b=http://b2', 'c=http://c'], 'the list has caught up');
   t.end();
 });
 

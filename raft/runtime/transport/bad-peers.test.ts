@@ -93,9 +93,9 @@ void t.test('impossible messages of a peer are refused with the reason, and neve
     t.match(details, says, name);
     t.match(warnings.pop(), { peer: 'a', error: says }, `${name}: told here too`);
   }
-  t.same(messages, []);
+  t.strictSame(messages, []);
   await speak(url, identityMetadata(stranger, 'b', 'urgent'), [encodeMessages([good])], true);
-  t.same(messages.map(definedFields), [good], 'a peer that makes sense is heard as before');
+  t.strictSame(messages.map(definedFields), [good], 'a peer that makes sense is heard as before');
 });
 
 void t.test('a peer with another protocol or cluster, or without a name, is refused at once', async (t) => {
@@ -117,5 +117,5 @@ void t.test('a peer with another protocol or cluster, or without a name, is refu
     t.equal(code, grpc.status.FAILED_PRECONDITION, name);
     t.match(details, says, name);
   }
-  t.same(messages, []);
+  t.strictSame(messages, []);
 });

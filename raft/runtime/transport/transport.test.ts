@@ -111,7 +111,7 @@ void t.test('messages survive encoding, field by field', (t) => {
     { type: 'snap', from: 'a', to: 'b', term: 1, snapshot: { index: 8, term: 2, confState } },
     heartbeat('a', 'b'),
   ];
-  t.same(decodeMessages(encodeMessages(messages)).map(definedFields), messages);
+  t.strictSame(decodeMessages(encodeMessages(messages)).map(definedFields), messages);
   t.throws(() => decodeMessages(Buffer.from([1])), { name: 'RangeError' });
   t.end();
 });
@@ -126,7 +126,7 @@ void t.test(
     await eventually('connection', () => a.transport.isUp('b') || undefined);
     for (let i = 0; i < 100; i++) a.transport.send(append('a', 'b', i, 20_000));
     await eventually('100 messages', () => b.seen.messages.length === 100 || undefined);
-    t.same(
+    t.strictSame(
       b.seen.messages.map(({ index }) => index),
       Array.from({ length: 100 }, (_, i) => i),
     );
@@ -171,7 +171,7 @@ void t.test('a snapshot is streamed completely, and the sender gets the receiver
     for (let at = 0; at < bytes.length; at += 2_000_000) yield bytes.subarray(at, at + 2_000_000);
   }
   await a.transport.sendSnapshot(snapshotOffer, image());
-  t.same(definedFields(b.seen.snapshots[0]!.offer), snapshotOffer);
+  t.strictSame(definedFields(b.seen.snapshots[0]!.offer), snapshotOffer);
   t.ok(b.seen.snapshots[0]?.bytes.equals(bytes));
   b.seen.onSnapshot = () => Promise.reject(new Error('the disk is full'));
   await t.rejects(a.transport.sendSnapshot(snapshotOffer, image()), { message: 'the disk is full' });
@@ -222,7 +222,7 @@ void t.test('a silent sender is dropped, so that another can send its snapshot',
   }
   void a.transport.sendSnapshot(snapshotOffer, image()).catch(() => {});
   await eventually('the receiver gives up', () => failed !== undefined || undefined, 40_000);
-  t.same(b.seen.snapshots, []);
+  t.strictSame(b.seen.snapshots, []);
 });
 
 void t.test(
@@ -260,7 +260,7 @@ void t.test(
       await eventually('connection', () => a.transport.isUp('b') || undefined);
       // who stood still for a while cannot say whether the peer was quick enough
       if (stall.end() < 100) {
-        t.same(a.seen.closed, []);
+        t.strictSame(a.seen.closed, []);
         calm++;
       }
       a.seen.closed.length = 0;

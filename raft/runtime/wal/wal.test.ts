@@ -67,9 +67,9 @@ void t.test('a log returns its entries from several segments', async (t) => {
   t.ok((await readdir(options.dir)).length > 3, 'several segments');
   const second = await openWal(options);
   t.notOk(second.created);
-  t.same(plain(second.state.entries), plain(range(2, 99)));
-  t.same(second.state.hardState, { term: 1, vote: 'a', commit: 98 });
-  t.same(second.state.mark, boot);
+  t.strictSame(plain(second.state.entries), plain(range(2, 99)));
+  t.strictSame(second.state.hardState, { term: 1, vote: 'a', commit: 98 });
+  t.strictSame(second.state.mark, boot);
   await second.wal.close();
 });
 
@@ -80,7 +80,7 @@ void t.test('an entry replaces all from its index on', async (t) => {
   await write(wal, { entries: range(5, 6, 2) });
   await wal.close();
   const again = await openWal(options);
-  t.same(plain(again.state.entries), plain([...range(2, 4), ...range(5, 6, 2)]));
+  t.strictSame(plain(again.state.entries), plain([...range(2, 4), ...range(5, 6, 2)]));
   await again.wal.close();
 });
 
@@ -91,7 +91,7 @@ void t.test('writes that queue while a sync runs share the next sync, and finish
   const last = Array.from({ length: 100 }, (_, i) => write(wal, { entries: [entry(i + 2)] }).then(() => order.push(i)));
   await Promise.all(last);
   t.ok(wal.syncStats.count - before <= 3, `${wal.syncStats.count - before} syncs for 100 writes`);
-  t.same(
+  t.strictSame(
     order,
     Array.from({ length: 100 }, (_, i) => i),
   );
@@ -110,16 +110,16 @@ void t.test('cut and reset move the start of the log, and delete old segments', 
   for (let i = 61; i <= 90; i++) await write(wal, { entries: [entry(i)] });
   await wal.close();
   let again = await openWal(options);
-  t.same(again.state.mark, cut);
-  t.same(plain(again.state.entries), plain(range(41, 90)));
+  t.strictSame(again.state.mark, cut);
+  t.strictSame(plain(again.state.entries), plain(range(41, 90)));
   const reset: SnapshotMark = { kind: 'reset', index: 500, term: 3, confState, logStart: { index: 500, term: 3 } };
   await write(again.wal, { mark: reset, entries: range(501, 503, 3) });
   for (let i = 504; i <= 560; i++) await write(again.wal, { entries: [entry(i, 3)] });
   await again.wal.releaseTo(500);
   await again.wal.close();
   again = await openWal(options);
-  t.same(again.state.mark, reset);
-  t.same(plain(again.state.entries), plain(range(501, 560, 3)));
+  t.strictSame(again.state.mark, reset);
+  t.strictSame(plain(again.state.entries), plain(range(501, 560, 3)));
   await again.wal.close();
 });
 
@@ -135,11 +135,11 @@ void t.test('a log that ends inside its last record is repaired', async (t) => {
     await copyFile(file, target);
     await truncate(target, size);
     const { wal, state } = await openWal(optionsFor(copy, { fsync: false }));
-    t.same(plain(state.entries), plain(range(2, 4)), `cut off at ${size} of ${whole}`);
+    t.strictSame(plain(state.entries), plain(range(2, 4)), `cut off at ${size} of ${whole}`);
     await write(wal, { entries: [entry(5, 2, 'anew')] });
     await wal.close();
     const again = await openWal(optionsFor(copy, { fsync: false }));
-    t.same(plain(again.state.entries), plain([...range(2, 4), entry(5, 2, 'anew')]));
+    t.strictSame(plain(again.state.entries), plain([...range(2, 4), entry(5, 2, 'anew')]));
     await again.wal.close();
   }
 });
@@ -152,7 +152,7 @@ void t.test('a tail of zeros after a crash is repaired', async (t) => {
   const file = await makeLog(dir, 4);
   await appendFile(file, Buffer.alloc(3000));
   const { wal, state } = await openWal(optionsFor(dir));
-  t.same(plain(state.entries), plain(range(2, 5)));
+  t.strictSame(plain(state.entries), plain(range(2, 5)));
   await wal.close();
 });
 
@@ -168,7 +168,7 @@ void t.test('a shorter record leaves nothing of a torn one', async (t) => {
   await write(repaired.wal, { entries: [entry(3)] });
   await repaired.wal.close();
   const { wal: last, state } = await openWal(optionsFor(dir));
-  t.same(plain(state.entries), plain(range(2, 3)));
+  t.strictSame(plain(state.entries), plain(range(2, 3)));
   await last.close();
 });
 
@@ -185,7 +185,7 @@ void t.test('a batch with a missing sector is cut at its first hole', async (t) 
   bytes.fill(0, sector, sector + 512);
   await writeFile(file, bytes);
   const { wal, state } = await openWal(optionsFor(dir));
-  t.same(plain(state.entries), plain(range(2, 3)));
+  t.strictSame(plain(state.entries), plain(range(2, 3)));
   await wal.close();
 });
 
@@ -230,7 +230,7 @@ void t.test('a flipped bit is refused even in a last record with sectors of zero
   const torn = Buffer.from(bytes).fill(0, last - (last % 512));
   await writeFile(file, torn);
   const { wal, state } = await openWal(optionsFor(dir));
-  t.same(state.entries, [], 'one whose last sector was not written is cut off');
+  t.strictSame(state.entries, [], 'one whose last sector was not written is cut off');
   await wal.close();
 });
 
