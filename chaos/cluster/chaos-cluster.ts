@@ -26,7 +26,7 @@ export interface ChaosClusterOptions {
 }
 
 /** Small, so that members often make, send and load snapshots, and laggards find the log cut. */
-const snapshotCount = 100;
+export const snapshotCount = 100;
 const catchUpEntries = 50;
 /** Longer than a kubelet needs for a restart on a busy machine. */
 const nodeGraceMs = 15_000;

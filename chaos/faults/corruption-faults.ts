@@ -15,8 +15,11 @@ import { basename, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { recordHeaderBytes, segmentHeaderBytes } from '../../raft/runtime/wal/record.ts';
+import { snapshotCount } from '../cluster/chaos-cluster.ts';
+import { StoreClient } from '../cluster/store-client.ts';
+import { bytesOf } from '../load/etcd-wire.ts';
 import { arm } from './disk-faults.ts';
-import { NotNowError, victimOf } from './injector.ts';
+import { NotNowError, othersThan, victimOf } from './injector.ts';
 import type { Inject, Injected, Strike } from './injector.ts';
 import { partition } from './network-faults.ts';
 
@@ -24,8 +27,9 @@ import { partition } from './network-faults.ts';
 const refusalMs = 30_000;
 /** After this time, a member has shown that it does not need a damaged file. */
 const acceptanceMs = 2000;
-/** Under load, the leader cuts its log within this time. */
-const lagMs = 6000;
+/** The most time for the writes that leave a member behind, and for its snapshot to arrive. */
+const lagMs = 15_000;
+const lagWriters = 20;
 /** The others may be electing a leader when a healing begins. */
 const healingMs = 60_000;
 
@@ -51,13 +55,32 @@ function flip(file: string, at: number, bit: number): void {
 const namesFileAndOffset = (words: string, file: string): boolean =>
   words.includes(basename(file)) && /corrupt at byte \d+/.test(words);
 
+/** Writes until the leader has cut its log twice, however slow the other clients are. */
+async function writePastSnapshots({ cluster, victims }: Strike): Promise<void> {
+  const [survivor] = othersThan(cluster, victims);
+  if (survivor === undefined) return;
+  const client = new StoreClient(cluster.layout, cluster.place(survivor));
+  const deadline = systemClock.monotonicMs() + lagMs;
+  let written = 0;
+  const write = async (): Promise<void> => {
+    while (written < 2 * snapshotCount && systemClock.monotonicMs() < deadline) {
+      await client.call('KV/Put', { key: bytesOf('filler') }, acceptanceMs).then(
+        () => written++,
+        () => sleep(100), // the survivors may be electing a leader
+      );
+    }
+  };
+  await Promise.all(Array.from({ length: lagWriters }, write));
+  client.close();
+}
+
 /** A member deletes a snapshot once it is in place. So this cuts it off until it needs one, and ends it before it loads that. */
 async function endAmidSnapshot(strike: Strike, victim: string): Promise<void> {
   const { cluster } = strike;
   await arm(strike, victim, 'raftBeforeApplySnap', 'panic');
   cluster.expectEnd(victim);
   const cut = await partition(strike);
-  await sleep(lagMs);
+  await writePastSnapshots(strike);
   await cut.heal();
   if (!(await cluster.ended(victim, lagMs))) await cluster.kill(victim);
 }
