@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { callMember } from '../../cluster/cluster.ts';
 import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
@@ -26,12 +27,17 @@ const quickMs = 1000;
 const put = (client: GrpcClient, timeoutMs: number): Promise<unknown> =>
   callEtcd(client, 'KV/Put', { key, value }, timeoutMs);
 
+/** With `--auth`, rights change all the time. A write that is refused for that reason has gone through the log like any other. */
+function ignoreAuthChange(error: unknown): void {
+  if (!messageOf(error).includes('revision of auth store is old')) throw error;
+}
+
 /** Measures some writes in a row. Resolves with Infinity if one fails. */
 async function probeMs(cluster: ChaosCluster, name: string): Promise<number> {
   const began = systemClock.monotonicMs();
   try {
     await callMember(cluster.layout, cluster.place(name), async (client) => {
-      for (let n = 0; n < probeWrites; n++) await put(client, recoveryMs / probeWrites);
+      for (let n = 0; n < probeWrites; n++) await put(client, recoveryMs / probeWrites).catch(ignoreAuthChange);
     });
     return Math.round(systemClock.monotonicMs() - began);
   } catch {
