@@ -1,3 +1,4 @@
+import type { PodStatus } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { DurationHistogram } from '../../../base/duration-histogram.ts';
 import type { CriClient } from '../../cri/client.ts';
@@ -8,10 +9,21 @@ export interface OperationCounts {
   readonly durations: DurationHistogram;
 }
 
-interface Probes {
+interface Counted {
   readonly labels: Readonly<Record<string, string>>;
   count: number;
 }
+
+function countIn(counts: Map<string, Counted>, labels: Counted['labels']): void {
+  const key = Object.values(labels).join('/');
+  counts.set(key, { labels, count: (counts.get(key)?.count ?? 0) + 1 });
+}
+
+const containerTypes = [
+  ['container', 'containerStatuses'],
+  ['init_container', 'initContainerStatuses'],
+  ['ephemeral_container', 'ephemeralContainerStatuses'],
+] as const;
 
 /** Returns the name in Kubernetes' kubelet, such as `list_podsandbox` for `ListPodSandbox`. */
 const operationName = (method: string): string =>
@@ -29,7 +41,8 @@ const probesMax = 20_000;
 /** Counts the kubelet's actions since its start, for its metrics. */
 export class KubeletActivity {
   readonly operations = new Map<string, OperationCounts>();
-  readonly probes = new Map<string, Probes>();
+  readonly probes = new Map<string, Counted>();
+  readonly terminations = new Map<string, Counted>();
   /** how long lists of the runtime's pods took, and the time between them */
   readonly relists = new DurationHistogram();
   readonly relistIntervals = new DurationHistogram();
@@ -55,6 +68,17 @@ export class KubeletActivity {
 
   evicted(signal: string): void {
     this.evictions.set(signal, (this.evictions.get(signal) ?? 0) + 1);
+  }
+
+  /** Counts the containers that have ended between two statuses of a pod. */
+  reported(before: PodStatus | undefined, now: PodStatus): void {
+    for (const [type, field] of containerTypes) {
+      for (const { name, state } of now[field] ?? []) {
+        if (!state?.terminated || before?.[field]?.find((each) => each.name === name)?.state?.terminated) continue;
+        const { exitCode, reason = '' } = state.terminated;
+        countIn(this.terminations, { container_type: type, exit_code: String(exitCode), reason });
+      }
+    }
   }
 
   /** Returns a client that counts its calls. */
@@ -99,11 +123,8 @@ export class KubeletActivity {
         probe_type: `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`,
         result: probeResult(outcome),
       };
-      const key = Object.values(labels).join('/');
       if (this.probes.size >= probesMax) this.probes.clear();
-      const known = this.probes.get(key) ?? { labels, count: 0 };
-      known.count++;
-      this.probes.set(key, known);
+      countIn(this.probes, labels);
       return outcome;
     };
   }

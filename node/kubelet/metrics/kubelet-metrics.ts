@@ -87,6 +87,12 @@ export function kubeletMetrics({ nodeName, clock, activity, pods, summary }: Kub
       'Pods that were evicted, by the signal that caused it.',
       [...activity.evictions].map(([signal, count]) => [{ eviction_signal: signal }, count] as const),
     ),
+    metric(
+      'kubelet_terminated_containers_total',
+      'counter',
+      'Containers that have ended.',
+      [...activity.terminations.values()].map(({ labels, count }) => [labels, count] as const),
+    ),
     operationsText(activity),
     histogram('kubelet_pleg_relist_duration_seconds', 'How long lists of all pods took.', activity.relists),
     histogram('kubelet_pleg_relist_interval_seconds', 'Time between such lists.', activity.relistIntervals),

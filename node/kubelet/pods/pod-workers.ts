@@ -304,6 +304,7 @@ export class PodWorkers {
     try {
       const body = { metadata: { uid }, status: patch };
       const written = await this.#options.client.resource(pods).patch(name, 'strategic', body, namespace, 'status');
+      this.#options.activity?.reported(pod.status, status);
       if (written.metadata?.uid !== uid || record.pod !== pod) return;
       record.pod = uid === record.uid ? written : { ...pod, status: written.status };
     } catch (error) {
