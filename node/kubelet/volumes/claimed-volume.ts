@@ -46,7 +46,7 @@ async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace
   if (spec?.volumeMode === 'Block') return hostPathOf({ path, type: 'BlockDevice' }, place);
   const isDevice = (await stat(path).catch(() => undefined))?.isBlockDevice() === true;
   const found = isDevice
-    ? await mountDevice(path, place.folder, fsType, spec?.mountOptions)
+    ? await mountDevice(path, place.folder, fsType || undefined, spec?.mountOptions)
     : await hostPathOf({ path, type: 'Directory' }, place);
   if (!place.isReadOnly) await giveToPod(found, pod, 'OnRootMismatch');
   return found;
