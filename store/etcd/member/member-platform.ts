@@ -7,6 +7,7 @@ import type { RaftNode, RaftNodeOptions, TlsFiles } from '../../../raft/runtime/
 import type { Backend } from '../../backend/backend.ts';
 import type { PasswordHasher } from '../auth/passwords.ts';
 import { callPeerOver } from '../peers/call-peer.ts';
+import { type HoldPorts, holdPorts } from '../peers/hold-ports.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
 import { type ResolveHost, resolveBySystem } from '../peers/peer-addresses.ts';
 import type { CallPeer } from '../driver/ask-peer.ts';
@@ -20,6 +21,7 @@ export interface MemberPlatform extends PortPlatform {
   openBackend(dir: string, log: Log): Promise<Backend>;
   /** sends requests between members outside Raft; without it, no member can join a running cluster */
   callPeer?(tls: TlsFiles | undefined): CallPeer;
+  readonly holdPorts?: HoldPorts;
   /** without it, peer URLs are compared as texts */
   readonly resolveHost?: ResolveHost;
   /** default: bcrypt */
@@ -32,6 +34,7 @@ export const systemMemberPlatform: MemberPlatform = {
   openRaft: (options) => openRaftNode(options),
   openBackend: (dir, log) => LevelBackend.open(dir, log),
   callPeer: callPeerOver,
+  holdPorts,
   resolveHost: resolveBySystem,
   serve: serveGrpc,
 };

@@ -362,11 +362,11 @@ class Member implements EtcdMember {
 
 /** Opens a member on the given platform. If it cannot start, it rejects and leaves nothing running. */
 export async function openMember(given: EtcdMemberOptions, platform: MemberPlatform): Promise<EtcdMember> {
-  const { clock, resolveHost } = platform;
+  const { clock, resolveHost, holdPorts } = platform;
   const backend = await platform.openBackend(join(given.dataDir, 'store'), given.log);
   const callPeer = platform.callPeer?.(given.peerTls);
   const addresses = resolveHost && new PeerAddresses(resolveHost, clock);
-  const parts = { options: given, backend, callPeer, clock, ...(addresses && { addresses }) };
+  const parts = { options: given, backend, callPeer, holdPorts, clock, ...(addresses && { addresses }) };
   let member: Member;
   let identity: MemberIdentity;
   try {

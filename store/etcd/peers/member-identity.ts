@@ -9,6 +9,7 @@ import {
   bootstrapOf,
   memberDefaults,
 } from '../options/member-options.ts';
+import type { HoldPorts } from './hold-ports.ts';
 import type { PeerAddresses } from './peer-addresses.ts';
 import { MemberRemovedError } from '../driver/membership.ts';
 import type { CallPeer } from '../driver/ask-peer.ts';
@@ -28,6 +29,7 @@ export interface IdentityParts {
   readonly options: EtcdMemberOptions;
   readonly backend: Backend;
   readonly callPeer: CallPeer | undefined;
+  readonly holdPorts?: HoldPorts | undefined;
   readonly clock: Clock;
   /** without it, peer URLs are equal only if their texts are */
   readonly addresses?: PeerAddresses;
@@ -210,8 +212,10 @@ async function findPlace(parts: IdentityParts): Promise<Identity> {
 }
 
 async function newIdentity(parts: IdentityParts, bootstrap: Bootstrap): Promise<Identity> {
-  if (joins(parts.options)) return join(parts);
-  checkNeverRan(await askOthers(parts), bootstrap.memberId, parts.options);
+  const { options, holdPorts } = parts;
+  if (joins(options)) return join(parts);
+  const free = bootstrap.members.size > 1 ? await holdPorts?.(options.listenPeerUrls) : undefined;
+  checkNeverRan(await askOthers(parts).finally(free), bootstrap.memberId, options);
   return { memberId: bootstrap.memberId, clusterId: bootstrap.clusterId };
 }
 

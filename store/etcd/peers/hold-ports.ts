@@ -1,0 +1,21 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+
+/** Listens on the URLs and closes every connection at once. Resolves with a function that frees the ports. */
+export type HoldPorts = (urls: readonly string[]) => Promise<() => void>;
+
+/**
+ * A new member holds its peer ports while it asks the others about itself. A proxy before a closed port accepts connections and stays
+ * silent, so members that start together would take each other for slow, and wait.
+ */
+export const holdPorts: HoldPorts = async (urls) => {
+  const servers = urls
+    .filter((url) => url.startsWith('http'))
+    .map((url) => new URL(url))
+    .map(({ hostname, port }) =>
+      createServer((socket) => socket.destroy()).listen(Number(port), hostname.replace(/^\[|\]$/g, '')),
+    );
+  // the real listener reports a port that cannot be bound
+  await Promise.allSettled(servers.map((server) => once(server, 'listening')));
+  return () => servers.forEach((server) => server.close());
+};
