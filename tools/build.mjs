@@ -58,7 +58,7 @@ function* sources(folder) {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
     if (entry.isDirectory()) yield* sources(path);
-    else if (/\.(tsx?|css|html|svg)$/.test(entry.name) && !entry.name.endsWith('.test.ts')) yield path;
+    else if (/\.(tsx?|css|html|svg|sh)$/.test(entry.name) && !entry.name.endsWith('.test.ts')) yield path;
   }
 }
 
@@ -94,7 +94,20 @@ export function isHelpCurrent() {
   }
 }
 
+/** A bundle has no sources beside it, so it contains the text of the node's shell programs. */
+const shellPrograms = {
+  name: 'shell-programs',
+  setup(build) {
+    const reading = /readFileSync\(new URL\('([^']+\.sh)', import\.meta\.url\), 'utf8'\)/g;
+    build.onLoad({ filter: /\/node\/(kubelet|namespaces|runtime)\/.*\.ts$/ }, ({ path }) => {
+      const textOf = (_, file) => JSON.stringify(readFileSync(join(path, '..', file), 'utf8'));
+      return { contents: readFileSync(path, 'utf8').replace(reading, textOf), loader: 'ts' };
+    });
+  },
+};
+
 const options = {
+  plugins: [shellPrograms],
   write: false,
   bundle: true,
   platform: 'node',
@@ -149,7 +162,7 @@ async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
     ...options,
     entryPoints: [source],
     outfile,
-    plugins,
+    plugins: [shellPrograms, ...plugins],
     // V8 tells sources apart by their length alone: the id names the compiled code that belongs to this very bundle
     banner: { js: `/* build ${createHash('sha256').update(wanted).digest('hex').slice(0, 16)} */` },
   });

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -17,15 +17,7 @@ export type AsRoot = (words: readonly string[]) => readonly string[];
 const byUnshare: AsRoot = (words) => ['unshare', '--user', '--map-root-user', '--map-auto', '--', ...words];
 
 /** Maps the ids from outside. The program inside starts when it has a user, so the groups come first. */
-const mapFromOutside = `
-uids=$1 gids=$2; shift 2
-exec 3<&0
-unshare --user sh -c 'until [ "$(id -u)" = 0 ]; do sleep 0.01; done; exec "$@"' sh "$@" <&3 3<&- &
-inside=$!
-until [ "$(readlink /proc/$inside/ns/user)" != "$(readlink /proc/self/ns/user)" ]; do sleep 0.01; done
-newgidmap $inside $gids && newuidmap $inside $uids || { kill $inside; exit 1; }
-wait $inside
-`;
+const mapFromOutside = readFileSync(new URL('./map-from-outside.sh', import.meta.url), 'utf8');
 
 /** `unshare` can do this itself since util-linux 2.38. */
 const byNewuidmap: AsRoot = (words) => {

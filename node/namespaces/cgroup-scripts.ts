@@ -1,7 +1,11 @@
+import { readFileSync } from 'node:fs';
 import { agentsCgroup } from '../../base/cgroup-mounts.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 
 /** The start of the name of a container around all nodes. runc puts it in a cgroup of that name beside its own. */
 export const nodesContainer = 'kuorum-nodes';
+
+const enterCgroups = readFileSync(new URL('./enter-cgroups.sh', import.meta.url), 'utf8');
 
 /**
  * Each node has its own cgroups, because all kubelets use the same names for pods. It sees them at the machine's usual place:
@@ -11,39 +15,8 @@ export const nodesContainer = 'kuorum-nodes';
  *
  * Ordinary users may have no cgroups. Then there are no limits.
  */
-export const ownCgroups = (cluster: string, node: string): string => `
-# what a node that was killed has left
-remove_old() { find "$1" -depth -type d -exec rmdir {} ';'; } 2>/dev/null
-enter_unified() {
-  own=$(sed -n 's/^0:://p' /proc/self/cgroup)
-  case $own in */${agentsCgroup} | */${nodesContainer}-*) base=/sys/fs/cgroup\${own%/*} ;; *) base=/sys/fs/cgroup ;; esac
-  # controllers below the processes of a container would turn its cgroup into a threaded one. runc must not turn them on either
-  if [ -f "$base/cgroup.type" ] && read -r _ <"$base/cgroup.procs"; then mount -o remount,bind,ro /sys/fs/cgroup; return; fi
-  remove_old "$base/${cluster}/${node}"
-  mkdir -p "$base/${cluster}/${node}/${agentsCgroup}" || return
-  for each in "$base" "$base/${cluster}" "$base/${cluster}/${node}"; do
-    for name in $(cat "$each/cgroup.controllers"); do echo "+$name" >"$each/cgroup.subtree_control"; done
-  done
-  echo 0 >"$base/${cluster}/${node}/${agentsCgroup}/cgroup.procs"
-}
-see_own() {
-  mkdir -p /run/cgroup && mount -t tmpfs -o mode=755 cgroup /run/cgroup || return
-  for each in /sys/fs/cgroup/*; do
-    name=\${each##*/}
-    if [ -L "$each" ]; then cp -P "$each" /run/cgroup/; continue; fi
-    [ -f "$each/cgroup.procs" ] || continue
-    remove_old "$each/${cluster}/${node}"
-    mkdir -p "$each/${cluster}/${node}" "/run/cgroup/$name" || return
-    for own in "$each/${cluster}" "$each/${cluster}/${node}"; do
-      for file in cpuset.cpus cpuset.mems; do [ ! -f "$own/$file" ] || cat "$own/../$file" >"$own/$file"; done
-    done
-    mount --bind "$each/${cluster}/${node}" "/run/cgroup/$name" || return
-  done
-  umount --lazy /sys/fs/cgroup && mount --move /run/cgroup /sys/fs/cgroup
-}
-if [ -f /sys/fs/cgroup/cgroup.controllers ]; then enter_unified 2>/dev/null
-elif [ -w /sys/fs/cgroup/memory ]; then see_own
-fi`;
+export const ownCgroups = (cluster: string, node: string): string =>
+  `set -- ${[cluster, node, agentsCgroup, nodesContainer].map(shellQuote).join(' ')}\n${enterCgroups}`;
 
 /** Removes a cluster's empty cgroups. */
 export const removeCgroups = (cluster: string): string =>

@@ -23,17 +23,7 @@ ip link set lo up`;
  * The script of the init process in a set of namespaces. It runs the programs whose names it reads from `commands`. The kernel
  * ends their remaining processes. After SIGTERM, it ends together with all processes of the namespaces.
  */
-export const serve = `
-trap '' CHLD
-trap 'exit 0' TERM
-exec 3<>commands
-: >ready
-while :; do
-  IFS= read -r program <&3 || continue
-  sh "./$program" 3>&- &
-  echo $! >"$program.pid"
-done
-`;
+export const serve = readFileSync(new URL('./serve-commands.sh', import.meta.url), 'utf8');
 
 interface Known {
   readonly pid: number;

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, openSync, readFileSync } from 'node:fs';
 import { open, readFile, readdir, readlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeFolder } from '../../../base/make-folder.ts';
@@ -9,23 +9,14 @@ import { makeFolder } from '../../../base/make-folder.ts';
 const volumesFolder = join('volumes', 'kubernetes.io~local-volume');
 /** The file with the number of the process that holds the device, and the device's path. */
 const holderFile = 'holder';
-/** The descriptor with which that process holds the device. */
+/** The descriptor with which hold-loop-device.sh holds the device. */
 const heldAs = 3;
 
 /**
  * A device that is detached while it is open disappears with its last process. So a process holds it for the pod, and nothing remains on the machine if
  * the node is killed.
  */
-const script = `
-device=$(losetup --find --show --nooverlap "$1") || exit
-exec ${heldAs}<>"$device"
-losetup --set-capacity "$device" && losetup --detach "$device" || exit
-if [ $(losetup --noheadings --output BACK-INO "$device") != $(stat -c %i "$1") ]; then
-  echo "$device was detached at the same time" >&2
-  exit 1
-fi
-echo "$device"
-exec sleep infinity >/dev/null 2>&1`;
+const script = readFileSync(new URL('./hold-loop-device.sh', import.meta.url), 'utf8');
 
 /** True if this process can create loop devices. */
 export function hasLoopDevices(): boolean {

@@ -1,4 +1,4 @@
-import { closeSync, constants, existsSync, openSync, writeSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -18,22 +18,10 @@ const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
  * until then it holds the pipes open, and with them the output that nobody has read. A container whose input stays open has a `sleep`
  * that holds the other end.
  */
-const supervise = `
-exec 3<>stdout 4<>stderr 5<>seen
-if [ -p in ]; then sleep 2147483647 3>&- 4>&- 5<>in & echo $! >holder; exec <in; fi
-"$@" >&3 2>&4 3>&- 4>&- 5>&-
-code=$?
-if [ -s holder ]; then kill "$(cat holder)"; fi
-echo $code >exit.new && mv exit.new exit
-read -r _ <&5`;
+const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
 
 /** Opens the pipes for both directions, because then the shell does not wait for the other end. */
-const begin = `
-pipes=$1 owner=$2
-shift 2
-mkfifo -m 600 $pipes || exit
-[ -z "$owner" ] || chown "$owner" $pipes
-exec setsid sh -c '${supervise}' kuorum-container "$@" </dev/null >/dev/null 2>&1 &`;
+const begin = readFileSync(new URL('./start-supervisor.sh', import.meta.url), 'utf8');
 
 export interface Ending {
   readonly code: number;
@@ -89,7 +77,9 @@ export class SupervisedProcess {
     const { folder, owner, hasInput, hasTerminal } = options;
     const pipes = ['stdout', 'stderr', 'seen', ...(hasInput || hasTerminal ? ['in'] : [])];
     const command = hasTerminal ? withTerminal(options.command, 'tty') : options.command;
-    await runProgram(['sh', '-c', begin, 'sh', pipes.join(' '), `${owner ?? ''}`, ...command], { cwd: folder });
+    await runProgram(['sh', '-c', begin, 'sh', supervise, pipes.join(' '), `${owner ?? ''}`, ...command], {
+      cwd: folder,
+    });
     const appeared = await appearingFile(folder, ['pid', 'exit']);
     if (appeared === 'exit' && !existsSync(join(folder, 'pid'))) {
       markSeen(folder);

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ownIds } from '../id-ranges.ts';
@@ -27,12 +28,7 @@ export function checkSysctls(names: readonly string[], own: readonly PodNamespac
 }
 
 /** Sets the sysctls of its arguments. The kernel's own message would name neither the sysctl nor the value. */
-const prepare = `
-while [ $# -gt 0 ]; do
-  { printf %s "$2" >"/proc/sys/\${1#[?]}"; } 2>/dev/null || [ "$1" != "\${1#[?]}" ] ||
-    { echo "the kernel refuses to set the sysctl $1 to $2 for a pod of this node" >&2; exit 1; }
-  shift 2
-done`;
+const prepare = readFileSync(new URL('./set-sysctls.sh', import.meta.url), 'utf8');
 
 /**
  * Lets all users listen on low ports and open ping sockets, as containerd 2 does. `?` marks settings that may fail.

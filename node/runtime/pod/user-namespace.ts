@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PodIds } from '../bundle/pod-ids.ts';
@@ -5,29 +6,7 @@ import { runProgram } from '../run-program.ts';
 import type { PodNamespace } from './pod-namespaces.ts';
 
 /** Makes the user namespace first. It owns the others then, so the pod's root can change them. */
-const script = `
-set -e
-first=$1 count=$2 names=$3 prepare=$4
-shift 4
-own=$(readlink /proc/self/ns/user)
-unshare --user sleep 100 >/dev/null 2>&1 &
-holder=$!
-while [ "$(readlink /proc/$holder/ns/user)" = "$own" ]; do sleep 0.01; done
-echo "0 $first $count" >/proc/$holder/uid_map
-echo "0 $first $count" >/proc/$holder/gid_map
-mount --bind /proc/$holder/ns/user user
-kill $holder
-[ -n "$names" ] || exit 0
-nsenter --user=user unshare --net --ipc sh -c "$prepare"'
-echo $$
-exec sleep 100 >/dev/null 2>&1' sh "$@" >holder 2>problem &
-while [ ! -s holder ]; do kill -0 $! 2>/dev/null || { cat problem; exit 1; }; sleep 0.01; done
-for name in $names; do
-  case $name in network) file=net ;; *) file=$name ;; esac
-  mount --bind "/proc/$(cat holder)/ns/$file" "$name"
-done
-kill "$(cat holder)"
-rm holder problem`;
+const script = readFileSync(new URL('./make-user-namespace.sh', import.meta.url), 'utf8');
 
 /** Makes the pod's namespaces, each held by a file in `folder`, and the user namespace that owns them. The script `prepare` runs in them. */
 export async function makeOwnedNamespaces(

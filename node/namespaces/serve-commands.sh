@@ -1,0 +1,10 @@
+#!/bin/sh
+trap '' CHLD
+trap 'exit 0' TERM
+exec 3<>commands
+: >ready
+while :; do
+  IFS= read -r program <&3 || continue
+  sh "./$program" 3>&- &
+  echo $! >"$program.pid"
+done

@@ -1,0 +1,13 @@
+import { spawnSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import t from 'tap';
+import { lacking } from '../e2e/testing/peers.ts';
+
+void t.test('shellcheck accepts the shell programs of nodes', { skip: lacking('shellcheck') }, (t) => {
+  const files = readdirSync('node', { recursive: true, encoding: 'utf8' }).filter(
+    (file) => file.endsWith('.sh') && !file.includes('/testing/'),
+  );
+  const { status, stdout, stderr } = spawnSync('shellcheck', files, { cwd: 'node', encoding: 'utf8' });
+  t.equal(status, 0, stdout + stderr || `${files.length} files`);
+  t.end();
+});
