@@ -8,7 +8,6 @@ import { planCall } from './dispatch.ts';
 import type { Environment } from './environment.ts';
 import { EvaluationError, noSuchKey } from './errors.ts';
 import { Frame } from './frame.ts';
-import { planMembership } from './membership.ts';
 import { constantPlan, partOf, pathOn, pathPlan, type Plan, type Step } from './plan.ts';
 import { compilePattern } from './regex.ts';
 import { selectField, selectIndex, testField } from './selection.ts';
@@ -41,6 +40,16 @@ const knownMap = (fill: Step): Plan => {
   } catch {
     return { step: fill };
   }
+};
+
+/** `x in ['a', 'b']`: a literal list becomes a lookup table, which has no cost. */
+const planMembership = (item: Plan, list: Plan): Plan | undefined => {
+  const { constant } = list;
+  if (!(constant instanceof CelList)) return undefined;
+  if (constant.size === 0) return constantPlan(false);
+  const keys = new Set(Array.from(constant.values(), mapKey));
+  if (keys.has(undefined)) return undefined;
+  return { step: (frame) => keys.has(mapKey(item.step(frame)) ?? '') };
 };
 
 class Planner {

@@ -6,7 +6,6 @@ import { estimateCost } from '../cel/cost-estimate.ts';
 import type { Shape } from '../cel/schema-shape.ts';
 import { forbidden, type FieldError } from '../meta/field-error.ts';
 import type { CompiledRule } from './compiled-rule.ts';
-import { budgetError } from './rule-budget.ts';
 import { additionalOf, itemsOf, type SchemaProps } from './schema-props.ts';
 
 const ruleCostMax = 10_000_000;
@@ -14,6 +13,14 @@ const schemaCostMax = 100_000_000;
 const worstShown = 4;
 const requestBytesMax = 3 * 1024 * 1024;
 const estimateRuleCost = ({ expr, checked }: Program, shape: Shape): number => estimateCost(expr, checked, shape);
+
+/** The error for a rule that may exceed its cost limit by `factor`. */
+const budgetError = (path: string, what: string, factor: number): FieldError => {
+  const times = factor > 100 ? 'more than 100x' : `${factor < 1.5 ? factor.toFixed(6) : factor.toFixed(1)}x`;
+  const advice =
+    '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
+  return forbidden(path, `${what} exceeds budget by factor of ${times} ${advice}`);
+};
 
 /** Returns the highest number of values that each schema can have in one object; undefined if only the request's size limits it. */
 function cardinalities(root: SchemaProps): Map<SchemaProps, number | undefined> {

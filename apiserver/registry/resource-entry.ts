@@ -1,9 +1,27 @@
 import type { TypedSchema } from '../../api/apply/typed-schema.ts';
+import type { CustomKind } from '../../api/crd/custom-kind.ts';
 import type { Kind } from '../../api/kinds/kind.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { apiVersionOf } from '../../api/schema/schema.ts';
+import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
+import type { ObjectCodec } from '../storage/object-codec.ts';
 import type { ReservedKeys } from '../storage/resource-store.ts';
-import type { CustomResource } from './custom-resource.ts';
+
+/** The additional part of a custom resource's entry: one version of a CustomResourceDefinition. */
+interface CustomResource {
+  readonly kind: CustomKind;
+  readonly listKind: string;
+  /** objects are stored in this version */
+  readonly isStorage: boolean;
+  readonly codec: ObjectCodec;
+  /** warnings in each answer of this version */
+  readonly warnings: readonly string[];
+  /** true while the definition is being deleted, so that no new objects may be created */
+  readonly isTerminating: boolean;
+  readonly definition: CustomResourceDefinition;
+  /** changes if the definition changes in a way that affects objects which were already read */
+  readonly identity: string;
+}
 
 /** Reserves further keys of the store for an object, such as addresses and ports. */
 export interface Allocator {

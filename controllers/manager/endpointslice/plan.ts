@@ -6,10 +6,21 @@ import { endpointSlices, services } from '../../../client/resources.ts';
 import { controllerRef } from '../claim.ts';
 import { isPodFinished, isPodReady } from '../pod-state.ts';
 import { podIpOf, resolvePorts } from '../service-ports.ts';
-import { hintsOf } from './hints.ts';
 import { isSpread, spreadOver, zoneLabel, type ZoneShares } from './topology.ts';
 
 const endpointsPerSliceMax = 100;
+/** PreferClose is the earlier name of PreferSameZone. */
+const distributions = new Set(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
+
+/** Returns which clients should prefer the endpoint, if the Service wants its traffic to stay close. Proxies use hints only if all ready endpoints have some. */
+function hintsOf({ spec }: Service, { zone, nodeName, conditions }: Endpoint): Endpoint['hints'] {
+  const { trafficDistribution = '' } = spec ?? {};
+  if (!distributions.has(trafficDistribution) || conditions?.ready !== true) return undefined;
+  const forNodes = trafficDistribution === 'PreferSameNode' && nodeName ? [{ name: nodeName }] : undefined;
+  const forZones = zone ? [{ name: zone }] : undefined;
+  return forNodes || forZones ? { ...(forNodes && { forNodes }), ...(forZones && { forZones }) } : undefined;
+}
+
 export const serviceNameLabel = 'kubernetes.io/service-name';
 export const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
 export const managedBy = 'endpointslice-controller.k8s.io';

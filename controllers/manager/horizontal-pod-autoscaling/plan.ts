@@ -1,10 +1,12 @@
 /** Decides how many replicas an autoscaler's target gets, as kube-controller-manager does. */
+import { parseQuantity } from '../../../api/meta/quantity.ts';
 import type { Scale } from '../../../api/types/autoscaling-v1.ts';
 import type {
   HorizontalPodAutoscaler,
   HorizontalPodAutoscalerCondition,
   HorizontalPodAutoscalerStatus,
   MetricStatus,
+  HPAScalingRules,
 } from '../../../api/types/autoscaling-v2.ts';
 import { rfc3339 } from '../../../base/rfc3339.ts';
 import type { EventType } from '../../../client/events.ts';
@@ -16,9 +18,17 @@ import { limited } from './limits.ts';
 import type { Reason } from './limits.ts';
 import { metricOutcome } from './metric-outcome.ts';
 import type { MetricFailure, MetricProposal } from './metric-outcome.ts';
-import type { PodsView } from './proposals.ts';
-import { tolerancesOf } from './tolerances.ts';
+import type { PodsView, Tolerances } from './proposals.ts';
 import type { AutoscalerSettings } from './settings.ts';
+
+const ofRules = (rules: HPAScalingRules | undefined, fallback: number): number =>
+  rules?.tolerance === undefined ? fallback : Number(parseQuantity(rules.tolerance).nano) / 1e9;
+
+/** An autoscaler can have tolerances of its own, for each direction. */
+function tolerancesOf({ spec }: HorizontalPodAutoscaler, fallback: number): Tolerances {
+  const { scaleUp, scaleDown } = spec?.behavior ?? {};
+  return { up: ofRules(scaleUp, fallback), down: ofRules(scaleDown, fallback) };
+}
 
 export interface AutoscalerView {
   readonly autoscaler: HorizontalPodAutoscaler;

@@ -2,21 +2,32 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { CriClient } from '../../cri/client.ts';
+import { containerState } from '../../cri/types.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import { EvictionManager } from '../eviction/eviction-manager.ts';
 import type { EvictionManagerOptions } from '../eviction/eviction-manager.ts';
 import type { PressureType } from '../eviction/thresholds.ts';
 import type { UsageHistory } from '../history/usage-history.ts';
+import { podLabels } from '../plan/observed-pod.ts';
 import type { Failure } from '../plan/pod-record.ts';
 import { watchShutdown } from '../shutdown/logind.ts';
 import type { ShutdownWatch } from '../shutdown/logind.ts';
 import { NodeShutdown } from '../shutdown/node-shutdown.ts';
 import type { NodeShutdownOptions } from '../shutdown/node-shutdown.ts';
-import { removeEndedContainers } from './ended-containers.ts';
 import { ImageGarbage } from './image-garbage.ts';
 import { LogRotation } from './log-rotation.ts';
 import { repeat } from './repeat.ts';
 import type { Repeated } from './repeat.ts';
+
+/** Removes the containers of ended pods. Their logs stay. */
+async function removeEndedContainers(cri: Pick<CriClient, 'call'>, ended: readonly Pod[]): Promise<void> {
+  const uids = new Set(ended.map(({ metadata }) => metadata?.uid));
+  const filter = { state: { state: containerState.exited } };
+  const { containers } = await cri.call('ListContainers', { filter });
+  for (const { id, labels } of containers) {
+    if (uids.has(labels[podLabels.uid])) await cri.call('RemoveContainer', { containerId: id });
+  }
+}
 
 export interface HousekeepingOptions
   extends Pick<EvictionManagerOptions, 'usage' | 'evict' | 'changed'>, Pick<NodeShutdownOptions, 'end' | 'hasEnded'> {

@@ -1,12 +1,22 @@
+import type { Log } from '../../../base/log.ts';
+import type { AuthOptions } from '../options/auth-options.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Random } from '../../../base/random.ts';
 import type { StoreMachine } from '../machine/store-machine.ts';
 import type { StoreState } from '../machine/store-state.ts';
-import { authDefaults, costOf } from './auth-defaults.ts';
 import { Authorizer } from './authorizer.ts';
 import { openTokens } from './open-tokens.ts';
-import { Passwords, type PasswordHasher } from './passwords.ts';
+import { Passwords, type PasswordHasher, bcryptCost } from './passwords.ts';
+
+const authDefaults = { token: 'simple', tokenTtlMs: 300_000, bcryptCost: bcryptCost.default } as const;
+
+/** Like etcd, logs an impossible cost and uses the default instead. */
+function costOf({ bcryptCost: wanted = bcryptCost.default }: AuthOptions, log: Log): number {
+  if (wanted >= bcryptCost.min && wanted <= bcryptCost.max) return wanted;
+  log.warn({ given: wanted, ...bcryptCost }, 'the bcrypt cost is out of range; using the default');
+  return bcryptCost.default;
+}
 
 interface AuthPlatform {
   readonly clock: Clock;

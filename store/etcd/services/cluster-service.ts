@@ -11,14 +11,24 @@ import type {
 import { type EtcdErrorName, etcdError } from '../machine/errors.ts';
 import { idToBigint, idToHex, newMemberId } from '../options/member-ids.ts';
 import type { MemberChange } from '../machine/member-change.ts';
-import { checkPeerUrls } from './peer-urls.ts';
 import { reconfigFault } from './reconfig-check.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 import { unary } from './service.ts';
+import { readUrl } from './urls.ts';
 
 /** A learner can be promoted once it has this share of the leader's log. */
 const readyShare = 0.9;
 const retryPauseMs = 100;
+
+/** Returns the URLs sorted, like etcd. Throws etcd's error if one is invalid, or if there is none. */
+function checkPeerUrls(urls: readonly string[]): string[] {
+  if (urls.length === 0) throw etcdError('member-bad-urls');
+  try {
+    return urls.map(readUrl).sort();
+  } catch {
+    throw etcdError('member-bad-urls');
+  }
+}
 
 export function membersOf(context: Pick<MemberContext, 'machine'>): Member[] {
   const members = [...context.machine.state.members.entries()].sort(([a], [b]) => (a < b ? -1 : 1));
