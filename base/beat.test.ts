@@ -52,14 +52,14 @@ void t.test('a task may cancel itself and others, and an exception does not stop
   const endFirst = beat.every(100, () => {
     endFirst();
     endLast();
-    throw new Error('spoilt');
+    throw new Error('corrupt');
   });
   const endSecond = beat.every(100, () => {
     calls.push('second');
     if (calls.length === 2) endSecond();
   });
   const endLast = beat.every(100, () => t.fail('it was ended before its turn'));
-  t.match(await thrown, { message: 'spoilt' });
+  t.match(await thrown, { message: 'corrupt' });
   while (calls.length < 2) await sleep(10);
   await sleep(150);
   t.equal(calls.length, 2);

@@ -7,7 +7,7 @@ export interface Finding {
   /** `fault` means that the cluster, or a part of it, cannot start or work */
   readonly state: 'ok' | 'warning' | 'fault';
   readonly text: string;
-  /** the command or step that fixes it */
+  /** the command or step that fixes it; `doctor -o json` prints this key */
   readonly mend?: string;
 }
 

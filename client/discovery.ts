@@ -5,7 +5,7 @@ import type { KubeClient, ResourceRef } from './types.ts';
 
 export interface DiscoveredResource extends ResourceRef {
   readonly verbs: readonly string[];
-  /** what people may call it beside `resource`: the singular and short names */
+  /** its names besides `resource`: the singular and short names */
   readonly aliases: readonly string[];
 }
 

@@ -67,7 +67,7 @@ export class Transport {
   readonly #metrics: ClientMetrics | undefined;
   readonly #onWarning: ClientConfig['onWarning'];
   readonly #requestTimeoutMs: number;
-  /** what the informers of this client have seen */
+  /** the versions that this client's informers have seen */
   readonly #seen = new Set<() => number>();
   #current = 0;
   #closed = false;

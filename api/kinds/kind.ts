@@ -81,7 +81,7 @@ export interface KindRules<T> {
   /** changes an object when it is marked as deleted */
   readonly markDeleted?: (object: T) => void;
 
-  /** what requests for a subresource do; default: read and change the object, and with `scale` its replicas */
+  /** the effect of requests for a subresource; default: read and change the object, and with `scale` its replicas */
   readonly subresourceActions?: Readonly<Record<string, SubresourceAction>>;
   /** the part of the server that reserves addresses and ports for the objects */
   readonly allocator?: AllocatorName;

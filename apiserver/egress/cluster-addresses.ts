@@ -17,7 +17,7 @@ const nodeReality = (node: Node | undefined): Reality => realityOf([node?.status
 
 const rangesOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
 
-/** Converts IPv4-mapped IPv6 addresses, which lead to the same machine, to IPv4. */
+/** Converts IPv4-mapped IPv6 addresses, which reach the same machine, to IPv4. */
 function plain(ip: IpAddress): IpAddress {
   const isMapped = ip.length === 16 && ip.slice(0, 10).every((byte) => byte === 0) && ip[10] === 255 && ip[11] === 255;
   return isMapped ? ip.slice(12) : ip;

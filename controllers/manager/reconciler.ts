@@ -35,7 +35,7 @@ export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconci
   readonly when?: (object: T, before?: T) => boolean;
   /** how long to wait for more changes; default 0 */
   readonly delayMs?: (object: T, before?: T) => number;
-  /** what the controller creates for these objects; changes wake the owner */
+  /** the resources that these objects own; changes wake the owner */
   readonly owns?: readonly (ResourceRef | Source)[];
   /** Selects the orphans that an object could adopt; their changes wake it too. */
   readonly matcherOf?: (object: T) => LabelMatcher;

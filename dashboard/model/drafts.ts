@@ -22,7 +22,7 @@ export interface DraftRequest {
 }
 
 export interface Draft {
-  /** what the change does, also through defaults and admission */
+  /** the effect of the change, including defaults and admission */
   readonly differences: readonly Difference[];
 }
 

@@ -16,7 +16,7 @@ export interface Broken {
 
 export interface Problem {
   readonly id: string;
-  /** what people know by name: the top owner of the first broken object */
+  /** the top owner of the first broken object */
   readonly subject: ObjectLink;
   readonly cause: Cause;
   /** The first one has the cause. The others have the same, or fail because of it. */

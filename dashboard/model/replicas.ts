@@ -31,9 +31,9 @@ export interface ReplicasView {
   readonly replicas: readonly ReplicaView[];
   /** the newest first */
   readonly elections: readonly Election[];
-  /** who runs the controllers and the scheduler */
+  /** the replicas that run the controllers and the scheduler */
   readonly holders: Readonly<Record<string, string>>;
-  /** what the buttons of a course may do; empty without --teach */
+  /** the actions that a course's buttons offer; empty without --teach */
   readonly actions: readonly ReplicaAction[];
 }
 

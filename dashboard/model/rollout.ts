@@ -32,7 +32,7 @@ export interface RolloutGroup {
 export interface RolloutFrame {
   /** since the beginning */
   readonly afterMs: number;
-  /** what has just happened */
+  /** the latest event */
   readonly event: string;
   readonly groups: readonly RolloutGroup[];
 }

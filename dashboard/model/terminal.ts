@@ -4,6 +4,6 @@ export interface TerminalRequest {
   readonly container: string;
   readonly columns: number;
   readonly rows: number;
-  /** what the user has typed since the last message */
+  /** the user's input since the last message */
   readonly typed?: string;
 }

@@ -11,7 +11,7 @@ export interface ReplicaSource {
 }
 
 export interface KnownReplicas extends ReplicaSource {
-  /** what was read last. It shows a view at once, even if a replica does not answer */
+  /** the last reading. It shows a view at once, even if a replica does not answer */
   readonly latest: () => ReplicasView | undefined;
 }
 

@@ -40,7 +40,7 @@ function toYaml(value: unknown): string {
 
 const toJson = (value: unknown): string => (JSON.stringify(value) ?? '').replaceAll(protoKey, '__proto__');
 
-function spoilt(random: Random, bytes: Buffer): Buffer {
+function corrupt(random: Random, bytes: Buffer): Buffer {
   const at = random.below(bytes.length + 1);
   switch (random.below(6)) {
     case 0:
@@ -64,7 +64,7 @@ function toProtobuf(object: Json): Buffer | undefined {
     const gvk = { ...parseGroupVersion(String(object['apiVersion'])), kind: String(object['kind']) };
     return Buffer.from(encodeObject(object, gvk));
   } catch {
-    return undefined; // the spoilt object has no such form
+    return undefined; // the corrupt object has no such form
   }
 }
 
@@ -80,7 +80,7 @@ export function bodyOf(random: Random, object: Json): Body {
     const text = random.below(3) === 0 ? pick(random, yamlTexts) : toYaml(object).replaceAll(protoKey, '__proto__');
     body = { contentType: 'application/yaml', bytes: Buffer.from(text) };
   }
-  return random.below(8) === 0 ? { ...body, bytes: spoilt(random, body.bytes) } : body;
+  return random.below(8) === 0 ? { ...body, bytes: corrupt(random, body.bytes) } : body;
 }
 
 const pointer = (random: Random, object: unknown): string => {
@@ -119,5 +119,5 @@ export function patchOf(random: Random, object: Json, changed: Json): Body {
     };
   }
   const bytes = Buffer.from(toJson(value));
-  return { contentType: `application/${type}`, bytes: random.below(10) === 0 ? spoilt(random, bytes) : bytes };
+  return { contentType: `application/${type}`, bytes: random.below(10) === 0 ? corrupt(random, bytes) : bytes };
 }

@@ -116,9 +116,9 @@ export class RequestSource {
     const usual = own !== undefined && speaksForItself.has(target.resource) ? own : `f${random.below(3)}`;
     const name = random.below(25) === 0 ? pick(random, hostileNames) : usual;
     const schema = this.#schemas.ofKind(group, version, kind);
-    const spoil = (object: Json): Json => {
+    const mutate = (object: Json): Json => {
       let value: unknown = object;
-      for (let times = random.below(4); times > 0; times--) value = this.#schemas.spoil(random, value, schema);
+      for (let times = random.below(4); times > 0; times--) value = this.#schemas.mutate(random, value, schema);
       return typeof value === 'object' && value !== null ? (value as Json) : { value };
     };
     const subresource =
@@ -137,12 +137,12 @@ export class RequestSource {
     });
     const action = random.below(20);
     if (action < 7) {
-      return finish('POST', subresource === '' ? target.path : at, bodyOf(random, spoil(object)));
+      return finish('POST', subresource === '' ? target.path : at, bodyOf(random, mutate(object)));
     }
     if (action < 16) {
       const current = ((await this.#read(`${target.path}/${inPath(name)}`)) ?? object) as Json;
-      if (action < 11) return finish('PUT', at, bodyOf(random, spoil(current)));
-      return finish('PATCH', at, patchOf(random, current, spoil(random.below(2) === 0 ? object : current)));
+      if (action < 11) return finish('PUT', at, bodyOf(random, mutate(current)));
+      return finish('PATCH', at, patchOf(random, current, mutate(random.below(2) === 0 ? object : current)));
     }
     if (action === 16) return finish('GET', target.path);
     if (action === 17) return finish('GET', at);

@@ -39,7 +39,7 @@ const depthMax = 4;
 const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Makes and spoils values by the schemas of a server's types. */
+/** Makes and mutates values by the schemas of a server's types. */
 export class SchemaValues {
   readonly #definitions: Readonly<Record<string, Schema>>;
   readonly #ofKind = new Map<string, Schema>();
@@ -86,7 +86,7 @@ export class SchemaValues {
   }
 
   /** Changes one part of `value` at any depth, and returns the new value. */
-  spoil(random: Random, value: unknown, asked: Schema): unknown {
+  mutate(random: Random, value: unknown, asked: Schema): unknown {
     const schema = this.#resolved(asked);
     const stop = random.below(5) === 0;
     if (Array.isArray(value) && value.length > 0 && !stop) {
@@ -94,7 +94,7 @@ export class SchemaValues {
       const how = random.below(6);
       if (how === 0) return [...value, value[at]];
       if (how === 1) return value.filter((_, i) => i !== at);
-      return value.map((item: unknown, i) => (i === at ? this.spoil(random, item, schema.items ?? {}) : item));
+      return value.map((item: unknown, i) => (i === at ? this.mutate(random, item, schema.items ?? {}) : item));
     }
     if (isObject(value) && !stop) {
       const known = Object.keys(schema.properties ?? {});
@@ -106,7 +106,7 @@ export class SchemaValues {
       if (random.below(10) === 0) return Object.fromEntries(Object.entries(value).filter(([key]) => key !== name));
       const { additionalProperties: others } = schema;
       const own = schema.properties?.[name] ?? (typeof others === 'object' ? others : {});
-      const next = value[name] === undefined ? this.make(random, own, 1) : this.spoil(random, value[name], own);
+      const next = value[name] === undefined ? this.make(random, own, 1) : this.mutate(random, value[name], own);
       return { ...value, [name]: next };
     }
     return random.below(2) === 0 ? this.make(random, schema, 1) : hostileValue(random);

@@ -139,8 +139,8 @@ void t.test('content with a wrong digest or size is refused', async (t) => {
   const { registry, store, root } = await setup(t);
   const image = makeImage([['app']]);
   const [layer = Buffer.alloc(0)] = image.layers;
-  const spoilt = { same: Buffer.alloc(layer.length, 1), longer: Buffer.concat([layer, layer]) };
-  for (const [name, bytes] of Object.entries(spoilt)) {
+  const corrupt = { same: Buffer.alloc(layer.length, 1), longer: Buffer.concat([layer, layer]) };
+  for (const [name, bytes] of Object.entries(corrupt)) {
     registry.putImage('latest', image);
     registry.blobs.set(digestOf(layer), bytes);
     await t.rejects(store.pull(`${registry.host}/app`), { code: 'invalid', message: digestOf(layer) }, name);

@@ -217,8 +217,8 @@ void t.test('an interrupted or damaged layer never looks complete', async (t) =>
   const store = await ImageStore.open(join(root, 'store'));
   const changed = { ...image, layers: [image.layers[0] ?? lower, gzipSync(tarOf({ path: 'other' }))] };
   const cut = { ...image, layers: [image.layers[0] ?? lower, lower.subarray(0, 50)] };
-  for (const [name, spoilt] of Object.entries({ changed, cut })) {
-    await writeFile(join(root, name), dockerArchive([{ image: spoilt, tags: ['app'] }]));
+  for (const [name, corrupt] of Object.entries({ changed, cut })) {
+    await writeFile(join(root, name), dockerArchive([{ image: corrupt, tags: ['app'] }]));
     await t.rejects(store.load(join(root, name)), { code: 'invalid' }, name);
     t.equal(await store.resolve('app'), undefined);
     t.equal((await readdir(join(root, 'store', 'layers'))).length, 1, 'the good layer alone');

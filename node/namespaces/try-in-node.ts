@@ -5,7 +5,7 @@ import { sleep } from '../../base/clock.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { Ground } from './ground.ts';
 
-/** Tells commands that they run in a node for a trial, which they may spoil. */
+/** Tells commands that they run in a node for a trial, which they may damage. */
 export const trialVariable = 'KUORUM_TRIAL';
 const secondsMax = 120;
 const pollMs = 10;

@@ -13,7 +13,7 @@ export interface ProgramOptions {
 /** A program that did not end with 0. */
 export class ProgramError extends Error {
   override name = 'ProgramError';
-  /** what it printed, cut */
+  /** its output, truncated */
   readonly output: string;
   constructor(program: string, code: number, output: string) {
     super(`${program}: ${output.trim() || `exit code ${code}`}`);

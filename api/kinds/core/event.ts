@@ -5,7 +5,7 @@ import { kind } from '../kind.ts';
 import { eventCells, eventTexts } from './event-cells.ts';
 import { validateCoreEvent } from './event-validation.ts';
 
-/** what kube-apiserver's --event-ttl is by default */
+/** the default of kube-apiserver's --event-ttl */
 export const eventTtlSeconds = 3600;
 
 const subjectParts = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath'];

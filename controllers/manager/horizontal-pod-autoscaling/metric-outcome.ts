@@ -177,7 +177,7 @@ function ofExternal(
 
 interface Source {
   readonly reason: string;
-  /** what could not be got, in the summary of all metrics */
+  /** the missing thing, for the summary of all metrics */
   readonly what: string;
   readonly selector?: MetricIdentifier['selector'];
   calculate(): MetricProposal;

@@ -9,7 +9,7 @@ export interface DevicePool {
   readonly slices: readonly ResourceSlice[];
   /** the names of the devices that claims have */
   readonly inUse: ReadonlySet<string>;
-  /** what claims have of the capacity of shared devices, by its name */
+  /** the capacity of shared devices that claims use, by its name */
   readonly consumed: QuantityList;
 }
 

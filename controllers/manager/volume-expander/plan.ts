@@ -12,7 +12,7 @@ const replacedPlugins = {
 } as const;
 
 export interface Expander {
-  /** what a claim's owner should know */
+  /** a message for the claim's owner */
   readonly message: string;
   /** the CSI driver whose resizer must be told */
   readonly driver?: string;

@@ -34,7 +34,7 @@ export class PodBinder {
   readonly #options: PodBinderOptions;
   /** pods that wait for permission, volumes or devices. They do not count as requests, so others need not wait for them */
   readonly #preparing = new BackgroundWork();
-  /** what plugins hold for pods that are not bound yet, by uid */
+  /** the plugins' reservations for pods that are not bound yet, by uid */
   readonly #reserved = new Map<string, Reservations>();
 
   constructor(options: PodBinderOptions) {

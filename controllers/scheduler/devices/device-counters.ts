@@ -10,7 +10,7 @@ type Counters = Map<string, Quantity>;
 /** The counters that a pool's devices share, such as the memory of a GPU that is divided. Devices that claims have use it up. */
 export class PoolCounters {
   readonly #allocated: AllocatedDevices;
-  /** what is left, by pool */
+  /** the remaining counters, by pool */
   readonly #left = new Map<string, Counters>();
 
   constructor(allocated: AllocatedDevices) {

@@ -16,7 +16,7 @@ import type { ExtendedNeeds } from './extended-resources.ts';
 export interface DeviceGrant {
   /** new allocations, by claim */
   readonly allocations: readonly { readonly claim: ResourceClaim; readonly allocation: AllocationResult }[];
-  /** what the pod's status tells of devices for extended resources */
+  /** the devices for extended resources in the pod's status */
   readonly extended: ExtendedNeeds | undefined;
 }
 

@@ -9,7 +9,7 @@ export interface Cause {
   /** follows the object's name: `cannot start: its image does not exist` */
   readonly what: string;
   readonly why: string;
-  /** what the reader can do */
+  /** advice for the reader */
   readonly advice: string;
   /** the field that is wrong, as a path such as `spec.containers.0.image` */
   readonly field?: string;

@@ -34,7 +34,7 @@ export interface ServedNode {
   readonly openLog?: (containerId: string) => Promise<LogFile>;
   /** the logs of deleted pods; absent if the node keeps none */
   readonly deletedLogs?: Pick<DeletedLogs, 'list' | 'pathsOf'>;
-  /** what the node's containers used; absent if they are simulated */
+  /** the past usage of the node's containers; absent if they are simulated */
   readonly history?: Pick<UsageHistory, 'report'>;
   /** the content of /stats, /metrics and /configz; absent if the node has none */
   readonly reports?: KubeletReports;

@@ -17,7 +17,7 @@ const identityOf = (part: string): string => (part.endsWith(compressed) ? part.s
 
 export interface OpenLog {
   readonly file: LogFile;
-  /** what was older than `file` when it was opened */
+  /** the parts that were older than `file` when it was opened */
   readonly older: readonly string[];
 }
 

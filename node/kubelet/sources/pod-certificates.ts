@@ -59,7 +59,7 @@ interface Asked {
   readonly askedMs: number;
 }
 interface Kept {
-  /** what the pod has now; undefined until the first certificate */
+  /** the pod's current certificate; undefined until the first certificate */
   readonly current?: PodCredentials & { readonly refreshAtMs: number };
   /** the open request */
   readonly asked?: Asked;

@@ -84,7 +84,7 @@ void t.test('a static pod runs without the API server, and follows its file; its
   });
   t.equal(get('web-n1')?.status?.containerStatuses?.[0]?.containerID, started, 'the container ran all the time');
 
-  await save('spoilt: [');
+  await save('corrupt: [');
   await save(manifest('app:2'));
   await eventually('it runs the new image', () => imageNow()?.endsWith('app:2') === true);
   t.not(get('web-n1')?.metadata?.annotations?.['kubernetes.io/config.mirror'], uid);

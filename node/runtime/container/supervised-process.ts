@@ -43,7 +43,7 @@ export interface SupervisedOptions {
 export interface StartOptions extends SupervisedOptions {
   /** runs in the foreground, and writes the process's number to `pid` in the folder once the container runs */
   readonly command: readonly string[];
-  /** who may open the output again, as programs do by /dev/stdout; absent: root */
+  /** the user that may open the output again, as programs do by /dev/stdout; absent: root */
   readonly owner?: number;
   readonly hasTerminal: boolean;
   readonly hasInput: boolean;

@@ -4,7 +4,7 @@ import type { Entry, LogIndex, SnapshotMeta, Term } from '../types.ts';
 interface Write {
   readonly index: LogIndex;
   readonly term: Term;
-  /** what of the write is still part of the log: lowered when a later append overwrites its tail */
+  /** the entries of this write that the log still contains: lowered when a later append overwrites its tail */
   validTo: LogIndex;
 }
 

@@ -14,7 +14,7 @@ const own = { id: 'b', clusterId: 'c' };
 const stranger = { id: 'a', clusterId: 'c' };
 const good: Message = { type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 1 };
 
-/** As on the wire, to be spoilt field by field. */
+/** As on the wire, to be corrupted field by field. */
 const wire = (change: Record<number, unknown> = {}): unknown[] => {
   const fields: unknown[] = [4, 'a', 'b', 1, 1, 1, [], 1, null, null, null, null, null];
   for (const [i, value] of Object.entries(change)) fields[Number(i)] = value;

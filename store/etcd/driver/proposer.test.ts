@@ -119,7 +119,7 @@ void t.test('an overtaken request counts as lost and is repeated, but a slow one
   clock.advance(1500);
   t.same(sequences(), [1], 'the oldest alone, in case that all were lost');
   clock.advance(1500);
-  t.same(sequences(), [], 'and then with patience');
+  t.same(sequences(), [], 'and then after a longer wait');
   proposer.applied(5n, { sequence: 1, proposal: 1 }, [{ result: {} }]);
   await turn();
   t.same(sequences(), [], 'the first copy came: all are slow');
