@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { namespacesOf } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
-import type { FirstProcess } from '../../node/namespaces/first-process.ts';
+import type { InitProcess } from '../../node/namespaces/init-process.ts';
 
 /** The nftables table with the rules that cut a node off. */
 const cutTable = 'kuorum-chaos';
@@ -12,11 +12,11 @@ const pollMs = 20;
 
 /** The network of a node with real containers. */
 export class NodeNetwork {
-  readonly #first: FirstProcess;
+  readonly #first: InitProcess;
   readonly #apiPort: number;
 
   constructor(layout: Layout, node: string) {
-    this.#first = namespacesOf(layout).firstOf(node);
+    this.#first = namespacesOf(layout).initOf(node);
     this.#apiPort = layout.config.port;
   }
 

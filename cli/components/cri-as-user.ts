@@ -11,7 +11,7 @@ import type { Log } from '../../base/log.ts';
 import { processStateOf } from '../../base/process-table.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { connectUnix, socketIn } from '../../base/unix-socket.ts';
-import { FirstProcess, begin, serve } from '../../node/namespaces/first-process.ts';
+import { InitProcess, begin, serve } from '../../node/namespaces/init-process.ts';
 import { launchers } from '../../node/namespaces/launchers.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { servePulls } from '../../cluster/balancer/sockets/pull-socket.ts';
@@ -31,8 +31,8 @@ export const outside = (): Outside | undefined =>
   process.env[variable] === undefined ? undefined : (JSON.parse(process.env[variable]) as Outside);
 
 /** Returns the namespaces of an earlier start with its containers, or new ones. */
-async function namespacesIn(folder: string): Promise<FirstProcess> {
-  const first = new FirstProcess(join(folder, 'namespaces'));
+async function namespacesIn(folder: string): Promise<InitProcess> {
+  const first = new InitProcess(join(folder, 'namespaces'));
   if (first.pid !== undefined) return first;
   const refusals: string[] = [];
   for (const launcher of launchers(false)) {

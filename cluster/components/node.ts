@@ -110,7 +110,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
 
 /** Connects this process' network, which is the node's, to this machine. */
 async function routerOf({ runDir, config }: Layout, { name }: NodePlace): Promise<Part> {
-  const { startNodeBoundary } = await import('../../node/router/node-router.ts');
-  const router = await startNodeBoundary({ runDir, name, apiPort: config.port });
+  const { startNodeRouter } = await import('../../node/router/node-router.ts');
+  const router = await startNodeRouter({ runDir, name, apiPort: config.port });
   return { name: 'boundary', stop: () => router.stop() };
 }

@@ -5,7 +5,7 @@ import { isInstalled } from '../../base/programs.ts';
 import { socketIn } from '../../base/unix-socket.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { startClusterBoundary } from '../../node/router/cluster-router.ts';
+import { startClusterRouter } from '../../node/router/cluster-router.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
 import { HostPorts } from '../../node/ports/host-ports.ts';
@@ -34,7 +34,7 @@ export async function runRouter(dataDir: string): Promise<void> {
   const portsClient = await clientOf('controller-manager', 'kuorum-host-ports');
   const source = new KnownNames(client, log);
   const { podCidr, serviceCidr, nodeCidr } = layout.config.network;
-  const router = await startClusterBoundary({
+  const router = await startClusterRouter({
     runDir: layout.runDir,
     apiAddresses: layout.apiAddresses,
     apiPort: layout.config.port,

@@ -7,7 +7,7 @@ import { namespacesOf } from './real-nodes.ts';
 
 /** Kills a component, and a node like a power cut. `kubeletOnly` keeps the containers running. Resolves with the process number when all processes have ended. */
 export async function killComponent(layout: Layout, component: string, kubeletOnly = false): Promise<number> {
-  const node = namespacesOf(layout).firstOf(component);
+  const node = namespacesOf(layout).initOf(component);
   if (kubeletOnly && !layout.nodes.some(({ name }) => name === component)) {
     throw new UserError(`--kubelet-only needs a node, and ${component} is none`);
   }
@@ -23,7 +23,7 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
 }
 
 async function signalAll(layout: Layout, component: string, signal: 'SIGSTOP' | 'SIGCONT'): Promise<number> {
-  const node = namespacesOf(layout).firstOf(component);
+  const node = namespacesOf(layout).initOf(component);
   if (node.pid === undefined) return signalComponent(layout, component, signal);
   const pid = stateOf(layout, component).pid ?? node.pid;
   // send the signal inside the namespaces, where it also reaches other users' processes, but not init

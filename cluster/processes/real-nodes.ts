@@ -4,7 +4,7 @@ import { sleep } from '../../base/clock.ts';
 import { searchPath } from '../../base/programs.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { halvesOf } from '../../node/cri/pod-addresses.ts';
-import { Ground } from '../../node/namespaces/ground.ts';
+import { ClusterNamespaces } from '../../node/namespaces/cluster-namespaces.ts';
 import { hasServiceRules, refusedVariable } from '../../node/proxy/nftables/nft.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
@@ -20,8 +20,8 @@ import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf 
 import type { ComponentProgram } from './processes.ts';
 
 /** Returns the namespaces of nodes with real containers. A node's kubelet is one process among others there. */
-export function namespacesOf(layout: Layout): Ground {
-  return new Ground({
+export function namespacesOf(layout: Layout): ClusterNamespaces {
+  return new ClusterNamespaces({
     folder: join(layout.runDir, 'ground'),
     stateFile: layout.stateFile,
     writable: [layout.dataDir, imagesFolder(), ...layout.config.nodes.writablePaths],

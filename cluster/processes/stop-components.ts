@@ -1,4 +1,4 @@
-import type { FirstProcess } from '../../node/namespaces/first-process.ts';
+import type { InitProcess } from '../../node/namespaces/init-process.ts';
 import { resumeComponent } from './component-signals.ts';
 import { endOfPodsMs } from '../layout/kubelet-configuration.ts';
 import { routerName } from '../layout/layout.ts';
@@ -19,10 +19,10 @@ export async function stopComponents(
 ): Promise<void> {
   const namespaces = namespacesOf(layout);
   // paused containers could not end
-  const paused = components.filter((name) => namespaces.firstOf(name).pid !== undefined && isPaused(layout, name));
+  const paused = components.filter((name) => namespaces.initOf(name).pid !== undefined && isPaused(layout, name));
   await Promise.all(paused.map((name) => resumeComponent(layout, name)));
   const withoutKubelet = components.filter(
-    (name) => namespaces.firstOf(name).pid !== undefined && stateOf(layout, name).pid === undefined,
+    (name) => namespaces.initOf(name).pid !== undefined && stateOf(layout, name).pid === undefined,
   );
   const nodes = layout.nodes.filter(({ name }) => components.includes(name));
   const podsMs = Math.max(0, ...nodes.map(endOfPodsMs));
@@ -30,18 +30,18 @@ export async function stopComponents(
   const names = nodes.map(({ name }) => name);
   await Promise.all([
     stopProcesses(layout, names, graceMs + podsMs),
-    ...withoutKubelet.map((name) => endContainers(namespaces.firstOf(name))),
+    ...withoutKubelet.map((name) => endContainers(namespaces.initOf(name))),
   ]);
   const others = components.filter((name) => !names.includes(name));
   await stopProcesses(layout, others, graceMs);
-  await Promise.all(components.map((name) => namespaces.firstOf(name).kill()));
+  await Promise.all(components.map((name) => namespaces.initOf(name).kill()));
   await endUnusedNamespaces(layout, graceMs);
 }
 
 /** Ends the router and the namespaces around all nodes, unless a node runs in them. */
 export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGraceMs): Promise<void> {
   const namespaces = namespacesOf(layout);
-  if (layout.nodes.some(({ name }) => namespaces.firstOf(name).pid !== undefined)) return;
+  if (layout.nodes.some(({ name }) => namespaces.initOf(name).pid !== undefined)) return;
   await stopProcesses(layout, [routerName], graceMs);
   await namespaces.end();
 }
@@ -56,7 +56,7 @@ for _ in $(seq 50); do
 done`;
 
 /** Ends a node's containers, by its kubelet if that still runs. */
-async function endContainers(node: FirstProcess): Promise<void> {
+async function endContainers(node: InitProcess): Promise<void> {
   const pid = await node.run('end', askToEnd);
   if (pid !== undefined) await untilGone(pid);
 }

@@ -9,7 +9,7 @@ import { WebSocket } from 'ws';
 import { eventually } from '../../client/testing/eventually.ts';
 import { createCriClient } from '../../node/cri/client.ts';
 import { containerState } from '../../node/cri/types.ts';
-import { FirstProcess } from '../../node/namespaces/first-process.ts';
+import { InitProcess } from '../../node/namespaces/init-process.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { userNamespaceMissing } from '../../node/runtime/testing/in-user-namespace.ts';
 import { containerOf, podNamed, startContainer } from '../../node/runtime/testing/runtime.ts';
@@ -39,7 +39,7 @@ void t.test(
     t.teardown(async () => {
       client.close();
       runtime.kill('SIGKILL');
-      await new FirstProcess(join(home, '.local/share/kuorum/cri/namespaces')).kill();
+      await new InitProcess(join(home, '.local/share/kuorum/cri/namespaces')).kill();
       await rm(home, { recursive: true, force: true });
     });
     const stop = async (): Promise<unknown[]> => {

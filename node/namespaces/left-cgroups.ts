@@ -10,7 +10,7 @@ const isClusterCgroup = (name: string): boolean => /^kuorum-[0-9a-f]{12}$/.test(
 const machineCgroups = '/sys/fs/cgroup';
 /** The kernel's number for the first namespace of the machine. */
 const machineProcesses = 'pid:[4026531836]';
-const firstProcess = 'sh\0./first.sh\0';
+const initCommand = 'sh\0./first.sh\0';
 
 const entriesOf = (folder: string): string[] => {
   try {
@@ -42,7 +42,7 @@ function cgroupsInUse(): Set<string> {
     } catch {
       return []; // the process has ended
     }
-    return command === firstProcess ? [readlinkSync(`/proc/${pid}/cwd`).replace(/ \(deleted\)$/, '')] : [];
+    return command === initCommand ? [readlinkSync(`/proc/${pid}/cwd`).replace(/ \(deleted\)$/, '')] : [];
   });
   return new Set(folders.map((folder) => clusterCgroup(dirname(folder))));
 }

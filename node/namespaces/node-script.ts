@@ -1,7 +1,7 @@
 import { familyItems } from '../../base/ip-block.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { ownCgroups } from './cgroup-scripts.ts';
-import { serve } from './first-process.ts';
+import { serve } from './init-process.ts';
 import { single, turnOnIpv6 } from './ipv6.ts';
 import { isBelow, outermost } from './machine-mounts.ts';
 
@@ -118,7 +118,7 @@ export function nodeScript(node: NodeNamespaces): string {
 }
 
 /** Returns the script of a node's init process. */
-export function nodeFirstScript({ name, cgroup, folder, files, kept, nameserver }: NodeNamespaces): string {
+export function nodeInitScript({ name, cgroup, folder, files, kept, nameserver }: NodeNamespaces): string {
   const resolver = resolverText(nameserver, files);
   const covers = Object.entries(ownFolders).flatMap(([path, own]) => {
     const source = `${files}/${own}`;

@@ -1,6 +1,6 @@
 import { shellQuote } from '../../base/shell-quote.ts';
 import { removeCgroups } from './cgroup-scripts.ts';
-import { begin, serve } from './first-process.ts';
+import { begin, serve } from './init-process.ts';
 import { single, turnOnIpv6 } from './ipv6.ts';
 import { isBelow, outermost } from './machine-mounts.ts';
 import type { MachineMount } from './machine-mounts.ts';

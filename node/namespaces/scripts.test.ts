@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import t from 'tap';
-import { nodeFirstScript, nodeScript } from './node-script.ts';
+import { nodeInitScript, nodeScript } from './node-script.ts';
 import { outerScript } from './outer-script.ts';
 
 const data = "/tmp/it's my $data";
@@ -28,7 +28,7 @@ const outer = {
 const scripts = {
   outerScript: outerScript(outer),
   nodeScript: nodeScript(node),
-  nodeFirstScript: nodeFirstScript(node),
+  nodeInitScript: nodeInitScript(node),
 };
 for (const [name, script] of Object.entries(scripts)) {
   void t.test(`${name} is valid, whatever the data folder is called`, (t) => {
@@ -44,9 +44,9 @@ void t.test('outerScript makes the nodes’ folders writable, its own one last',
   t.end();
 });
 
-void t.test('nodeFirstScript keeps folders of this machine that are below one of its own', (t) => {
-  const kept = scripts.nodeFirstScript.split('\n').filter((line) => line.includes('--rbind /tmp/images '));
+void t.test('nodeInitScript keeps folders of this machine that are below one of its own', (t) => {
+  const kept = scripts.nodeInitScript.split('\n').filter((line) => line.includes('--rbind /tmp/images '));
   t.same(kept, [`mount --rbind /tmp/images '/tmp/it'\\''s my $data/node-1/tmp/images'`]);
-  t.notMatch(scripts.nodeFirstScript, /--rbind \/work /, 'one that stays visible needs nothing');
+  t.notMatch(scripts.nodeInitScript, /--rbind \/work /, 'one that stays visible needs nothing');
   t.end();
 });

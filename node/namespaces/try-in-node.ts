@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
-import { Ground } from './ground.ts';
+import { ClusterNamespaces } from './cluster-namespaces.ts';
 
 /** Tells commands that they run in a node for a trial, which they may damage. */
 export const trialVariable = 'KUORUM_TRIAL';
@@ -18,27 +18,24 @@ export async function tryInNode(commands: string, visible: readonly string[] = [
   const top = realpathSync(mkdtempSync(join(tmpdir(), 'kuorum-try-')));
   const [stateFile, output] = [join(top, 'state'), join(top, 'output')];
   const options = { stateFile, writable: [top], visible, apiAddresses: ['10.95.0.1'], secondsMax };
-  const ground = new Ground({ ...options, folder: join(top, 'ground') });
+  const namespaces = new ClusterNamespaces({ ...options, folder: join(top, 'ground') });
   try {
     writeFileSync(stateFile, '');
-    const first = await ground.ensureNode({
+    const init = await namespaces.ensureNode({
       name: 'trial',
       files: join(top, 'node'),
       addresses: ['10.95.0.2'],
       podCidr: '10.244.1.0/24',
       simulatedPodCidr: '10.244.1.128/25',
     });
-    await first.run(
-      'trial',
-      `(export ${trialVariable}=1\n${commands}\n) >output 2>&1; mv output ${shellQuote(output)}`,
-    );
+    await init.run('trial', `(export ${trialVariable}=1\n${commands}\n) >output 2>&1; mv output ${shellQuote(output)}`);
     while (!existsSync(output)) {
-      if (first.pid === undefined) throw new Error(`a trial in a node did not finish within ${secondsMax} s`);
+      if (init.pid === undefined) throw new Error(`a trial in a node did not finish within ${secondsMax} s`);
       await sleep(pollMs);
     }
     return readFileSync(output, 'utf8');
   } finally {
-    await ground.end();
+    await namespaces.end();
     rmSync(top, { recursive: true, force: true });
   }
 }

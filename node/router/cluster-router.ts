@@ -6,13 +6,13 @@ import { serveConnect } from './connect-server.ts';
 import { dial } from './dial.ts';
 import { dnsPort, startDnsServer } from '../dns/dns-server.ts';
 import type { AnswerQuery } from '../dns/dns-server.ts';
-import type { Boundary } from './node-router.ts';
+import type { Router } from './node-router.ts';
 import { leadOutward } from './outward-firewall.ts';
 import { firewallListeners, startOutwardRelay } from './outward-relay.ts';
 import { startRelay } from './relay.ts';
 import { ResolverConnection } from '../dns/resolver-connection.ts';
 
-export interface ClusterBoundaryOptions {
+export interface ClusterRouterOptions {
   /** the folder of the sockets that connect the cluster's nodes with the machine */
   readonly runDir: string;
   /** the addresses at which nodes and pods reach the API servers, and a nameserver that answers like this machine's resolver; one for each family */
@@ -44,7 +44,7 @@ const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' 
  * Connects the network around all nodes, which this process must be in, with the machine. Pods depend only on this process, so they keep the API, names and
  * outside connections while a kubelet is down. If a part fails to start, the log tells what pods lack.
  */
-export async function startClusterBoundary(options: ClusterBoundaryOptions): Promise<Boundary> {
+export async function startClusterRouter(options: ClusterRouterOptions): Promise<Router> {
   const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;
   const { dnsServiceAddresses = [], sharedPorts = [], names = (outside) => outside } = options;
   const resolver = new ResolverConnection(socketIn(runDir, 'resolver'));
@@ -52,7 +52,7 @@ export async function startClusterBoundary(options: ClusterBoundaryOptions): Pro
   const listeners = firewallListeners(families);
   // the other ports already route to this machine
   const ownPorts = sharedPorts.filter((port) => port !== apiPort && !listeners.some((each) => each.port === port));
-  const startOutward = async (): Promise<Boundary> => {
+  const startOutward = async (): Promise<Router> => {
     for (const family of families) {
       const ofCluster = clusterRanges.filter((range) => familyOf(range) === family);
       await leadOutward(family, [...ofCluster, ...nowhere[family]]);
@@ -63,7 +63,7 @@ export async function startClusterBoundary(options: ClusterBoundaryOptions): Pro
     ...apiAddresses.map((host) => ({ host, port: apiPort })),
     ...apiServiceAddresses.map((host) => ({ host, port: httpsPort })),
   ];
-  const starts: Readonly<Record<string, Promise<Boundary>>> = {
+  const starts: Readonly<Record<string, Promise<Router>>> = {
     'pods cannot reach the API': startRelay({ addresses, socket: socketIn(runDir, 'front') }),
     'webhooks are unreachable while their kubelet is gone': serveConnect({
       socket: socketIn(runDir, 'nodes'),

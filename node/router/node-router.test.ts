@@ -18,7 +18,7 @@ const skip =
   (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this machine lets this user make no namespaces');
 
 void t.test('a pod reaches addresses outside, and an API server reaches the pod', { skip }, async (t) => {
-  const run = mkdtempSync(join(tmpdir(), 'kuorum-boundary-'));
+  const run = mkdtempSync(join(tmpdir(), 'kuorum-router-'));
   t.teardown(() => rmSync(run, { recursive: true, force: true }));
   const PLACES = [process.execPath, '--import', 'tsx', here('places.ts')].join(' ');
   const { stdout, stderr } = await promisify(execFile)('unshare', [...namespaces, 'sh', here('networks.sh')], {

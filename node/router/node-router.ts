@@ -3,7 +3,7 @@ import { serveConnect } from './connect-server.ts';
 import { dial } from './dial.ts';
 import { startRelay } from './relay.ts';
 
-export interface NodeBoundaryOptions {
+export interface NodeRouterOptions {
   /** the folder of the sockets that connect the cluster's nodes with the machine */
   readonly runDir: string;
   /** a name such as `node-1` */
@@ -11,7 +11,7 @@ export interface NodeBoundaryOptions {
   readonly apiPort: number;
 }
 
-export interface Boundary {
+export interface Router {
   stop(): Promise<void>;
 }
 
@@ -19,7 +19,7 @@ export interface Boundary {
  * Connects a node's network with the machine: the kubelet with the API servers, and these with the node, its
  * pods and Services. This process must be in the node's network.
  */
-export async function startNodeBoundary({ runDir, name, apiPort }: NodeBoundaryOptions): Promise<Boundary> {
+export async function startNodeRouter({ runDir, name, apiPort }: NodeRouterOptions): Promise<Router> {
   const addresses = [{ host: '127.0.0.1', port: apiPort }];
   const relay = await startRelay({ addresses, socket: socketIn(runDir, 'front') });
   const inward = await serveConnect({ socket: socketIn(runDir, name), dial, passesUdp: true });

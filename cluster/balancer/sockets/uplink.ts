@@ -48,7 +48,7 @@ export class Uplink {
   }
 
   #follow(): void {
-    const outer = namespacesOf(this.#layout).firstOf('outer');
+    const outer = namespacesOf(this.#layout).initOf('outer');
     const { pid } = outer;
     if (pid === this.#pid || this.#failures >= failuresMax) return;
     this.#child?.stdin?.end();
@@ -81,7 +81,7 @@ export class Uplink {
       if (this.#child !== child) return;
       this.#child = undefined;
       // the namespaces may have ended first; otherwise the next check starts the program again
-      if (this.#pid !== pid || namespacesOf(this.#layout).firstOf('outer').pid !== pid) return;
+      if (this.#pid !== pid || namespacesOf(this.#layout).initOf('outer').pid !== pid) return;
       this.#pid = undefined;
       this.#failures++;
       const last = said.trim().split('\n').at(-1) ?? '';

@@ -11,9 +11,9 @@ import { socketIn } from '../../../base/unix-socket.ts';
 import { serveOutward } from '../../../cluster/balancer/sockets/outward-socket.ts';
 import { serveResolver } from '../../../cluster/balancer/sockets/resolver-socket.ts';
 import type { Layout } from '../../../cluster/layout/layout.ts';
-import { startClusterBoundary } from '../cluster-router.ts';
+import { startClusterRouter } from '../cluster-router.ts';
 import { dialThrough } from '../dial.ts';
-import { startNodeBoundary } from '../node-router.ts';
+import { startNodeRouter } from '../node-router.ts';
 import type { Target } from '../../../base/connect-target.ts';
 import { startDnsServer } from './dns-server.ts';
 
@@ -62,9 +62,9 @@ const places: Readonly<Record<string, () => Promise<void>>> = {
   },
   node: async () => {
     await untilThere('machine-is-there');
-    await startNodeBoundary({ runDir, name: 'node-1', apiPort: 6443 });
+    await startNodeRouter({ runDir, name: 'node-1', apiPort: 6443 });
     // in a cluster it has a network around all nodes
-    await startClusterBoundary({
+    await startClusterRouter({
       runDir,
       apiAddresses: ['10.95.0.1', 'fd00:10:95::1'],
       apiPort: 6443,

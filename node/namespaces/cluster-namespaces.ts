@@ -4,17 +4,17 @@ import { join, relative } from 'node:path';
 import { makeFolderSync } from '../../base/make-folder.ts';
 import { searchFolders } from '../../base/programs.ts';
 import { removeCgroups } from './cgroup-scripts.ts';
-import { FirstProcess } from './first-process.ts';
+import { InitProcess } from './init-process.ts';
 import { clusterCgroup } from './left-cgroups.ts';
 import { launchers, machineEntries } from './launchers.ts';
 import type { Launcher } from './launchers.ts';
 import { mountsIn, mountsToProtect, withTopFolders } from './machine-mounts.ts';
 import { prepareMissingFolders } from './missing-folders.ts';
-import { nodeFirstScript, nodeScript, ownFolders } from './node-script.ts';
+import { nodeInitScript, nodeScript, ownFolders } from './node-script.ts';
 import { outerScript } from './outer-script.ts';
 import { childOf } from './process-numbers.ts';
 
-export interface GroundOptions {
+export interface ClusterNamespacesOptions {
   /** for the files of the init processes */
   readonly folder: string;
   /** the nodes end when this file is deleted */
@@ -29,7 +29,7 @@ export interface GroundOptions {
   readonly secondsMax?: number;
 }
 
-export interface GroundNode {
+export interface NodeOptions {
   readonly name: string;
   /** the folder for the node's own folders */
   readonly files: string;
@@ -48,39 +48,39 @@ export interface GroundNode {
 const outerName = 'outer';
 const logLinesMax = 3;
 /** The namespaces that are starting, by the folder of their init process. Nodes that start at the same time share them. */
-const beginning = new Map<string, Promise<FirstProcess>>();
+const beginning = new Map<string, Promise<InitProcess>>();
 
 /**
  * The namespaces of a cluster's real nodes: one set around all nodes, and in it one for each node. No other process has to
  * manage them, and they end with their init process.
  */
-export class Ground {
-  readonly #options: GroundOptions;
+export class ClusterNamespaces {
+  readonly #options: ClusterNamespacesOptions;
 
-  constructor(options: GroundOptions) {
+  constructor(options: ClusterNamespacesOptions) {
     this.#options = options;
   }
 
   /** Creates the node's namespaces and those around all nodes, unless they exist. */
-  async ensureNode(node: GroundNode): Promise<FirstProcess> {
-    const first = this.firstOf(node.name);
-    if (first.pid !== undefined) return first;
+  async ensureNode(node: NodeOptions): Promise<InitProcess> {
+    const init = this.initOf(node.name);
+    if (init.pid !== undefined) return init;
     const outer = await this.#ensureOuter();
     const { writable, visible, apiAddresses } = this.#options;
-    const { folder } = first;
+    const { folder } = init;
     // NixOS has its programs below /run
     const kept = [...writable, ...visible, ...(node.visible ?? []), ...searchFolders().filter(existsSync)];
     const namespaces = { ...node, cgroup: this.cgroup, folder, kept, nameserver: apiAddresses[0] ?? '' };
     makeFolderSync(node.files);
-    first.prepare(nodeFirstScript(namespaces));
+    init.prepare(nodeInitScript(namespaces));
     try {
       const watcher = (await outer.run(node.name, nodeScript(namespaces))) ?? 0;
-      await first.begun({ watcher, pid: () => childOf(watcher, 1) });
+      await init.begun({ watcher, pid: () => childOf(watcher, 1) });
     } catch (error) {
       const words = this.#logEnd() || (error as Error).message;
       throw new Error(`the namespaces of ${node.name} could not be made: ${words}`, { cause: error });
     }
-    return first;
+    return init;
   }
 
   /** Runs a shell program in the outer namespaces, unless it already runs. Resolves with its process number in our namespace. */
@@ -89,18 +89,18 @@ export class Ground {
     return outer.runningOf(name) ?? outer.run(name, program);
   }
 
-  firstOf(name: string): FirstProcess {
-    return new FirstProcess(join(this.#options.folder, name));
+  initOf(name: string): InitProcess {
+    return new InitProcess(join(this.#options.folder, name));
   }
 
   /** Ends all nodes with all their processes. */
   async end(): Promise<void> {
-    await this.firstOf(outerName).kill();
+    await this.initOf(outerName).kill();
     if (process.getuid?.() === 0) execFileSync('sh', ['-c', `${removeCgroups(this.cgroup)} || :`]);
   }
 
-  #ensureOuter(): Promise<FirstProcess> {
-    const outer = this.firstOf(outerName);
+  #ensureOuter(): Promise<InitProcess> {
+    const outer = this.initOf(outerName);
     const begun = beginning.get(outer.folder);
     if (begun !== undefined) return begun;
     if (outer.pid !== undefined) return Promise.resolve(outer);
@@ -109,7 +109,7 @@ export class Ground {
     return beginsNow;
   }
 
-  async #beginOuter(outer: FirstProcess): Promise<FirstProcess> {
+  async #beginOuter(outer: InitProcess): Promise<InitProcess> {
     const refusals = new Map<string, string>();
     for (const launcher of launchers(process.getuid?.() === 0)) {
       rmSync(this.#logFile, { force: true });

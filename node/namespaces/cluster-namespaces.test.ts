@@ -5,24 +5,24 @@ import t from 'tap';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { processStateOf } from '../../base/process-table.ts';
 import { eventually } from '../../client/testing/eventually.ts';
-import type { FirstProcess } from './first-process.ts';
-import { Ground } from './ground.ts';
+import type { InitProcess } from './init-process.ts';
+import { ClusterNamespaces } from './cluster-namespaces.ts';
 import { removeLeftCgroups } from './left-cgroups.ts';
 import { tryInNode } from './try-in-node.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'kuorum-ground-'));
+const dir = mkdtempSync(join(tmpdir(), 'kuorum-namespaces-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
-const shown = mkdtempSync(join(tmpdir(), 'kuorum-ground-shown-'));
+const shown = mkdtempSync(join(tmpdir(), 'kuorum-namespaces-shown-'));
 t.teardown(() => rmSync(shown, { recursive: true, force: true }));
 writeFileSync(join(shown, 'seen'), '');
 
 const hasIpv6 = existsSync('/proc/sys/net/ipv6');
 
-function groundIn(dataDir: string) {
+function namespacesIn(dataDir: string) {
   const stateFile = join(dataDir, 'cluster.json');
   writeFileSync(stateFile, '');
-  const ground = new Ground({
+  const namespaces = new ClusterNamespaces({
     folder: join(dataDir, 'run', 'ground'),
     stateFile,
     writable: [dataDir],
@@ -30,7 +30,7 @@ function groundIn(dataDir: string) {
     apiAddresses: ['10.95.0.1', ...(hasIpv6 ? ['fd00:10:95::1'] : [])],
   });
   const node = (n: number) =>
-    ground.ensureNode({
+    namespaces.ensureNode({
       name: `node-${n}`,
       files: join(dataDir, `node-${n}`),
       addresses: [`10.95.0.${n + 1}`, ...(hasIpv6 ? [`fd00:10:95::${n + 1}`] : [])],
@@ -38,7 +38,7 @@ function groundIn(dataDir: string) {
       simulatedPodCidr: `10.244.${n}.128/25,fd00:10:244:${n}:8000::/65`,
       visible: [shown],
     });
-  return { ground, node, stateFile };
+  return { namespaces, node, stateFile };
 }
 
 const questions = `
@@ -61,15 +61,15 @@ const inCgroups = (command: string): string =>
 const problem = process.platform === 'linux' ? await tryInNode(':').then(() => undefined, String) : 'needs Linux';
 
 void t.test(
-  'Ground makes nodes with a network, files and processes of their own',
+  'ClusterNamespaces makes nodes with a network, files and processes of their own',
   { skip: problem ?? false },
   async (t) => {
-    const { ground, node, stateFile } = groundIn(dir);
-    t.teardown(() => ground.end());
+    const { namespaces, node, stateFile } = namespacesIn(dir);
+    t.teardown(() => namespaces.end());
     const [first, second] = await Promise.all([node(1), node(2)]);
-    t.notOk(removeLeftCgroups().includes(ground.cgroup), 'its cgroups are not those of a cluster that is gone');
+    t.notOk(removeLeftCgroups().includes(namespaces.cgroup), 'its cgroups are not those of a cluster that is gone');
     const answer = join(dir, 'answer');
-    const ask = async (one: FirstProcess, script: string): Promise<string> => {
+    const ask = async (one: InitProcess, script: string): Promise<string> => {
       rmSync(answer, { force: true });
       await one.run(
         'ask',

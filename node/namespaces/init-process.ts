@@ -34,7 +34,7 @@ interface Known {
 const pollMs = 5;
 
 /** The init process of a set of namespaces, identified by its folder. */
-export class FirstProcess {
+export class InitProcess {
   readonly folder: string;
 
   constructor(folder: string) {
