@@ -115,6 +115,8 @@ async function perform(step: Step, run: Run): Promise<unknown> {
       return untilAnswered(() => ensureWantedNodes(client(), layout.config));
     case 'copy-volumes':
       return copyRestoredVolumes(client(), layout, (from, ms) => progress('volume', `copied from ${from} `, ms));
+    default:
+      return step satisfies never;
   }
 }
 

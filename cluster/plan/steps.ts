@@ -69,5 +69,7 @@ export function stepText(step: Step): string {
       return 'match the Node objects with nodes.count and nodes.groups';
     case 'copy-volumes':
       return 'copy the volumes that the restored backup names and this cluster lacks';
+    default:
+      return step satisfies never;
   }
 }
