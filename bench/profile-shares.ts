@@ -17,11 +17,11 @@ const functionsMax = 15;
 
 /** The rooms with the patterns of their paths. The first match counts, so the most special ones come first. */
 const rooms: readonly (readonly [name: string, path: RegExp])[] = [
-  ['peers', /^(raft\/runtime\/transport|grpc\/frames\/grpc-stream)/],
+  ['peers', /^(raft\/runtime\/transport|wire\/grpc\/frames\/grpc-stream)/],
   ['write-ahead log', /^raft\/runtime\/wal/],
   ['Raft', /^raft\//],
-  ['HTTP/2 and gRPC', /^(grpc|http2)\//],
-  ['messages (protobuf)', /^(proto\/|node_modules\/(protobufjs|@protobufjs|msgpackr|long)\/)/],
+  ['HTTP/2 and gRPC', /^wire\/(grpc|http2)\//],
+  ['messages (protobuf)', /^(wire\/proto\/|node_modules\/(protobufjs|@protobufjs|msgpackr|long)\/)/],
   ['MVCC', /^store\/mvcc\//],
   ['LevelDB', /^(store\/backend|node_modules\/(level|classic-level|abstract-level))/],
   ['etcd services', /^store\//],
