@@ -90,7 +90,7 @@ void t.test('@kubernetes/client-node', async (t) => {
   const namespace = 'default';
   await core.createNamespacedConfigMap({ namespace, body: { metadata: { name: 'a' }, data: { k: 'v' } } });
   const { items, metadata } = await core.listNamespacedConfigMap({ namespace });
-  t.same(
+  t.strictSame(
     items.map((item) => item.metadata?.name),
     ['a'],
   );
@@ -109,7 +109,7 @@ void t.test('@kubernetes/client-node', async (t) => {
   await core.deleteNamespacedConfigMap({ namespace, name: 'a' });
   await eventually('both changes are seen', () => seen.length >= 2);
   watching.abort();
-  t.same(seen, ['MODIFIED a', 'DELETED a']);
+  t.strictSame(seen, ['MODIFIED a', 'DELETED a']);
   const labels = { app: 'x' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };
   const spec = { selector: { matchLabels: labels }, template };

@@ -72,7 +72,7 @@ void t.test('a real server’s exchanges', async (t) => {
         t.equal(answer.text, response['text']);
         return;
       }
-      t.same(comparable(answer.json, response), comparable(response, response));
+      t.strictSame(comparable(answer.json, response), comparable(response, response));
       if (warning !== undefined) t.equal(answer.headers.get('warning'), warning);
     });
   }

@@ -52,7 +52,7 @@ void t.test('two API servers on one store', async (t) => {
       }),
     );
     const { json } = await one.admin.request('GET', `${configMaps}/n`);
-    t.same(json['data'], { n: '30' });
+    t.strictSame(json['data'], { n: '30' });
   });
 
   await t.test('patches without a version never conflict', async (t) => {
@@ -80,7 +80,7 @@ void t.test('two API servers on one store', async (t) => {
     t.equal(new Set(specs.map((spec) => spec.ports[0]?.nodePort)).size, 30);
     await Promise.all(made.map((_, i) => two.admin.request('DELETE', `${services}/s${i}`)));
     const left = await etcd.client().range({ key: '/registry/ipaddresses/', rangeEnd: '/registry/ipaddresses0' });
-    t.same(
+    t.strictSame(
       left.kvs.map((kv) => kv.key),
       ['/registry/ipaddresses/10.96.0.1'],
     );
@@ -97,9 +97,9 @@ void t.test('two API servers on one store', async (t) => {
       const { json } = await one.admin.request('GET', path);
       return (json['subsets'] as { ports: { port: number }[] }[]).map((subset) => subset.ports[0]?.port ?? 0);
     };
-    t.same(new Set(await ports()), new Set([one.server.port, two.server.port]));
+    t.strictSame(new Set(await ports()), new Set([one.server.port, two.server.port]));
     await two.stop();
-    t.same(await ports(), [one.server.port]);
+    t.strictSame(await ports(), [one.server.port]);
   });
 });
 
@@ -161,7 +161,7 @@ void t.test('deletion', async (t) => {
       await admin.request('POST', configMaps, { body: { metadata: { name, labels: { d: 'd' } } } });
     }
     t.equal((await admin.request('DELETE', `${configMaps}?labelSelector=d`)).status, 200);
-    t.same((await admin.request('GET', `${configMaps}?labelSelector=d`)).json['items'], []);
+    t.strictSame((await admin.request('GET', `${configMaps}?labelSelector=d`)).json['items'], []);
   });
 });
 

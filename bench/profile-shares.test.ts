@@ -29,13 +29,13 @@ void t.test('sharesOf assigns self time to rooms and functions, and ignores idle
   };
   const { busyPercent, rooms, functions } = sharesOf(profile, bundle);
   t.equal(busyPercent, 50);
-  t.same(rooms, [
+  t.strictSame(rooms, [
     { name: 'MVCC', percent: 40 },
     { name: 'HTTP/2 and gRPC', percent: 20 },
     { name: 'garbage collector', percent: 20 },
     { name: 'Node.js, native and the system', percent: 20 },
   ]);
-  t.same(functions[0], { name: 'find store/mvcc/key-table.ts', percent: 40 });
+  t.strictSame(functions[0], { name: 'find store/mvcc/key-table.ts', percent: 40 });
   t.end();
 });
 
@@ -49,7 +49,7 @@ void t.test("table: a workload a line, the leader's microseconds by room", (t) =
     put: { ...shares({ Raft: 75, MVCC: 25 }), leaderUs: 20, membersUs: 32 },
     get: { ...shares({ MVCC: 50 }), leaderUs: 5, membersUs: 5 },
   });
-  t.same(table.split('\n'), [
+  t.strictSame(table.split('\n'), [
     '| workload | all members | leader | Raft | MVCC |',
     '| --- | --: | --: | --: | --: |',
     '| put | 32.0 | 20.0 | 15.0 | 5.0 |',

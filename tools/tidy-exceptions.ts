@@ -3,4 +3,4 @@ export const knownLongFunctions: ReadonlySet<string> = new Set([]);
 
 /** Tests that may still use tap's `same`; the list only shrinks. */
 export const looseComparisons =
-  /^(apiserver|bench|chaos|cli|cluster|controllers\/cloud|e2e|library|node|sim|store|tools|wire)\/|\.(peers|e2e)\.test\.ts$/;
+  /^(cli|cluster|e2e|library|node|store|tools|wire)\/|^sim\/run\/seeds|\.(peers|e2e)\.test\.ts$/;

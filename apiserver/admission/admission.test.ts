@@ -21,7 +21,7 @@ void t.test('AdmissionChain calls the plugins for the resource in order', async 
     await chain.mutate(request);
     await chain.validate(request);
   }
-  t.same(seen, [
+  t.strictSame(seen, [
     'a changes pods',
     'b changes pods',
     'c changes pods',

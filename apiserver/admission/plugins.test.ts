@@ -13,7 +13,7 @@ void t.test('flags add and remove plugins in chosenPlugins', (t) => {
   t.ok(chosen.includes('AlwaysPullImages'));
   t.notOk(chosen.includes('Priority'));
   const order = pluginEntries.map(({ name }) => name);
-  t.same(
+  t.strictSame(
     chosen,
     [...chosen].sort((a, b) => order.indexOf(a) - order.indexOf(b)),
     'the order is ours',
@@ -64,7 +64,7 @@ void t.test('TaintNodesByCondition marks a new node as not ready', async (t) => 
   });
   await admit(taintNodesByCondition, request);
   await admit(taintNodesByCondition, request);
-  t.same(request.object['spec'], {
+  t.strictSame(request.object['spec'], {
     taints: [
       { key: 'a', effect: 'NoExecute' },
       { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' },

@@ -235,13 +235,13 @@ void t.test('an extension API server behind the API server', async (t) => {
     });
     t.equal(created.status, 201);
     t.equal(created.headers.get('x-extension'), 'yes');
-    t.same(created.json, body);
+    t.strictSame(created.json, body);
     const [request] = extension.asked;
     t.equal(request?.url, `${flunders}?dryRun=All`);
     t.match(request?.headers, { 'x-remote-user': 'admin', 'x-remote-group': 'system:masters, system:authenticated' });
     t.notOk(request?.headers.authorization);
     t.notOk(request?.headers['x-front-user'], 'it would be believed');
-    t.same((await admin.request('GET', flunders)).json, { kind: 'FlunderList', items: [body] });
+    t.strictSame((await admin.request('GET', flunders)).json, { kind: 'FlunderList', items: [body] });
   });
 
   await t.test('passes on names with other letters than ASCII', async (t) => {
@@ -255,7 +255,7 @@ void t.test('an extension API server behind the API server', async (t) => {
   await t.test('streams watches', async (t) => {
     const abort = new AbortController();
     const frames = admin.watch(`${flunders}?watch=1`, abort.signal);
-    t.same((await frames.next()).value, { type: 'ADDED', object: { kind: 'Flunder' } });
+    t.strictSame((await frames.next()).value, { type: 'ADDED', object: { kind: 'Flunder' } });
     abort.abort();
     await frames.next().catch(() => {});
   });
@@ -311,7 +311,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     });
     const path = `apis/${group}/v1alpha1`;
     t.ok(((await admin.request('GET', '/openapi/v3')).json['paths'] as Record<string, unknown>)[path]);
-    t.same((await admin.request('GET', `/openapi/v3/${path}`)).json, { openapi: '3.0.0' });
+    t.strictSame((await admin.request('GET', `/openapi/v3/${path}`)).json, { openapi: '3.0.0' });
   });
 
   await t.test('is refused with a certificate of another authority, and disappears with its object', async (t) => {

@@ -16,7 +16,7 @@ void t.test('requestHeaders keeps the headers for the other server', (t) => {
     'impersonate-user': 'somebody',
   };
   const handedOn = requestHeaders(fakeContext({ headers }));
-  t.same(Object.keys(handedOn).sort(), ['accept', 'audit-id', 'x-forwarded-for']);
+  t.strictSame(Object.keys(handedOn).sort(), ['accept', 'audit-id', 'x-forwarded-for']);
   t.match(handedOn['x-forwarded-for'], /^10\.0\.0\.1, /);
   t.end();
 });

@@ -20,7 +20,7 @@ void t.test('discovery has the groups of adapters that name only subresources, o
     t.match(apiGroupList(served).groups, [{ name: adapter.group, preferredVersion: { version: 'v1beta2' } }]);
     return groupDiscoveryList(served, '/apis', 'v2').items?.[0]?.versions?.[0]?.resources;
   };
-  t.same(discoveryOf(), []);
+  t.strictSame(discoveryOf(), []);
   t.match(discoveryOf(metric('pods/requests'), metric('pods/errors'), metric('services/requests')), [
     { resource: 'pods', subresources: [{ subresource: 'requests' }, { subresource: 'errors' }] },
     { resource: 'services', subresources: [{ subresource: 'requests' }] },

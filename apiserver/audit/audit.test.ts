@@ -62,7 +62,7 @@ void t.test('the first matching rule sets the level of the record', (t) => {
   t.equal(level({ resource: 'configmaps', namespace: 'x' }, { name: 'x', groups: ['quiet'] }), 'None');
   t.equal(policy(undefined, requestInfo({ path: '/x' })).level, 'Metadata', 'nobody');
   const decision = policy(jane, requestInfo({ resource: 'pods', subresource: 'log', namespace: 'x' }));
-  t.same([...decision.omitStages].sort(), ['Panic', 'RequestReceived']);
+  t.strictSame([...decision.omitStages].sort(), ['Panic', 'RequestReceived']);
   t.equal(decision.omitManagedFields, true);
   t.end();
 });
@@ -105,7 +105,7 @@ void t.test('requests are recorded', async (t) => {
     const answer = await admin.request('POST', `${maps}?fieldManager=t`, { body, headers });
     t.equal(answer.headers.get('audit-id'), 'my-request');
     const [received, complete, ...more] = take();
-    t.same(more, []);
+    t.strictSame(more, []);
     t.match(received, {
       kind: 'Event',
       apiVersion: 'audit.k8s.io/v1',
@@ -168,7 +168,7 @@ void t.test('requests are recorded', async (t) => {
     const first = frames.next().catch(() => undefined);
     const stages = (): unknown[] => sink.events.map((event) => event['stage']);
     await eventually('the watch begins', async () => stages().includes('ResponseStarted'));
-    t.same(stages(), ['RequestReceived', 'ResponseStarted']);
+    t.strictSame(stages(), ['RequestReceived', 'ResponseStarted']);
     abort.abort();
     await first;
     await eventually('the watch ends', async () => stages().includes('ResponseComplete'));
@@ -196,7 +196,7 @@ void t.test('a body is read for the record if its sender may send one, and if it
     record.stage('ResponseComplete');
     return sink.events.pop()?.['requestObject'];
   };
-  t.same(requestObject('allow', 'data: {a: b}'), { data: { a: 'b' } });
+  t.strictSame(requestObject('allow', 'data: {a: b}'), { data: { a: 'b' } });
   t.equal(requestObject('forbid', 'data: {a: b}'), undefined);
   t.equal(requestObject('allow', `data: [${'b,'.repeat(600_000)}b]`), undefined);
   t.end();
@@ -222,7 +222,7 @@ void t.test('FileSink renames full files and removes old ones', async (t) => {
     now.ms += 1_000;
   }
   t.equal(readFileSync(path, 'utf8'), 'eeeeee\n');
-  t.same(readdirSync(folder).sort(), [
+  t.strictSame(readdirSync(folder).sort(), [
     'audit-2026-01-02T03-04-08.678.log',
     'audit-2026-01-02T03-04-09.678.log',
     'audit.log',
@@ -251,10 +251,10 @@ void t.test('BatchingSink sends batches, retries, and drops events above its lim
   });
   for (const event of ['a', 'b', 'c', 'lost']) t.ok(sink.write(event));
   await eventually('they are sent', async () => sent.length > 0);
-  t.same(sent, [['a', 'b', 'c']]);
+  t.strictSame(sent, [['a', 'b', 'c']]);
   sink.write('d');
   await sink.close();
-  t.same(sent[1], ['d'], 'what is held at the end is sent');
+  t.strictSame(sent[1], ['d'], 'what is held at the end is sent');
 });
 
 void t.test('TruncatingSink removes the bodies of long events', (t) => {
@@ -262,7 +262,7 @@ void t.test('TruncatingSink removes the bodies of long events', (t) => {
   const short = new TruncatingSink(sink, 100);
   short.write(JSON.stringify({ auditID: 'a', requestObject: { x: 'y'.repeat(200) }, annotations: { k: 'v' } }));
   short.write(JSON.stringify({ auditID: 'b', requestObject: { x: 'y' } }));
-  t.same(sink.events, [
+  t.strictSame(sink.events, [
     { auditID: 'a', annotations: { k: 'v', 'audit.k8s.io/truncated': 'true' } },
     { auditID: 'b', requestObject: { x: 'y' } },
   ]);

@@ -81,7 +81,7 @@ void t.test('authenticationStage identifies the user', async (t) => {
       passed = true;
       return Promise.resolve();
     });
-    t.same(ctx.user, user, name);
+    t.strictSame(ctx.user, user, name);
     t.ok(passed, `${name} continues`);
   }
 });

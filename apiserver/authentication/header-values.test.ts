@@ -7,7 +7,7 @@ void t.test('headerValues reads the lines of a request once', (t) => {
   const lines = Array.from({ length: 100 }, (_, i) => [`Impersonate-Extra-${i}`, 'x']).flat();
   const rawHeaders = new Proxy(lines, { get: (target, key) => (reads++, Reflect.get(target, key) as unknown) });
   const ctx = { ...fakeContext(), rawHeaders };
-  for (let i = 0; i < 100; i++) t.same(headerValues(ctx, `impersonate-extra-${i}`), ['x']);
+  for (let i = 0; i < 100; i++) t.strictSame(headerValues(ctx, `impersonate-extra-${i}`), ['x']);
   t.ok(reads < 1000, `${reads} reads`);
   t.end();
 });
@@ -21,6 +21,6 @@ void t.test('headerValues reads UTF-8, each line by itself', (t) => {
     'j\xf6rg': 'j\xf6rg',
   };
   const rawHeaders = Object.keys(cases).flatMap((value) => ['Impersonate-Group', value]);
-  t.same(headerValues({ ...fakeContext(), rawHeaders }, 'impersonate-group'), Object.values(cases));
+  t.strictSame(headerValues({ ...fakeContext(), rawHeaders }, 'impersonate-group'), Object.values(cases));
   t.end();
 });

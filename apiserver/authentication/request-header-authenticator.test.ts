@@ -53,7 +53,7 @@ void t.test('RequestHeaderAuthenticator', async (t) => {
     rawHeaders,
   });
 
-  t.same(
+  t.strictSame(
     authenticator.authenticate(asked(proxy)),
     { name: 'jane', groups: ['a,b', 'c'], extra: { 'acme.com/project': ['p'] } },
     'the proxy says who asks; a comma in a group stays one',

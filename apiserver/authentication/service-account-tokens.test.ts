@@ -204,7 +204,7 @@ void t.test('the longest lifetime shortens tokens, with a warning', async (t) =>
   const warnings: string[] = [];
   const request = await tokens.mint({ spec: { expirationSeconds: 7200 } }, 'n', 's', (text) => warnings.push(text));
   t.match(request, { spec: { expirationSeconds: 3600 } });
-  t.same(warnings, ['requested expiration of 7200 seconds shortened to 3600 seconds']);
+  t.strictSame(warnings, ['requested expiration of 7200 seconds shortened to 3600 seconds']);
 });
 
 void t.test('the first issuer signs, and tokens of the listed ones are valid', async (t) => {

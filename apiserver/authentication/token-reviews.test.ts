@@ -35,7 +35,7 @@ void t.test('a token review returns only the token’s own audiences', async (t)
     const body = { spec: { token, audiences } };
     const { json } = await admin.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { body });
     const { authenticated, audiences: good, user } = json['status'] as TokenReviewStatus;
-    t.same([authenticated === true, good], [told !== undefined, told], name);
+    t.strictSame([authenticated === true, good], [told !== undefined, told], name);
     t.equal(user?.groups?.includes('system:authenticated') ?? false, told !== undefined, name);
   }
 });

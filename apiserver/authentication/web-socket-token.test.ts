@@ -7,8 +7,11 @@ const read = (protocols: string, upgrade = 'websocket'): ReturnType<typeof webSo
   webSocketToken({ upgrade, 'sec-websocket-protocol': protocols });
 
 void t.test('webSocketToken reads a browser’s token from the protocols', async (t) => {
-  t.same(read(`${prefix}${encoded}, v5.channel.k8s.io`), { token: 'a token?', otherProtocols: 'v5.channel.k8s.io' });
-  t.same(read(`a,${prefix}${encoded},b`), { token: 'a token?', otherProtocols: 'a, b' });
+  t.strictSame(read(`${prefix}${encoded}, v5.channel.k8s.io`), {
+    token: 'a token?',
+    otherProtocols: 'v5.channel.k8s.io',
+  });
+  t.strictSame(read(`a,${prefix}${encoded},b`), { token: 'a token?', otherProtocols: 'a, b' });
   t.equal(read('v5.channel.k8s.io'), undefined);
   t.equal(read(`${prefix}${encoded}, a`, 'SPDY/3.1'), undefined, 'of WebSockets alone');
 });

@@ -197,7 +197,7 @@ void t.test('stored roles and bindings decide', async (t) => {
     ],
   ];
   for (const [name, who, what, allowed, reason] of stored) {
-    t.same(await authorizer.authorize(who, what), { allowed, reason }, name);
+    t.strictSame(await authorizer.authorize(who, what), { allowed, reason }, name);
   }
 });
 
@@ -250,13 +250,13 @@ void t.test('seeding completes older defaults, and keeps additions', async (t) =
   const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'false' };
   await change('clusterroles', left, (role) => ({ ...role, metadata: { ...role.metadata, annotations }, rules: [] }));
   for (const hook of authOf(store).hooks) await hook.run(store, new AbortController().signal);
-  t.same((await store.get(rbac, 'clusterroles', '', kept))?.['rules'], [
+  t.strictSame((await store.get(rbac, 'clusterroles', '', kept))?.['rules'], [
     own,
     ...before.slice(2),
     ...before.slice(0, 2),
   ]);
   t.match(await store.get(rbac, 'clusterrolebindings', '', kept), { subjects: [{ name: kept }] });
-  t.same((await store.get(rbac, 'clusterroles', '', left))?.['rules'], [], 'an administrator keeps this one');
+  t.strictSame((await store.get(rbac, 'clusterroles', '', left))?.['rules'], [], 'an administrator keeps this one');
 });
 
 void t.test('impersonation needs permission, and changes the user', async (t) => {
@@ -265,7 +265,7 @@ void t.test('impersonation needs permission, and changes the user', async (t) =>
   const headers = { 'impersonate-user': 'jane', 'impersonate-group': 'dev, ops' };
   const ctx = fakeContext({ headers, user: user('admin', 'system:masters') });
   await impersonate?.(ctx, () => Promise.resolve());
-  t.same(ctx.user, { name: 'jane', groups: ['dev', 'ops', 'system:authenticated'] });
+  t.strictSame(ctx.user, { name: 'jane', groups: ['dev', 'ops', 'system:authenticated'] });
   await t.rejects(
     impersonate?.(fakeContext({ headers, user: user('x') }), () => Promise.resolve()) ?? Promise.resolve(),
     {
@@ -279,15 +279,15 @@ void t.test('impersonation needs permission, and changes the user', async (t) =>
     user: user('admin', 'system:masters'),
   });
   await impersonate?.(account, () => Promise.resolve());
-  t.same(account.user?.groups, ['system:serviceaccounts', 'system:serviceaccounts:web', 'system:authenticated']);
+  t.strictSame(account.user?.groups, ['system:serviceaccounts', 'system:serviceaccounts:web', 'system:authenticated']);
   for (const name of ['system:serviceaccount:web:s:x', 'system:serviceaccount:web:', 'system:serviceaccount:web']) {
     const other = fakeContext({
       headers: { 'impersonate-user': name, 'impersonate-extra-%zz': 'v' },
       user: user('admin', 'system:masters'),
     });
     await impersonate?.(other, () => Promise.resolve());
-    t.same(other.user?.groups, ['system:authenticated'], `${name} is no service account`);
-    t.same(other.user?.extra, { '%zz': ['v'] });
+    t.strictSame(other.user?.groups, ['system:authenticated'], `${name} is no service account`);
+    t.strictSame(other.user?.extra, { '%zz': ['v'] });
   }
 });
 
@@ -299,11 +299,16 @@ void t.test('reviews report permissions', async (t) => {
     return endpoint.create({ kind: 'x', spec }, who, namespace);
   };
   const resourceAttributes = { verb: 'list', resource: 'pods', namespace: 'default' };
-  t.same((await review('selfsubjectaccessreviews', { resourceAttributes }, user('a', 'system:masters')))['status'], {
-    allowed: true,
+  t.strictSame(
+    (await review('selfsubjectaccessreviews', { resourceAttributes }, user('a', 'system:masters')))['status'],
+    {
+      allowed: true,
+    },
+  );
+  t.strictSame((await review('selfsubjectaccessreviews', { resourceAttributes }, user('x')))['status'], {
+    allowed: false,
   });
-  t.same((await review('selfsubjectaccessreviews', { resourceAttributes }, user('x')))['status'], { allowed: false });
-  t.same(
+  t.strictSame(
     (await review('subjectaccessreviews', { resourceAttributes, user: 'system:kube-scheduler' }, user('x')))['status'],
     {
       allowed: true,
@@ -314,10 +319,10 @@ void t.test('reviews report permissions', async (t) => {
   t.match(await review('selfsubjectrulesreviews', { namespace: 'default' }, user('x')), {
     status: { incomplete: false, nonResourceRules: [{ verbs: ['get'] }] },
   });
-  t.same((await review('selfsubjectreviews', {}, user('x')))['status'], {
+  t.strictSame((await review('selfsubjectreviews', {}, user('x')))['status'], {
     userInfo: { username: 'x', groups: ['system:authenticated'] },
   });
-  t.same((await review('tokenreviews', { token: 'no' }, user('x')))['status'], {
+  t.strictSame((await review('tokenreviews', { token: 'no' }, user('x')))['status'], {
     user: {},
     error: 'invalid bearer token',
   });

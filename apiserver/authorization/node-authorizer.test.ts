@@ -110,11 +110,11 @@ void t.test('the Node authorizer lets a kubelet read what its pods need', async 
 
 void t.test('the Node authorizer has no opinion on other requests', async (t) => {
   for (const [title, info, reason] of refused) {
-    t.same(await authorizer.authorize(node, info), { allowed: false, reason }, title);
+    t.strictSame(await authorizer.authorize(node, info), { allowed: false, reason }, title);
   }
   const nameless = { ...node, name: 'system:node:' };
   const reason = 'unknown node for user "system:node:"';
-  t.same(await authorizer.authorize(nameless, can('get', 'pods', { name: 'mine' })), { allowed: false, reason });
+  t.strictSame(await authorizer.authorize(nameless, can('get', 'pods', { name: 'mine' })), { allowed: false, reason });
 });
 
 void t.test('the graph forgets deleted objects', (t) => {

@@ -97,7 +97,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
       {},
       { username: { claim: 'sub', prefix: 'oidc:' }, groups: { claim: 'groups', prefix: 'g:' } },
     );
-    t.same(await issuers.authenticateToken(await token({ groups: ['a', 'b'], jti: 'x' })), {
+    t.strictSame(await issuers.authenticateToken(await token({ groups: ['a', 'b'], jti: 'x' })), {
       name: 'oidc:jane',
       groups: ['g:a', 'g:b'],
       extra: { 'authentication.kubernetes.io/credential-id': ['JTI=x'] },
@@ -142,7 +142,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
       },
     );
     const claims = { first: 'jane', last: 'doe', roles: 'a,b', tenant: 't', level: 3 };
-    t.same(await issuers.authenticateToken(await token(claims)), {
+    t.strictSame(await issuers.authenticateToken(await token(claims)), {
       name: 'jane.doe',
       groups: ['a', 'b'],
       uid: 'jane',
@@ -252,10 +252,13 @@ void t.test('errors in an AuthenticationConfiguration are reported', (t) => {
     t.throws(() => readAuthenticationConfiguration({ ...head, jwt: [jwt] }), words, what);
   }
   t.throws(() => readAuthenticationConfiguration({ kind: 'Pod' }), /no kind "Pod" is registered/);
-  t.same(readAuthenticationConfiguration({ ...head, anonymous: { enabled: true, conditions: [{ path: '/livez' }] } }), {
-    jwt: [],
-    anonymous: { enabled: true, paths: ['/livez'] },
-  });
+  t.strictSame(
+    readAuthenticationConfiguration({ ...head, anonymous: { enabled: true, conditions: [{ path: '/livez' }] } }),
+    {
+      jwt: [],
+      anonymous: { enabled: true, paths: ['/livez'] },
+    },
+  );
   t.end();
 });
 
@@ -279,7 +282,7 @@ void t.test('bootstrap tokens', async (t) => {
   const token = 'abcdef.0123456789abcdef';
   t.equal(await tokens.authenticateToken(token), undefined, 'no Secret');
   put(good);
-  t.same(await tokens.authenticateToken(token), {
+  t.strictSame(await tokens.authenticateToken(token), {
     name: 'system:bootstrap:abcdef',
     groups: ['system:bootstrappers', 'system:bootstrappers:kubeadm:default-node-token'],
   });
@@ -311,7 +314,7 @@ void t.test('WebhookTokenAuthenticator returns the webhook’s user, and caches 
   const settings = { target, version: 'v1' as const, cacheTtlMs: 60_000 };
   const tokens = new WebhookTokenAuthenticator(settings, ['api'], nowMs, new Egress());
   t.teardown(() => tokens.close());
-  t.same(await tokens.authenticateToken('good'), { name: 'jane', uid: '42', groups: ['a'], extra: { k: ['v'] } });
+  t.strictSame(await tokens.authenticateToken('good'), { name: 'jane', uid: '42', groups: ['a'], extra: { k: ['v'] } });
   await tokens.authenticateToken('good');
   t.equal(await tokens.authenticateToken('bad'), undefined);
   await tokens.authenticateToken('bad');
@@ -362,7 +365,7 @@ void t.test(
     t.teardown(() => webhook.close());
     const bearer = new BearerAuthenticator([webhook], silentLog, ['api']);
     for (const [name, [, asked, told]] of Object.entries(cases)) {
-      t.same((await bearer.review(name, asked))?.audiences, told, name);
+      t.strictSame((await bearer.review(name, asked))?.audiences, told, name);
     }
     const headers = { authorization: 'Bearer nobody asked about, and for another' };
     await t.rejects(bearer.authenticate(fakeContext({ headers })), { code: 401 }, 'a request is for this server');
@@ -417,20 +420,20 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
 
   outside.answers.set('/access', () => ({ status: { allowed: true, reason: 'she may' } }));
   const allowing = authorizerOf(configuration({}));
-  t.same(await allowing.authorize(jane, pods), { allowed: true, reason: 'she may' });
+  t.strictSame(await allowing.authorize(jane, pods), { allowed: true, reason: 'she may' });
   await allowing.authorize(jane, pods);
   t.equal(outside.asked.length, 1, 'decisions are cached');
-  t.same(outside.asked[0]?.body['spec'], {
+  t.strictSame(outside.asked[0]?.body['spec'], {
     resourceAttributes: { namespace: 'x', verb: 'list', version: 'v1', resource: 'pods' },
     user: 'jane',
     groups: ['a'],
     uid: '1',
   });
-  t.same(kubeconfigs, ['/k']);
+  t.strictSame(kubeconfigs, ['/k']);
 
   outside.answers.set('/access', () => ({ status: { allowed: false, denied: true, reason: 'never' } }));
   const denying = authorizerOf(configuration({}, { type: 'AlwaysAllow', name: 'all' }));
-  t.same(
+  t.strictSame(
     await denying.authorize(jane, pods),
     { allowed: false, denied: true, reason: 'never' },
     'a denial ends the search',

@@ -10,8 +10,8 @@ void t.test('missingRights compares a billion rights quickly', async (t) => {
     { ...all, resources: many('r', 500) },
     { ...all, resources: many('r', 1000).slice(500) },
   ];
-  t.same(missingRights([{ ...all, resources: ['*'] }], [rule]), []);
-  t.same(missingRights(halves, [rule]), [], 'held in parts');
+  t.strictSame(missingRights([{ ...all, resources: ['*'] }], [rule]), []);
+  t.strictSame(missingRights(halves, [rule]), [], 'held in parts');
   const last = { ...rule, resources: [...rule.resources, 'secrets'] };
   t.not(missingRights(halves, [last]).length, 0, 'and finds the one that is missing');
 });
@@ -20,7 +20,7 @@ void t.test('missingRights distinguishes names and paths', async (t) => {
   const named = { verbs: ['get'], apiGroups: [''], resources: ['pods'], resourceNames: ['a'] };
   const urls = { verbs: ['get'], nonResourceURLs: ['/x/*'] };
   const unnamed = { verbs: ['get'], apiGroups: [''], resources: ['pods'] };
-  t.same(missingRights([named, urls], [named, { verbs: ['get'], nonResourceURLs: ['/x/y', '/x/z'] }]), []);
-  t.same(missingRights([named], [unnamed]), [unnamed], 'all are more than one');
-  t.same(missingRights([named], [{ ...named, resourceNames: ['a', 'b'] }]), [{ ...named, resourceNames: ['b'] }]);
+  t.strictSame(missingRights([named, urls], [named, { verbs: ['get'], nonResourceURLs: ['/x/y', '/x/z'] }]), []);
+  t.strictSame(missingRights([named], [unnamed]), [unnamed], 'all are more than one');
+  t.strictSame(missingRights([named], [{ ...named, resourceNames: ['a', 'b'] }]), [{ ...named, resourceNames: ['b'] }]);
 });

@@ -99,10 +99,10 @@ void t.test('several versions', async (t) => {
   });
 
   await t.test('objects are stored in one version and served in both', async (t) => {
-    t.same(specOf(await post('v2', 'two', { picture: 'p' })), { picture: 'p' });
-    t.same(specOf(await admin.request('GET', `${path('v1')}/two`)), { image: 'p' });
+    t.strictSame(specOf(await post('v2', 'two', { picture: 'p' })), { picture: 'p' });
+    t.strictSame(specOf(await admin.request('GET', `${path('v1')}/two`)), { image: 'p' });
     await post('v1', 'one', { image: 'i' });
-    t.same(specOf(await admin.request('GET', `${path('v2')}/one`)), { picture: 'i' });
+    t.strictSame(specOf(await admin.request('GET', `${path('v2')}/one`)), { picture: 'i' });
     const { json } = await admin.request('GET', path('v2'));
     t.match(json['items'], [
       { apiVersion: 'stable.example.com/v2', spec: { picture: 'i' } },
@@ -112,8 +112,8 @@ void t.test('several versions', async (t) => {
       body: { spec: { picture: 'new' } },
       contentType: 'application/merge-patch+json',
     });
-    t.same(specOf(patched), { picture: 'new' });
-    t.same(specOf(await admin.request('GET', `${path('v1')}/one`)), { image: 'new' });
+    t.strictSame(specOf(patched), { picture: 'new' });
+    t.strictSame(specOf(await admin.request('GET', `${path('v1')}/one`)), { image: 'new' });
   });
 
   await t.test('watches deliver their own version', async (t) => {

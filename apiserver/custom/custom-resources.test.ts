@@ -51,7 +51,7 @@ void t.test('custom resources', async (t) => {
     const body = cronTab('pruned', { image: 'x', foo: 1 }, { status: { replicas: 9 } });
     const { status, json, headers } = await post(body);
     t.equal(status, 201);
-    t.same(json['spec'], { image: 'x', cronSpec: '5 0 * * *' });
+    t.strictSame(json['spec'], { image: 'x', cronSpec: '5 0 * * *' });
     t.notOk(json['status'], 'only /status sets it');
     t.equal(json.metadata?.generation, 1);
     t.equal(headers.get('warning'), '299 - "unknown field \\"spec.foo\\""');
@@ -89,7 +89,7 @@ void t.test('custom resources', async (t) => {
   await t.test('errors of objects have Kubernetes’ words', async (t) => {
     const { status, json } = await post(cronTab('bad', { replicas: 'x', cronSpec: 'bad!' }));
     t.equal(status, 422);
-    t.same((json['details'] as { causes: object[] }).causes.slice(0, 3), [
+    t.strictSame((json['details'] as { causes: object[] }).causes.slice(0, 3), [
       {
         reason: 'FieldValueInvalid',
         message: `Invalid value: "bad!": spec.cronSpec in body should match '^[0-9* ]+$'`,
@@ -137,7 +137,7 @@ void t.test('custom resources', async (t) => {
     t.equal(await patch({ status: { replicas: 5 } }), 2);
     t.equal(await patch({ spec: { selector: {} } }), 3, 'an empty object is not nothing');
     const { json } = await admin.request('GET', `${path}/counted`);
-    t.same(json['status'], { replicas: 2 });
+    t.strictSame(json['status'], { replicas: 2 });
     const stale = await admin.request('PUT', `${path}/counted`, { body: cronTab('counted', { image: 'y' }) });
     t.match(stale.json, { code: 422, message: /metadata.resourceVersion: Invalid value: .*must be specified/ });
   });
@@ -291,7 +291,7 @@ void t.test('a definition without served versions can be deleted with its object
   const left = await etcd
     .client()
     .range({ key: '/registry/stable.example.com/', rangeEnd: '/registry/stable.example.com0' });
-  t.same(left.kvs, [], 'with all that it had');
+  t.strictSame(left.kvs, [], 'with all that it had');
 });
 
 void t.test('answers of custom resources', async (t) => {

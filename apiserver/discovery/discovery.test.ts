@@ -30,13 +30,13 @@ const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 const aggregatedBeta = 'application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList';
 
 void t.test('each path returns its plain document', async (t) => {
-  t.same(await json('/api'), {
+  t.strictSame(await json('/api'), {
     kind: 'APIVersions',
     versions: ['v1'],
     serverAddressByClientCIDRs: [{ clientCIDR: '0.0.0.0/0', serverAddress: '127.0.0.1:6443' }],
   });
   const apps = { groupVersion: 'apps/v1', version: 'v1' };
-  t.same(await json('/apis/apps'), {
+  t.strictSame(await json('/apis/apps'), {
     kind: 'APIGroup',
     apiVersion: 'v1',
     name: 'apps',
@@ -50,9 +50,9 @@ void t.test('each path returns its plain document', async (t) => {
     preferredVersion: autoscaling,
   });
   const core = (await json('/api/v1')) as APIResourceList;
-  t.same(core.groupVersion, 'v1');
+  t.strictSame(core.groupVersion, 'v1');
   const byName = new Map(core.resources.map((resource) => [resource.name, resource]));
-  t.same(byName.get('pods'), {
+  t.strictSame(byName.get('pods'), {
     name: 'pods',
     singularName: 'pod',
     namespaced: true,

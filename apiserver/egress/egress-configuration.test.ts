@@ -17,12 +17,15 @@ const one = (connection: string, name = 'cluster'): string => `[{name: ${name}, 
 const http = (transport: string): string => one(`{proxyProtocol: HTTPConnect, transport: ${transport}}`);
 
 void t.test('readEgressConfiguration returns a proxy for each destination', (t) => {
-  t.same(read(http('{uds: {udsName: /run/c.sock}}')), { cluster: { socketPath: '/run/c.sock' } });
-  t.same(read(http("{tcp: {url: 'http://127.0.0.1:8131'}}")), { cluster: { host: '127.0.0.1', port: 8131 } });
-  t.same(read(http("{tcp: {url: 'http://[::1]'}}")), { cluster: { host: '::1', port: 80 } });
-  t.same(read(one('{proxyProtocol: Direct}', 'master')), { controlplane: 'direct' });
-  t.same(read(one('{proxyProtocol: Direct}', 'Etcd'), 'v1alpha1'), { etcd: 'direct' });
-  t.same(readEgressConfiguration({ apiVersion: 'apiserver.k8s.io/v1beta1', kind: 'EgressSelectorConfiguration' }), {});
+  t.strictSame(read(http('{uds: {udsName: /run/c.sock}}')), { cluster: { socketPath: '/run/c.sock' } });
+  t.strictSame(read(http("{tcp: {url: 'http://127.0.0.1:8131'}}")), { cluster: { host: '127.0.0.1', port: 8131 } });
+  t.strictSame(read(http("{tcp: {url: 'http://[::1]'}}")), { cluster: { host: '::1', port: 80 } });
+  t.strictSame(read(one('{proxyProtocol: Direct}', 'master')), { controlplane: 'direct' });
+  t.strictSame(read(one('{proxyProtocol: Direct}', 'Etcd'), 'v1alpha1'), { etcd: 'direct' });
+  t.strictSame(
+    readEgressConfiguration({ apiVersion: 'apiserver.k8s.io/v1beta1', kind: 'EgressSelectorConfiguration' }),
+    {},
+  );
   t.end();
 });
 
@@ -106,7 +109,7 @@ void t.test('readEgressConfiguration reads the certificates for a proxy', async 
     `{caBundle: ${folder}/${caBundle}, clientCert: ${folder}/${clientCert}, clientKey: ${folder}/key}`;
   const proxy = (caBundle: string, clientCert: string): string =>
     http(`{tcp: {url: 'https://proxy:8131', tlsConfig: ${tls(caBundle, clientCert)}}}`);
-  t.same(read(proxy('ca', 'cert')), { cluster: { host: 'proxy', port: 8131, tls: files } });
+  t.strictSame(read(proxy('ca', 'cert')), { cluster: { host: 'proxy', port: 8131, tls: files } });
   t.throws(() => read(proxy('key', 'cert')), /egressSelection "cluster": failed to append CA cert to the cert pool/);
   t.throws(() => read(proxy('ca', 'key')), /failed to read key pair .*\/key & .*\/key/);
 });

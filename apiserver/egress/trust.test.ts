@@ -53,7 +53,7 @@ void t.test('any trusted certificate may end another server’s chain', async (t
     await t.resolves(call(pair.cert), `${way}: the server's own`);
     await t.rejects(call(other.cert), `${way}: another one`);
   }
-  t.same([...new Set(asked.map((path) => path.split('?')[0]))], ['/x'], 'paths are cleaned');
+  t.strictSame([...new Set(asked.map((path) => path.split('?')[0]))], ['/x'], 'paths are cleaned');
 });
 
 void t.test('requestPath writes paths like client-go', (t) => {

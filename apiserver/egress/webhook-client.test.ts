@@ -27,7 +27,7 @@ void t.test('a webhook of a kubeconfig can use plain HTTP, and gets the headers 
     response.end('{"a":1}');
   });
   const target = { url, identity: () => ({ authorization: 'Bearer t' }) };
-  t.same(await new WebhookClient(new Egress()).ask(target, {}, 1500), { a: 1 });
+  t.strictSame(await new WebhookClient(new Egress()).ask(target, {}, 1500), { a: 1 });
   t.match(asked, [
     {
       url: '/x?timeout=1.5s',

@@ -86,7 +86,7 @@ const cases: readonly Case[] = [
 void t.test('planElection', (t) => {
   for (const { title, lease, candidates, ping = [], wanted } of cases) {
     const step = planElection(lease && { spec: lease }, candidates, now);
-    t.same(
+    t.strictSame(
       step.ping.map(({ metadata }) => metadata?.name),
       ping,
       title,

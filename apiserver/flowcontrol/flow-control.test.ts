@@ -64,15 +64,15 @@ void t.test('dealHand chooses different queues, and always the same ones for a f
   for (let flow = 0; flow < 500; flow++) {
     const hand = dealHand(`flow-${flow}`, 16, 6);
     t.equal(new Set(hand).size, 6);
-    t.same(dealHand(`flow-${flow}`, 16, 6), hand);
+    t.strictSame(dealHand(`flow-${flow}`, 16, 6), hand);
     for (const queue of hand) seen.add(queue);
   }
-  t.same(
+  t.strictSame(
     [...seen].sort((a, b) => a - b),
     Array.from({ length: 16 }, (_, i) => i),
     'all queues are dealt',
   );
-  t.same(
+  t.strictSame(
     dealHand('x', 2, 8).sort((a, b) => a - b),
     [0, 1],
     'no more than there are',
@@ -84,18 +84,18 @@ void t.test('seats are divided by shares, and borrowed by demand', (t) => {
   const limits = Object.fromEntries(
     seatLimits(levels, 600).map((limit, i) => [levels[i]?.metadata?.name ?? '', limit]),
   );
-  t.same(limits['workload-low'], { nominal: 245, min: 24, max: 600 });
-  t.same(limits['catch-all'], { nominal: 13, min: 13, max: 600 });
-  t.same(limits['exempt'], { nominal: 0, min: 0, max: 600 });
+  t.strictSame(limits['workload-low'], { nominal: 245, min: 24, max: 600 });
+  t.strictSame(limits['catch-all'], { nominal: 13, min: 13, max: 600 });
+  t.strictSame(limits['exempt'], { nominal: 0, min: 0, max: 600 });
   const wide = { min: 5, max: 100 };
-  t.same(
+  t.strictSame(
     allocateSeats([
       { nominal: 50, ...wide, demand: 0 },
       { nominal: 50, ...wide, demand: 200 },
     ]),
     [5, 95],
   );
-  t.same(
+  t.strictSame(
     allocateSeats([
       { nominal: 50, ...wide, demand: 80 },
       { nominal: 50, ...wide, demand: 80 },
@@ -106,7 +106,7 @@ void t.test('seats are divided by shares, and borrowed by demand', (t) => {
     { nominal: 50, min: 50, max: 50, demand: 1 },
     { nominal: 50, ...wide, demand: 500 },
   ]);
-  t.same([first, second], [50, 50], 'what may not be lent is not');
+  t.strictSame([first, second], [50, 50], 'what may not be lent is not');
   t.end();
 });
 
@@ -264,7 +264,7 @@ void t.test('inFlightStage counts reads and writes separately', async (t) => {
     await stage(admin, async () => admin.reply.send(200, '', ''));
     await stage(watch, async () => watch.reply.send(200, '', ''));
   });
-  t.same(
+  t.strictSame(
     [second, change, admin, watch].map(({ reply }) => reply.code),
     [429, 201, 200, 200],
   );
@@ -286,7 +286,7 @@ void t.test('the default configuration is restored after changes', async (t) => 
   await maintainFlowConfigurationOnce(writable);
   const all = store.objects.get('flowcontrol.apiserver.k8s.io/flowschemas') ?? [];
   t.equal(all.length, schemas.length, 'what is missing is there again');
-  t.same(updated, []);
+  t.strictSame(updated, []);
   const change = (name: string, annotation: string): void => {
     const object = all.find(({ metadata }) => metadata?.name === name);
     if (object === undefined) return;
@@ -297,7 +297,7 @@ void t.test('the default configuration is restored after changes', async (t) => 
   change('service-accounts', 'false');
   change('global-default', 'true');
   await maintainFlowConfigurationOnce(writable);
-  t.same(
+  t.strictSame(
     updated.map(({ metadata }) => metadata?.name ?? '').sort(),
     ['catch-all', 'global-default'],
     'but not what others have taken over',
@@ -320,7 +320,7 @@ void t.test('a server with few seats', async (t) => {
   );
   const metrics = (await admin.request('GET', '/metrics')).text;
   const gaugesNamedTotal = metrics.split('\n').filter((line) => /^# TYPE apiserver_\S+_total gauge$/.test(line));
-  t.same(gaugesNamedTotal, [], 'rate() of a gauge is wrong');
+  t.strictSame(gaugesNamedTotal, [], 'rate() of a gauge is wrong');
   t.match(
     metrics,
     /apiserver_flowcontrol_dispatched_requests_total\{flow_schema="global-default",priority_level="global-default"\} [1-9]/,

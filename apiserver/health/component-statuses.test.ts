@@ -36,7 +36,7 @@ void t.test('component statuses show the store, and the leaders of controllers a
   t.match(table.json, {
     columnDefinitions: [{ name: 'Name' }, { name: 'Status' }, { name: 'Message' }, { name: 'Error' }],
   });
-  t.same((table.json['rows'] as { cells: unknown[] }[])[1]?.cells, ['etcd-0', 'Healthy', 'ok', '']);
+  t.strictSame((table.json['rows'] as { cells: unknown[] }[])[1]?.cells, ['etcd-0', 'Healthy', 'ok', '']);
   const protobuf = await admin.request('GET', path, { headers: { accept: 'application/vnd.kubernetes.protobuf' } });
   t.equal(protobuf.status, 200);
   t.match((await admin.request('GET', `${path}/nope`)).json, {

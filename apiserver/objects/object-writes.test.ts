@@ -78,10 +78,10 @@ void t.test('an object is created, changed and deleted without any request', asy
   t.equal(await reasonOf(createObject(write, map('1'))), 'AlreadyExists');
   const changed = (await changeObject(write, withValue('2'))).object;
   t.equal(changed.metadata?.uid, created.metadata?.uid);
-  t.same((await getObject(write)).object, changed);
+  t.strictSame((await getObject(write)).object, changed);
   t.equal((await deleteObject(write)).deleted, true);
   t.equal(await reasonOf(getObject(write)), 'NotFound');
-  t.same(
+  t.strictSame(
     validated.map(({ operation, user, options }) => [operation, user?.name, options?.kind]),
     [
       ['CREATE', 'alice', 'CreateOptions'],

@@ -35,7 +35,7 @@ void t.test('concurrent reads of a custom object each get their own version', as
   const stores = entriesOf(definitionOf('1 * * * *')).entries.map((entry) => storages.of(entry).store);
   await Promise.all(stores.map(({ cache }) => cache.waitFor(1, 60_000)));
   const read = await Promise.all(stores.map((store) => store.read(key)));
-  t.same(
+  t.strictSame(
     read.map((one) => one?.object.apiVersion),
     [`${group}/v2`, `${group}/v1`],
   );
@@ -60,8 +60,8 @@ void t.test('the server’s own lists follow a changed definition', async (t) =>
     for (const entry of custom.entries) await storages.of(entry).store.cache.waitFor(1, 60_000);
     return (await objects.list(group, 'crontabs')).map(({ spec }) => spec);
   };
-  t.same(await list(), [{ image: 'x', cronSpec: '1 * * * *' }]);
+  t.strictSame(await list(), [{ image: 'x', cronSpec: '1 * * * *' }]);
   custom = entriesOf(definitionOf('2 * * * *'));
   changes++;
-  t.same(await list(), [{ image: 'x', cronSpec: '2 * * * *' }]);
+  t.strictSame(await list(), [{ image: 'x', cronSpec: '2 * * * *' }]);
 });

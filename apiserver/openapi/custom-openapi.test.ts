@@ -14,9 +14,9 @@ const fieldOf = (field: SchemaProps, dialect: Dialect): unknown =>
 void t.test('a kind with unknown fields has no fields in the schema for kubectl', (t) => {
   const groupVersionKind = { 'x-kubernetes-group-version-kind': [{ group: 'a.b', kind: 'Foo', version: 'v1' }] };
   const open = { type: 'object', ...groupVersionKind };
-  t.same(kindSchema({ type: 'object', ...preserve }, 'v2'), open);
-  t.same(kindSchema(undefined, 'v2'), open);
-  t.same(kindSchema(undefined, 'v3'), open);
+  t.strictSame(kindSchema({ type: 'object', ...preserve }, 'v2'), open);
+  t.strictSame(kindSchema(undefined, 'v2'), open);
+  t.strictSame(kindSchema(undefined, 'v3'), open);
   t.match(kindSchema({ type: 'object', ...preserve }, 'v3'), { ...preserve, properties: { kind: { type: 'string' } } });
   t.end();
 });
@@ -36,8 +36,8 @@ void t.test('features that OpenAPI v2 lacks become open schemas', (t) => {
     ],
   ];
   for (const [name, field, v2] of cases) {
-    t.same(fieldOf(field, 'v2'), v2, name);
-    t.same(fieldOf(field, 'v3'), field, `${name}, in v3`);
+    t.strictSame(fieldOf(field, 'v2'), v2, name);
+    t.strictSame(fieldOf(field, 'v3'), field, `${name}, in v3`);
   }
   t.end();
 });

@@ -13,7 +13,7 @@ const described = (hash: string): readonly DescribedResource[] => [
 
 void t.test('a document from the thread has each schema once, and equals one from the main thread', (t) => {
   const maker = new DocumentMaker();
-  t.same(maker.run({ form: 'v3', resources: described('a') }), { missing: ['a'] });
+  t.strictSame(maker.run({ form: 'v3', resources: described('a') }), { missing: ['a'] });
   maker.run({ keep: 'a', json: JSON.stringify(schema) });
   for (const _ of [1, 2]) {
     t.equal(text(maker.run({ form: 'v3', resources: described('a') }).body), JSON.stringify(documentV3(discovered)));

@@ -65,7 +65,7 @@ void t.test('schemas agree with the type table', (t) => {
     'x-kubernetes-patch-merge-key': 'name',
     'x-kubernetes-patch-strategy': 'merge',
   });
-  t.same(spec.required, ['containers']);
+  t.strictSame(spec.required, ['containers']);
   const probe = schemaOf(core, 'io.k8s.api.core.v1.Container').properties?.['livenessProbe'];
   t.match(probe, {
     description: /^Periodic probe of container liveness\./,
@@ -116,10 +116,10 @@ void t.test('documents have no dangling references', (t) => {
     const missing = [...new Set(refsOf(document))].filter(
       (ref) => document.components.schemas[ref.replace('#/components/schemas/', '')] === undefined,
     );
-    t.same(missing, [], path);
+    t.strictSame(missing, [], path);
   }
   const v2 = documentV2(resources);
-  t.same(
+  t.strictSame(
     [...new Set(refsOf(v2))].filter((ref) => v2.definitions[ref.replace('#/definitions/', '')] === undefined),
     [],
   );
@@ -136,7 +136,7 @@ void t.test('operation ids are unique', (t) => {
     .flatMap((item) => [item.get, item.put, item.post, item.patch, item.delete])
     .flatMap((operation) => (operation === undefined ? [] : [operation.operationId]));
   const twice = ids.filter((id, index) => ids.indexOf(id) !== index);
-  t.same(twice, []);
+  t.strictSame(twice, []);
   t.end();
 });
 
@@ -149,7 +149,7 @@ void t.test('groupVersionWord names a group version in operation ids', (t) => {
 
 void t.test('the index has URLs that clients can cache without a limit', async (t) => {
   const index = JSON.parse((await ask('/openapi/v3')).body) as { paths: Record<string, { serverRelativeURL: string }> };
-  t.same(Object.keys(index.paths), [...byGroupVersion(resources).keys()]);
+  t.strictSame(Object.keys(index.paths), [...byGroupVersion(resources).keys()]);
   const url = index.paths['apis/apps/v1']?.serverRelativeURL ?? '';
   t.match(url, /^\/openapi\/v3\/apis\/apps\/v1\?hash=[0-9A-F]{64}$/);
   const document = await ask(url);

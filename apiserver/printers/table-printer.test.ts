@@ -319,7 +319,7 @@ const otherCases: Case[] = [
 
 void t.test('rows equal those of Kubernetes', async (t) => {
   for (const { name, of, object, cells } of [...podCases, ...otherCases]) {
-    t.same(cellsOf(resource(...of), object), cells, name);
+    t.strictSame(cellsOf(resource(...of), object), cells, name);
   }
 });
 
@@ -343,7 +343,7 @@ void t.test('a table includes the requested part of the object', async (t) => {
     remainingItemCount: 0,
     nowMs,
   });
-  t.same(metadata.metadata, { resourceVersion: '7', continue: 'c', remainingItemCount: 0 });
+  t.strictSame(metadata.metadata, { resourceVersion: '7', continue: 'c', remainingItemCount: 0 });
   t.match(metadata.rows[0]?.object, { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1', metadata: meta });
   t.match(metadata.rows[0]?.conditions, [{ type: 'Completed', status: 'True', reason: 'Succeeded' }]);
   t.ok(

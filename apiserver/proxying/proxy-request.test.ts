@@ -3,19 +3,19 @@ import { proxyPath, rewrittenLocation } from './proxy-request.ts';
 import { isPodAddress, splitName } from './proxy-target.ts';
 
 void t.test('splitName reads names with a port and a scheme', async (t) => {
-  t.same(splitName('web'), { scheme: 'http', name: 'web', port: '' });
-  t.same(splitName('web:metrics'), { scheme: 'http', name: 'web', port: 'metrics' });
-  t.same(splitName('https:web:443'), { scheme: 'https', name: 'web', port: '443' });
-  t.same(splitName('https:web:'), { scheme: 'https', name: 'web', port: '' });
+  t.strictSame(splitName('web'), { scheme: 'http', name: 'web', port: '' });
+  t.strictSame(splitName('web:metrics'), { scheme: 'http', name: 'web', port: 'metrics' });
+  t.strictSame(splitName('https:web:443'), { scheme: 'https', name: 'web', port: '443' });
+  t.strictSame(splitName('https:web:'), { scheme: 'https', name: 'web', port: '' });
   for (const bad of ['', ':80', 'ftp:web:21', 'a:b:c:d']) t.equal(splitName(bad), undefined, bad);
 });
 
 void t.test('proxyPath returns the unchanged path after /proxy', async (t) => {
   const pod = '/api/v1/namespaces/x/pods/web/proxy';
-  t.same(proxyPath(pod, true), { prefix: pod, rest: '' });
-  t.same(proxyPath(`${pod}/`, true), { prefix: pod, rest: '/' });
-  t.same(proxyPath(`${pod}/a%2Fb/proxy/`, true), { prefix: pod, rest: '/a%2Fb/proxy/' });
-  t.same(proxyPath('/api/v1/nodes/n/proxy/pods', false), { prefix: '/api/v1/nodes/n/proxy', rest: '/pods' });
+  t.strictSame(proxyPath(pod, true), { prefix: pod, rest: '' });
+  t.strictSame(proxyPath(`${pod}/`, true), { prefix: pod, rest: '/' });
+  t.strictSame(proxyPath(`${pod}/a%2Fb/proxy/`, true), { prefix: pod, rest: '/a%2Fb/proxy/' });
+  t.strictSame(proxyPath('/api/v1/nodes/n/proxy/pods', false), { prefix: '/api/v1/nodes/n/proxy', rest: '/pods' });
 });
 
 void t.test('rewrittenLocation keeps the backend’s redirects inside the proxy', async (t) => {

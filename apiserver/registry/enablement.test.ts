@@ -89,7 +89,7 @@ void t.test('pod groups are served with their feature and their version on, and 
     t.equal((await server.admin.request('GET', path)).status, status, title);
     if (options.emulatedMinor === 36) continue;
     const { json } = await server.admin.request('POST', '/api/v1/namespaces/default/pods', { body: pod });
-    t.same((json['spec'] as PodSpec).schedulingGroup, groupOfPod, title);
+    t.strictSame((json['spec'] as PodSpec).schedulingGroup, groupOfPod, title);
   }
 });
 

@@ -2,14 +2,18 @@ import t from 'tap';
 import { warningHeaders } from './warning-headers.ts';
 
 void t.test('warningHeaders quotes texts and removes line breaks', (t) => {
-  t.same(warningHeaders(['say "a\\b"\nand more']), ['299 - "say \\"a\\\\b\\" and more"']);
-  t.same(warningHeaders(['a\0b\u{1f4a5}']), [`299 - "a b${Buffer.from('\u{1f4a5}').toString('latin1')}"`], 'as UTF-8');
+  t.strictSame(warningHeaders(['say "a\\b"\nand more']), ['299 - "say \\"a\\\\b\\" and more"']);
+  t.strictSame(
+    warningHeaders(['a\0b\u{1f4a5}']),
+    [`299 - "a b${Buffer.from('\u{1f4a5}').toString('latin1')}"`],
+    'as UTF-8',
+  );
   t.end();
 });
 
 void t.test('warningHeaders shortens warnings only if they are too long together', (t) => {
   const long = 'x'.repeat(1000);
-  t.same(warningHeaders([long, 'y']), [`299 - "${long}"`, '299 - "y"']);
+  t.strictSame(warningHeaders([long, 'y']), [`299 - "${long}"`, '299 - "y"']);
   const cut = warningHeaders(Array.from({ length: 40 }, (_, i) => `${i}${long}`));
   t.equal(cut.length, 16, 'no more than four thousand characters');
   t.equal(cut[0]?.length, 256 + '299 - ""'.length);

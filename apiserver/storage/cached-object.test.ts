@@ -37,11 +37,11 @@ void t.test('a stored object is shown with its revision, however it was stored',
     };
     for (const [form, value] of Object.entries(forms)) {
       const what = `${name}, ${form}`;
-      t.same(stored(value).object, shown(object), what);
+      t.strictSame(stored(value).object, shown(object), what);
       const { kind = '', apiVersion = '' } = object;
       if (/["\\]/.test(kind)) continue;
-      t.same(JSON.parse(stored(value).json), { ...shown(object), kind, apiVersion }, `${what}: JSON`);
-      t.same(JSON.parse(stored(value).deletedAt(9).json).metadata.resourceVersion, '9', `${what}: deleted`);
+      t.strictSame(JSON.parse(stored(value).json), { ...shown(object), kind, apiVersion }, `${what}: JSON`);
+      t.strictSame(JSON.parse(stored(value).deletedAt(9).json).metadata.resourceVersion, '9', `${what}: deleted`);
     }
   }
   t.end();
@@ -71,10 +71,10 @@ void t.test('managedFields are left out, whatever their text is', (t) => {
     const { managedFields: _, ...slim } = metadata;
     const others = encoder.encode(JSON.stringify(object));
     for (const one of [stored(encodeForStore(object)), stored(others)]) {
-      t.same(JSON.parse(one.json), shown(object), manager);
-      t.same(JSON.parse(one.slim.json), shown(pod({ metadata: slim })), `${manager}: left out`);
+      t.strictSame(JSON.parse(one.json), shown(object), manager);
+      t.strictSame(JSON.parse(one.slim.json), shown(pod({ metadata: slim })), `${manager}: left out`);
     }
   }
-  t.same(JSON.parse(stored(encodeForStore(pod())).slim.json), shown(pod()), 'there are none');
+  t.strictSame(JSON.parse(stored(encodeForStore(pod())).slim.json), shown(pod()), 'there are none');
   t.end();
 });

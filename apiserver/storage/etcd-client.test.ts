@@ -86,7 +86,7 @@ function conformance(name: string, connect: () => Promise<{ client: EtcdClient; 
         ],
       });
       const { kvs } = await client.range({ key: '/m/', rangeEnd: prefixEnd('/m/') });
-      t.same(
+      t.strictSame(
         kvs.map((kv) => [kv.key, kv.modRevision]),
         [
           ['/m/a', revision],
@@ -116,7 +116,7 @@ function conformance(name: string, connect: () => Promise<{ client: EtcdClient; 
       await eventually('two past events', () => seen.events.length === 2);
       await put('/v/b', '2');
       await eventually('a new event', () => seen.events.length === 3);
-      t.same(
+      t.strictSame(
         seen.events.map((e) => [e.type, e.kv.key, text(e.kv.value)]),
         [
           ['put', '/v/a', '1'],
@@ -205,7 +205,7 @@ if (debianEtcdIsPresent) {
     t.comment(`moved on after ${Math.round(tookMs)} ms`);
     t.ok(tookMs < 30_000, 'it did not wait for the paused one');
     await eventually('event after the pause', () => seen.events.length === 2);
-    t.same(
+    t.strictSame(
       seen.events.map((e) => e.kv.key),
       ['/p/a', '/p/b'],
     );

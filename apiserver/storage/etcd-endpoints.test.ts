@@ -20,7 +20,7 @@ void t.test(
     const endpoints = new EtcdEndpoints(['http://a', 'http://b', 'http://c'], () => transport, log);
     t.teardown(() => endpoints.close());
     for (let i = 0; i < 50; i++) endpoints.avoid(endpoints.pick());
-    t.same(said, ['using another store member']);
+    t.strictSame(said, ['using another store member']);
     leader = 7n;
     await eventually('they have a leader again', () => {
       endpoints.avoid(endpoints.pick());
@@ -47,7 +47,7 @@ void t.test('EtcdEndpoints returns to its own member some time after that works 
   t.equal(other.url, 'http://other');
   await other.ping();
   await eventually('it is in use again', () => endpoints.pick().url === 'http://own');
-  t.same([...open].sort(), ['http://other', 'http://own'], 'watches may still be there');
+  t.strictSame([...open].sort(), ['http://other', 'http://own'], 'watches may still be there');
   await eventually('the other one is left', () => !open.has('http://other'));
   t.ok(open.has('http://own'));
 });

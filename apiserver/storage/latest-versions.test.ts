@@ -47,10 +47,10 @@ void t.test('LatestVersions', async (t) => {
     t.equal('cached' in a && a.cached, cache.get(`${prefix}a`));
     t.equal(again, a);
     t.equal('cached' in b && b.cached, cache.get(`${prefix}b`));
-    t.same(none, { cached: undefined }, 'it is proven, too, that there is no such object');
+    t.strictSame(none, { cached: undefined }, 'it is proven, too, that there is no such object');
     t.equal(asked.length, 1);
     t.equal(asked[0]?.guards.length, 3);
-    t.same(reads, []);
+    t.strictSame(reads, []);
   });
 
   await t.test('reads newer versions from the store', async (t) => {
@@ -62,7 +62,7 @@ void t.test('LatestVersions', async (t) => {
     t.match(a, { stored: { modRevision: revision } });
     t.ok('cached' in b);
     t.match(created, { stored: { modRevision: revision + 1 } });
-    t.same(reads, [`${prefix}a`, `${prefix}new`]);
+    t.strictSame(reads, [`${prefix}a`, `${prefix}new`]);
   });
 
   await t.test('does not use an earlier request’s answer', async (t) => {
@@ -77,7 +77,7 @@ void t.test('LatestVersions', async (t) => {
   await t.test('respects etcd’s limit of comparisons', async (t) => {
     const { of, asked } = await setUp();
     await Promise.all(Array.from({ length: 250 }, (_, i) => of(`object-${i}`)));
-    t.same(
+    t.strictSame(
       asked.map(({ guards }) => guards.length),
       [100, 100, 50],
     );
@@ -87,7 +87,7 @@ void t.test('LatestVersions', async (t) => {
     const { of, reads, fail } = await setUp();
     fail(new EtcdError('unknown-outcome', 'lost'));
     t.match(await of('a'), { stored: { key: `${prefix}a` } });
-    t.same(reads, [`${prefix}a`]);
+    t.strictSame(reads, [`${prefix}a`]);
     fail(new EtcdError('unavailable', 'no leader'));
     await t.rejects(of('a'), { message: 'no leader' });
     await t.rejects(of('b'), { message: 'no leader' }, 'and the next is asked for anew');

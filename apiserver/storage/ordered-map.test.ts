@@ -27,9 +27,9 @@ void t.test('OrderedMap stays sorted after additions and deletions', (t) => {
       map.set(key, key);
       known.add(key);
     }
-    if (random.below(20) === 0) t.same([...map.range('/k/')], inOrder());
+    if (random.below(20) === 0) t.strictSame([...map.range('/k/')], inOrder());
   }
-  t.same([...map.range('/k/')], inOrder());
+  t.strictSame([...map.range('/k/')], inOrder());
   t.equal(map.count('/k/'), map.size);
   t.end();
 });

@@ -34,13 +34,13 @@ const same = async (lease: string): Promise<string> => lease;
 void t.test('SharedLeases', async (t) => {
   await t.test('gives many objects one lease, which lasts long enough for the last one', async (t) => {
     const { shared, granted, pass } = leases();
-    t.same(await Promise.all([shared.write(3600, same), shared.write(3600, same)]), ['1', '1']);
+    t.strictSame(await Promise.all([shared.write(3600, same), shared.write(3600, same)]), ['1', '1']);
     pass(leaseReuseSeconds * 1000 - 1);
     t.equal(await shared.write(3600, same), '1');
     pass(1);
     t.equal(await shared.write(3600, same), '2');
     t.equal(await shared.write(60, same), '3', 'another time to live is another lease');
-    t.same(granted, [3600 + leaseReuseSeconds, 3600 + leaseReuseSeconds, 60 + leaseReuseSeconds]);
+    t.strictSame(granted, [3600 + leaseReuseSeconds, 3600 + leaseReuseSeconds, 60 + leaseReuseSeconds]);
   });
 
   await t.test(`gives a lease at most ${leaseObjectsMax} objects`, async (t) => {

@@ -39,13 +39,13 @@ void t.test('a subscriber of one object gets only its events and the end', async
   subscribe('second', 'a');
   subscribe('none', 'c');
   await write('a', 'b');
-  t.same(heard.splice(0), ['all: ADDED a', 'first: ADDED a', 'second: ADDED a', 'all: ADDED b']);
+  t.strictSame(heard.splice(0), ['all: ADDED a', 'first: ADDED a', 'second: ADDED a', 'all: ADDED b']);
   leave();
   await client.write({ guards: [], operations: [{ delete: { key: `${prefix}a` } }] });
   await write('b');
-  t.same(heard.splice(0), ['all: DELETED a', 'second: DELETED a', 'all: MODIFIED b']);
+  t.strictSame(heard.splice(0), ['all: DELETED a', 'second: DELETED a', 'all: MODIFIED b']);
   cache.stop();
-  t.same(heard, ['all: reset', 'second: reset', 'none: reset']);
+  t.strictSame(heard, ['all: reset', 'second: reset', 'none: reset']);
 });
 
 void t.test('a revision is not reached while the conversion of an earlier object fails', async (t) => {
@@ -66,7 +66,7 @@ void t.test('a revision is not reached while the conversion of an earlier object
   const reached = cache.waitFor(await put('b'), 60_000);
   fail(new Error('the webhook is away'));
   t.equal(await reached, true);
-  t.same(
+  t.strictSame(
     [...cache.range(prefix)].map(({ key }) => key),
     [`${prefix}a`, `${prefix}b`],
   );
@@ -88,7 +88,11 @@ void t.test('a long batch of events is applied whole, before later ones', async 
   const first = (await client.write({ guards: [], operations: batch })).revision;
   const second = (await client.write({ guards: [], operations: [put('a', '{"kind":"ConfigMap"}')] })).revision;
   await cache.waitFor(second, 60_000);
-  t.same(heard, [`${first} ADDED a`, `${first} ADDED c`, `${second} MODIFIED a`], 'what is not readable is left out');
+  t.strictSame(
+    heard,
+    [`${first} ADDED a`, `${first} ADDED c`, `${second} MODIFIED a`],
+    'what is not readable is left out',
+  );
 });
 
 void t.test('a late watch gets old versions as they were, although they are packed', async (t) => {
@@ -108,15 +112,15 @@ void t.test('a late watch gets old versions as they were, although they are pack
   await cache.waitFor(revision, 60_000);
   const events = cache.since(1) ?? [];
   t.equal(events.pop()?.type, 'DELETED');
-  t.same(
+  t.strictSame(
     events.map(({ current }) => current.object),
     expected,
   );
-  t.same(
+  t.strictSame(
     events.map(({ current }) => JSON.parse(current.json) as object),
     expected,
   );
-  t.same(
+  t.strictSame(
     events.slice(1).map(({ previous }) => previous?.object),
     expected.slice(0, -1),
   );

@@ -38,7 +38,7 @@ void t.test('SpdyClient opens streams, and delivers the data of each', async (t)
   far.write(frames.subarray(9));
   far.write(Buffer.from([0x80, 3, 0, 3, 0, 0, 0, 8, 0, 0, 0, 1, 0, 0, 0, 5]));
   await settled();
-  t.same(heard, ['stdout bin', 'stdout ends', 'stdin ends']);
+  t.strictSame(heard, ['stdout bin', 'stdout ends', 'stdin ends']);
   const all = Buffer.concat(sent);
   t.equal(all.subarray(0, 4).toString('hex'), '80030001', 'SYN_STREAM of SPDY 3');
   t.equal(all.readUInt32BE(8), 1, 'a client counts in odd numbers');
@@ -56,7 +56,7 @@ void t.test('SpdyClient answers pings and ends all streams with the connection',
   let ended = false;
   client.open({ streamtype: 'error' }, { data: () => {}, end: () => (ended = true) });
   await settled();
-  t.same(sent[0], ping);
+  t.strictSame(sent[0], ping);
   near.destroy();
   await settled();
   t.ok(ended);
@@ -74,7 +74,7 @@ void t.test('SpdyClient reads a frame byte by byte, and refuses long ones', asyn
   const text = 'x'.repeat(5_000);
   for (const byte of Buffer.concat([data(1, 0, text), data(1, 0, 'y')])) far.write(Buffer.from([byte]));
   await settled();
-  t.same(heard, [text, 'y']);
+  t.strictSame(heard, [text, 'y']);
   near.on('error', () => {});
   far.write(Buffer.from([0, 0, 0, 1, 0, 0xff, 0xff, 0xff]));
   await settled();

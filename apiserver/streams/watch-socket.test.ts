@@ -35,7 +35,7 @@ void t.test('a watch over WebSocket sends one message for each event', async (t)
     });
     const [code] = await once(socket, 'close');
     t.equal(code, 1000);
-    t.same(seen, ['text ADDED a', 'text ADDED b', 'text ADDED c']);
+    t.strictSame(seen, ['text ADDED a', 'text ADDED b', 'text ADDED c']);
   });
 
   await t.test('as binary protobuf without a length, with the offered protocol', async (t) => {

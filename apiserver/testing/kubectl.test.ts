@@ -65,7 +65,7 @@ void t.test('kubectl reads discovery, OpenAPI and version', async (t) => {
       for (const pattern of wanted) t.match(stdout, pattern, `${kubectl} ${name}`);
     }
   }
-  t.same(
+  t.strictSame(
     server.requests.filter((request) => !/ (200|304)$/.test(request)),
     [],
     'nothing asked for was missing',

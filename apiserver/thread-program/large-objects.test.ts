@@ -98,7 +98,7 @@ void t.test('bodies get the same answer from the other thread', async (t) => {
   const compare = async (compared: readonly Row[]): Promise<void> => {
     for (const row of compared) {
       const small = answerOf(await send(admin, row, ''));
-      t.same(answerOf(await send(admin, row, padding)), small, row[0]);
+      t.strictSame(answerOf(await send(admin, row, padding)), small, row[0]);
     }
   };
   await compare(rows);

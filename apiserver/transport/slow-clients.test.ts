@@ -93,8 +93,8 @@ void t.test('slow clients', async (t) => {
         'before it has come',
       );
       t.match(await received(tls('http/1.1', patient), post('good', length) + sent, ''), /^HTTP\/1.1 200 /);
-      t.same(bodies, [0, size]);
-      t.same(names, ['jane', 'jane'], 'who it is was asked once');
+      t.strictSame(bodies, [0, size]);
+      t.strictSame(names, ['jane', 'jane'], 'who it is was asked once');
     });
   }
 });

@@ -84,12 +84,12 @@ void t.test('kubectl top shows what simulated pods and nodes use', async (t) => 
   for (const name of ['web-1', 'web-2']) {
     await create(server, pods, podOf(name, { owner: { ...owner, kind: 'ReplicaSet' } }));
   }
-  t.same(await kubectl('top', 'pods', '--no-headers'), [
+  t.strictSame(await kubectl('top', 'pods', '--no-headers'), [
     ['busy', '250m', '64Mi'],
     ['web-1', '500m', '10Mi'],
     ['web-2', '500m', '10Mi'],
   ]);
-  t.same(await kubectl('top', 'pods', '--no-headers', '-l', 'app=busy'), [['busy', '250m', '64Mi']]);
+  t.strictSame(await kubectl('top', 'pods', '--no-headers', '-l', 'app=busy'), [['busy', '250m', '64Mi']]);
   t.match(await kubectl('top', 'nodes', '--no-headers'), [
     ['n1', '1250m'],
     ['n2', '0m'],
@@ -102,7 +102,7 @@ void t.test('kubectl top shows what simulated pods and nodes use', async (t) => 
   const { series } = history as unknown as { series: { pod: string; cpuCores: number[]; memoryBytes: number[] }[] };
   const oldest = series.map(({ pod, cpuCores, memoryBytes }) => [pod, cpuCores[0], memoryBytes[0]]);
   const mebibyte = 2 ** 20;
-  t.same(
+  t.strictSame(
     oldest.sort(([a = ''], [b = '']) => String(a).localeCompare(String(b))),
     [
       ['', 0.252, 84 * mebibyte],

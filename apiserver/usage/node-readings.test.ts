@@ -46,8 +46,8 @@ void t.test('NodeReadings calls kubelets only on request', async (t) => {
 
 void t.test('NodeReadings asks a kubelet once for simultaneous requests', async (t) => {
   const { asked, milliCores } = setUp();
-  t.same(await Promise.all([milliCores('a'), milliCores('a'), milliCores('b')]), [500, 500, 500]);
-  t.same(asked.sort(), ['a', 'a', 'b', 'b']);
+  t.strictSame(await Promise.all([milliCores('a'), milliCores('a'), milliCores('b')]), [500, 500, 500]);
+  t.strictSame(asked.sort(), ['a', 'a', 'b', 'b']);
 });
 
 void t.test('a kubelet that does not answer is asked again after ten seconds', async (t) => {

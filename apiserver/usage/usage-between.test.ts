@@ -21,12 +21,12 @@ const answer = (second: number, cpu: number, started = 0, bytes = 1000): string 
 const reading = (...values: Parameters<typeof answer>) => kubeletReading(answer(...values), 0);
 
 void t.test('kubeletReading reads the series that metrics-server reads', (t) => {
-  t.same(
+  t.strictSame(
     [...reading(100, 3.5, 40).containers],
     [['shop/web/c', { cpuSeconds: 3.5, memoryBytes: 1000, atMs: 100_000, startedMs: 40_000 }]],
   );
-  t.same(reading(100, 3.5).node, { cpuSeconds: 200, memoryBytes: 5_000_000, atMs: 100_000 });
-  t.same(kubeletReading('<html>busy</html>\nnode_cpu_usage_seconds_total NaN', 5), {
+  t.strictSame(reading(100, 3.5).node, { cpuSeconds: 200, memoryBytes: 5_000_000, atMs: 100_000 });
+  t.strictSame(kubeletReading('<html>busy</html>\nnode_cpu_usage_seconds_total NaN', 5), {
     node: undefined,
     containers: new Map(),
   });
@@ -48,8 +48,8 @@ void t.test('usageBetween averages the CPU’s use between two readings', (t) =>
     ['the same reading again', reading(100, 3), reading(100, 3), undefined],
     ['a counter that went back without a start', reading(100, 3, 90), reading(115, 2, 90), [80, 25]],
   ];
-  for (const [title, before, now, expected] of cases) t.same(milliCoresOf(before, now), expected, title);
-  t.same(usageBetween(reading(100, 3), reading(115, 3)).node, {
+  for (const [title, before, now, expected] of cases) t.strictSame(milliCoresOf(before, now), expected, title);
+  t.strictSame(usageBetween(reading(100, 3), reading(115, 3)).node, {
     nanoCores: 2e9,
     memoryBytes: 5_000_000,
     atMs: 115_000,

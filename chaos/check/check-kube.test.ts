@@ -70,7 +70,7 @@ const good: KubeHistory = {
 };
 
 void t.test('checkKubeHistory accepts a correct server’s answers', (t) => {
-  t.same(checkKubeHistory(good), []);
+  t.strictSame(checkKubeHistory(good), []);
   t.end();
 });
 
@@ -148,6 +148,6 @@ for (const [name, [change, told]] of Object.entries(seeded)) {
 void t.test('checkKubeHistory does not expect events during a gap of the history', (t) => {
   const log = { ...good.watches[0]!, gaps: [[105, 115] as const] };
   const rest = events.filter(({ number }) => number !== 2);
-  t.same(checkKubeHistory({ ...good, watches: [{ ...log, events: rest }] }), []);
+  t.strictSame(checkKubeHistory({ ...good, watches: [{ ...log, events: rest }] }), []);
   t.end();
 });

@@ -85,7 +85,7 @@ const projected = (of: History): History =>
 
 void t.test('Projection counts only the revisions that touched keys of the load', (t) => {
   const projection = new Projection([8, 10, 13]);
-  t.same(
+  t.strictSame(
     [7, 8, 9, 10, 12, 13, 99].map((revision) => projection.revision(revision)),
     [1, 2, 2, 3, 3, 4, 4],
   );
@@ -94,7 +94,7 @@ void t.test('Projection counts only the revisions that touched keys of the load'
 
 void t.test('the projected history of a store with other writers is correct', (t) => {
   const { violations, stats } = checkHistory(projected(history));
-  t.same(violations, []);
+  t.strictSame(violations, []);
   t.equal(stats.byRevision, 'checked');
   t.end();
 });
@@ -136,7 +136,7 @@ void t.test('withTimes gives each revision the time at which a client first saw 
     { revision: 8, events: [put('a', '1', 8, 8)], time: 9 },
     { revision: 10, events: [put('a', '2', 8, 10, 2)], time: 9 },
   ];
-  t.same(
+  t.strictSame(
     withTimes(records, history.watches!).map(({ time }) => time),
     [9, 7],
   );

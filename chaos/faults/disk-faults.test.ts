@@ -36,6 +36,6 @@ for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {
     const found = await injected.heal();
     if (problem === undefined) t.equal(found, undefined);
     else t.match(found, problem);
-    t.same(done, expected);
+    t.strictSame(done, expected);
   });
 }

@@ -24,26 +24,26 @@ void t.test('timelineSvg escapes foreign texts', (t) => {
 
 void t.test('availabilityOf counts the time without acknowledged writes', (t) => {
   const { outages, longestMs, available, calls, answered } = availabilityOf(sampleCalls, 10_000);
-  t.same(outages, [{ fromMs: 2950, toMs: 4250 }]);
-  t.same([longestMs, available, calls, answered], [1300, 0.87, 100, 88]);
+  t.strictSame(outages, [{ fromMs: 2950, toMs: 4250 }]);
+  t.strictSame([longestMs, available, calls, answered], [1300, 0.87, 100, 88]);
   t.end();
 });
 
 void t.test('tooLong names an outage that no fault explains', (t) => {
   const done = [1, 2, 70, 71, 131].map((s) => ({ startMs: s * 1000, endMs: s * 1000, ok: true, write: true }));
-  t.same(tooLong('etcd', availabilityOf(done, 132_000)), [
+  t.strictSame(tooLong('etcd', availabilityOf(done, 132_000)), [
     'no write to the etcd API was acknowledged from 2.0 s to 70.0 s',
   ]);
   t.end();
 });
 
 void t.test('availabilityOf is 0 for a run without a write', (t) => {
-  t.same(availabilityOf([], 5000).available, 0);
+  t.strictSame(availabilityOf([], 5000).available, 0);
   t.end();
 });
 
 void t.test('outagesByFault returns the longest silence during or shortly after each fault', (t) => {
-  t.same(outagesByFault(sampleFaults, sampleCalls, 10_000), [
+  t.strictSame(outagesByFault(sampleFaults, sampleCalls, 10_000), [
     { fault: 'kill', count: 1, leaderHits: 1, medianMs: 1300, longestMs: 1300 },
     { fault: 'mute', count: 1, leaderHits: 0, medianMs: 100, longestMs: 100 },
   ]);
@@ -51,7 +51,7 @@ void t.test('outagesByFault returns the longest silence during or shortly after 
 });
 
 void t.test('throughputOf returns calls per second, with the remaining time in the last bucket', (t) => {
-  t.same(throughputOf(sampleCalls, 600).rates, [8, 11]);
+  t.strictSame(throughputOf(sampleCalls, 600).rates, [8, 11]);
   t.end();
 });
 

@@ -12,8 +12,8 @@ const first = (count: number, ...parameters: Parameters<typeof planFaults>): Pla
 
 void t.test('planFaults draws the same faults for the same seed, and others for another', (t) => {
   const draw = (seed: number) => first(30, scenarioOf('mixed'), 3, seededRandom(seed));
-  t.same(draw(7), draw(7));
-  t.notSame(draw(7), draw(8));
+  t.strictSame(draw(7), draw(7));
+  t.strictNotSame(draw(7), draw(8));
   t.end();
 });
 
@@ -22,7 +22,7 @@ for (const name of scenarioNames) {
     const scenario = scenarioOf(name);
     const possible = Object.keys(scenario.weights);
     const plan = first(possible.length * 3, scenario, 5, seededRandom(1));
-    t.same(new Set(plan.slice(0, possible.length).map((step) => step.fault)), new Set(possible));
+    t.strictSame(new Set(plan.slice(0, possible.length).map((step) => step.fault)), new Set(possible));
     for (const { fault, durationMs, gapMs } of plan) {
       const [low, high] = faultKindOf(fault).durationMs;
       t.ok(durationMs >= low && durationMs <= high && gapMs >= scenario.gapMs[0] && gapMs <= scenario.gapMs[1]);
@@ -40,6 +40,6 @@ void t.test('planFaults draws only faults that are possible with the number of r
 });
 
 void t.test('planFaults of a scenario without faults ends at once', (t) => {
-  t.same(first(1, scenarioOf('calm'), 3, seededRandom(1)), []);
+  t.strictSame(first(1, scenarioOf('calm'), 3, seededRandom(1)), []);
   t.end();
 });

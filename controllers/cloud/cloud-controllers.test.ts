@@ -30,7 +30,7 @@ void t.test('a provider that forgets its load balancers does not conform', async
   const good = myProvider(context);
   const bad = { ...good, loadBalancers: good.loadBalancers && { ...good.loadBalancers, delete: async () => {} } };
   const results = await Promise.allSettled(providerChecks(bad).map(({ run }) => run()));
-  t.same(
+  t.strictSame(
     results.map(({ status }) => status),
     ['fulfilled', 'rejected'],
   );
@@ -97,7 +97,7 @@ void t.test('nodes get their machines’ data, and are deleted with them', async
   await eventually('the taint goes', () => taints().join() === 'own');
   t.equal(node().spec?.providerID, 'test://node-1');
   t.equal(node().metadata?.labels?.['topology.kubernetes.io/zone'], 'a');
-  t.same(
+  t.strictSame(
     node().status?.addresses?.map(({ type }) => type),
     ['ExternalIP', 'Hostname'],
   );
@@ -152,7 +152,7 @@ void t.test('a Service has a load balancer while it needs one, and failures are 
   create('other', { loadBalancerClass: 'example.com/lb' });
   await eventually('both have an address', () => ip('a') !== undefined && ip('b') !== undefined);
   t.not(ip('a'), ip('b'));
-  t.same(service('a').metadata?.finalizers, ['service.kubernetes.io/load-balancer-cleanup']);
+  t.strictSame(service('a').metadata?.finalizers, ['service.kubernetes.io/load-balancer-cleanup']);
 
   store.patch(services, 'default', 'a', { spec: { type: 'ClusterIP' } }, '');
   await eventually('its load balancer goes', () => service('a').metadata?.finalizers?.length === 0);

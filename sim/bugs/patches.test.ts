@@ -25,7 +25,7 @@ void t.test('every deliberate bug applies to the current code', (t) => {
 });
 
 void t.test('bugs have unique names', (t) => {
-  t.same(
+  t.strictSame(
     allBugs.map(({ name }) => name).filter((name, i, all) => all.indexOf(name) !== i),
     [],
   );

@@ -24,7 +24,7 @@ for (const [name, shape] of Object.entries(shapes)) {
         const verdict = checkLinearizability(new EtcdModel(candidate), timedOperations(candidate)).verdict;
         if (report.violations.length === 0 && verdict === 'ok') continue;
         wrong++;
-        t.same([verdict, report.violations], ['ok', []], `seed ${seed}`);
+        t.strictSame([verdict, report.violations], ['ok', []], `seed ${seed}`);
       }
     }
     t.equal(wrong, 0);
@@ -54,7 +54,7 @@ for (const [name, shape] of Object.entries(shapes)) {
       if (isAllowed) counts.onlySearch++;
       else {
         wrong++;
-        t.same({ fast, found }, slow, `seed ${seed}`);
+        t.strictSame({ fast, found }, slow, `seed ${seed}`);
       }
     }
     t.equal(wrong, 0);

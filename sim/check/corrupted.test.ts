@@ -81,7 +81,7 @@ void t.test('checkHistory checks 10,000 operations of 10 clients quickly', (t) =
   const started = performance.now();
   const { violations, stats } = checkHistory(history);
   const ms = performance.now() - started;
-  t.same(violations, []);
+  t.strictSame(violations, []);
   t.equal(stats.operations, 10_000);
   t.comment(`${ms.toFixed(0)} ms: ${JSON.stringify(stats)}`);
   t.ok(ms < 10_000, 'far from a hang, even on a busy machine');

@@ -70,7 +70,7 @@ for (const [name, { operations, end, says }] of Object.entries(cases)) {
       revisions: [{ revision: 2, time: 22, events: [put] }, ...(end ? [end] : [])],
     });
     const found = violations.filter(({ checker }) => checker === 'Lease').map(({ text }) => text);
-    if (says === undefined) t.same(violations, []);
+    if (says === undefined) t.strictSame(violations, []);
     else t.match(found.join('\n'), says);
     t.end();
   });

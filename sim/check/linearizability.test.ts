@@ -117,11 +117,11 @@ void t.test('checkLinearizability agrees with trying every order on 3000 random 
 void t.test('checkLinearizability returns the longest order and the operations that cannot follow', (t) => {
   const verdict = checkLinearizability(registers, cases['stale read']!.operations);
   if (verdict.verdict !== 'violation') throw new Error(verdict.verdict);
-  t.same(verdict.linearized, [
+  t.strictSame(verdict.linearized, [
     { key: 'x', write: 1 },
     { key: 'x', write: 2 },
   ]);
-  t.same(verdict.stuck, [{ key: 'x', read: 1 }]);
+  t.strictSame(verdict.stuck, [{ key: 'x', read: 1 }]);
   t.end();
 });
 
@@ -137,7 +137,7 @@ void t.test('joined groups operations that share keys, also through others', (t)
     [['a'], ['b'], ['c', 'b'], ['d'], ['a']].map((keys) => keys),
     (keys) => ({ keys }),
   );
-  t.same(groups, [[['a'], ['a']], [['b'], ['c', 'b']], [['d']]]);
+  t.strictSame(groups, [[['a'], ['a']], [['b'], ['c', 'b']], [['d']]]);
   const ranged = joined(
     [{ keys: ['a'] }, { keys: ['c'] }, { keys: [], ranges: [['b', 'd'] as const] }, { keys: ['x'] }],
     (x) => x,

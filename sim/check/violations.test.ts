@@ -516,12 +516,16 @@ for (const [subject, cases] of Object.entries({ operations: operationCases, watc
   void t.test(`each of ${Object.keys(cases).length} seeded violations of ${subject} is found and named`, (t) => {
     for (const [name, { checker, says, more, spoil, options, ends }] of Object.entries(cases)) {
       const good = tellStory(more);
-      t.same(checkHistory({ ...good, unitsPerSecond: 10 }).violations, [], `${name}: the story without it is right`);
+      t.strictSame(
+        checkHistory({ ...good, unitsPerSecond: 10 }).violations,
+        [],
+        `${name}: the story without it is right`,
+      );
       const story = tellStory(more);
       spoil(story);
       const { violations } = checkHistory({ ...story, ...ends }, options);
       const found = violations.some((violation) => violation.checker === checker && says.test(violation.text));
-      if (!found) t.same(violations, { checker, says: String(says) }, name);
+      if (!found) t.strictSame(violations, { checker, says: String(says) }, name);
       else t.pass(name);
     }
     t.end();
@@ -533,7 +537,7 @@ void t.test('an expired lease may delete its keys at any later time', (t) => {
   Object.assign(operation(story, 7).request, { ttlSeconds: 1 });
   Object.assign(answer(story, 7), { ttlSeconds: 1 });
   operation(story, 9).outcome = { status: 'failed' };
-  t.same(checkHistory({ ...story, unitsPerSecond: 10 }).violations, []);
+  t.strictSame(checkHistory({ ...story, unitsPerSecond: 10 }).violations, []);
   t.end();
 });
 
@@ -545,8 +549,8 @@ void t.test(
     delete told(story, 1)[8]!.events[0]!.prevKv;
     story.watches[1]!.responses.push({ time: 1001, kind: 'canceled', revision: 11, compactRevision: 50 });
     const checkers = checkHistory({ ...story, unitsPerSecond: 10 }).violations.map(({ checker }) => checker);
-    t.same(checkers.sort(), ['CompactCancel', 'Linearizable', 'PrevKV']);
-    t.same(checkHistory({ ...story, unitsPerSecond: 10, compactedByOthers: true }).violations, []);
+    t.strictSame(checkers.sort(), ['CompactCancel', 'Linearizable', 'PrevKV']);
+    t.strictSame(checkHistory({ ...story, unitsPerSecond: 10, compactedByOthers: true }).violations, []);
     t.end();
   },
 );
@@ -555,6 +559,6 @@ void t.test('a stale member may refuse a serializable read of a newer revision',
   const story = tellStory();
   operation(story, 12).request = { kind: 'range', key: 'a', revision: 9, serializable: true };
   operation(story, 12).outcome = { status: 'error', error: 'future-revision' };
-  t.same(checkHistory({ ...story, unitsPerSecond: 10 }).violations, []);
+  t.strictSame(checkHistory({ ...story, unitsPerSecond: 10 }).violations, []);
   t.end();
 });

@@ -28,5 +28,5 @@ void t.test('an aborted leadership transfer causes no election when its target r
     return { before, meanwhile, after: cluster.leader()?.status?.term, failures: world.failures.length };
   });
   const { before } = terms;
-  t.same(terms, { before, meanwhile: before, after: before, failures: 0 });
+  t.strictSame(terms, { before, meanwhile: before, after: before, failures: 0 });
 });

@@ -52,7 +52,7 @@ void t.test('a member catches up from a leader that joined during its absence', 
       world.runUntil(() => applied() === cluster.leader()?.status?.applied, 10_000),
       `applied ${applied()}`,
     );
-    t.same(world.failures, []);
+    t.strictSame(world.failures, []);
     t.equal(cluster.stateOf(2)?.hash, cluster.stateOf(3)?.hash);
   }),
 );

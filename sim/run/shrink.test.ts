@@ -25,7 +25,7 @@ void t.test('shrink keeps only the necessary faults and time', (t) => {
     return resultOf(options, needs.every((id) => ids.includes(id)) && config.clients >= 3, b!.atMs + 10);
   };
   const shrunk = shrink(run(seed, {}), {}, { runsMax: 400, run });
-  t.same(shrunk.options.only, needs, 'two faults are left');
+  t.strictSame(shrunk.options.only, needs, 'two faults are left');
   t.equal(shrunk.options.clients, 3, 'and three clients');
   const { safetyMs } = drawConfig(seed, shrunk.options);
   t.ok(safetyMs > b!.atMs && safetyMs < b!.atMs + 2000, 'the time ends soon after the last of them');
@@ -42,7 +42,7 @@ void t.test('shrink respects its number of runs and the kind of the violation', 
   };
   const shrunk = shrink(resultOf({}, true, 5000), {}, { runsMax: 7, run: other });
   t.equal(runs, 7);
-  t.same(shrunk.options, {}, 'nothing that fails otherwise was taken');
+  t.strictSame(shrunk.options, {}, 'nothing that fails otherwise was taken');
   t.end();
 });
 
@@ -59,7 +59,7 @@ void t.test('a replay command repeats its run', (t) => {
     const parsed = parseOptions(command.split(' ').slice(4));
     t.equal(parsed.from, seed, command);
     t.ok(parsed.trace && parsed.seeds === 1, 'a trace of one seed');
-    t.same(drawConfig(parsed.from, parsed.run), drawConfig(seed, options), 'and the same configuration');
+    t.strictSame(drawConfig(parsed.from, parsed.run), drawConfig(seed, options), 'and the same configuration');
   }
   t.end();
 });
@@ -78,8 +78,8 @@ void t.test('invalid options are refused by name', (t) => {
 });
 
 void t.test('the seed decides the configuration, and schedules cover every fault', (t) => {
-  t.same(drawConfig(7), drawConfig(7), 'the same twice');
-  t.notSame(drawConfig(7).schedule, drawConfig(8).schedule, 'another seed, another schedule');
+  t.strictSame(drawConfig(7), drawConfig(7), 'the same twice');
+  t.strictNotSame(drawConfig(7).schedule, drawConfig(8).schedule, 'another seed, another schedule');
   const seen = new Set<string>();
   for (let at = 0; at < 200; at++) {
     const { schedule, safetyMs, totalMs } = drawConfig(at);
@@ -89,7 +89,7 @@ void t.test('the seed decides the configuration, and schedules cover every fault
     }
     t.ok(safetyMs < totalMs, `seed ${at} leaves time to see that the cluster recovers`);
   }
-  t.same(
+  t.strictSame(
     faultNames.filter((name) => !seen.has(name)),
     [],
     'no fault is left out',

@@ -152,7 +152,7 @@ for (let seed = 1; seed <= seeds; seed++) {
         world.runUntil(() => end.reached, limitMs),
         'it continues after the faults',
       );
-      t.same([told.problems, world.failures], [[], []]);
+      t.strictSame([told.problems, world.failures], [[], []]);
       t.ok(told.granted >= roundsMin && told.permitted > 0 && told.denied > 0, JSON.stringify(told));
       const same = (): boolean => {
         const states = [0, 1, 2].map((place) => world.cluster.stateOf(place));

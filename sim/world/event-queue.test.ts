@@ -19,7 +19,7 @@ void t.test('events happen in the order of their times, and then of their planni
   queue.plan(0.2, undefined, note('rounded up'));
   queue.plan(10, undefined, note('cancelled')).action = undefined;
   runAll(queue);
-  t.same(seen, ['rounded up@1', 'first@10', 'second@10', 'now@10', 'late@30', 'late too@30']);
+  t.strictSame(seen, ['rounded up@1', 'first@10', 'second@10', 'now@10', 'late@30', 'late too@30']);
   t.equal(queue.eventsRun, 6);
   t.end();
 });
@@ -40,7 +40,7 @@ void t.test('many events are sorted', (t) => {
   const times: number[] = [];
   for (let i = 0; i < 2000; i++) queue.plan((i * 7919) % 1009, undefined, () => void times.push(queue.timeUs));
   runAll(queue);
-  t.same(
+  t.strictSame(
     times,
     [...times].sort((a, b) => a - b),
   );
@@ -60,11 +60,11 @@ void t.test('a paused life delays its events, and an ended one drops them', (t) 
   queue.plan(60, life, note('c'));
   life.pause();
   while (queue.step(50)) continue;
-  t.same(seen, ['another@20']);
+  t.strictSame(seen, ['another@20']);
   cancelled.action = undefined;
   life.resume();
   while (queue.step(55)) continue;
-  t.same(seen, ['another@20', 'a@50', 'b@50'], 'all at once, in order');
+  t.strictSame(seen, ['another@20', 'a@50', 'b@50'], 'all at once, in order');
   life.end();
   runAll(queue);
   t.equal(seen.length, 3);

@@ -64,6 +64,6 @@ void t.test('soon keeps the order, also with slow turns', (t) => {
   for (let i = 0; i < 5; i++) clock.soon(() => void seen.push(i));
   queue.plan(1, undefined, () => clock.soon(() => void seen.push(5)));
   runTo(10);
-  t.same(seen, [0, 1, 2, 3, 4, 5]);
+  t.strictSame(seen, [0, 1, 2, 3, 4, 5]);
   t.end();
 });

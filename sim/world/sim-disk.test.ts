@@ -53,7 +53,7 @@ void t.test('the first unsynced changes of names may survive', async (t) => {
     disk.lose(undefined);
     outcomes.add(await run(names(files)));
   }
-  t.same([...outcomes].sort(), ['', 'a', 'b'], 'never both, and never the later without the earlier');
+  t.strictSame([...outcomes].sort(), ['', 'a', 'b'], 'never both, and never the later without the earlier');
 });
 
 void t.test('a trap acts once, during or right after its operation', async (t) => {
@@ -75,7 +75,7 @@ void t.test('a trap acts once, during or right after its operation', async (t) =
     await run(new Promise<void>((resolve) => void queue.plan(1_000_000, life, resolve)));
     t.equal(sprung, 1);
   }
-  t.same([...moments].sort(), ['after', 'during']);
+  t.strictSame([...moments].sort(), ['after', 'during']);
   const { disk, files, run } = machine();
   disk.trap('name', 1, () => t.fail('it was removed'))();
   await run(files.mkdir('/d'));
@@ -191,5 +191,5 @@ void t.test('simulated backend: a power failure takes some of the last unsynced 
     store.lose('some');
     outcomes.add(await dump(backend));
   }
-  t.same([...outcomes].sort(), ['a=1 x=x', 'a=2 b=2', 'a=2 b=2 x=x']);
+  t.strictSame([...outcomes].sort(), ['a=1 x=x', 'a=2 b=2', 'a=2 b=2 x=x']);
 });

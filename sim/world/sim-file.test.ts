@@ -156,7 +156,7 @@ void t.test('after any power failure, every byte is a written one or zero', (t) 
     const bad = [...file.content.entries()].filter(
       ([at, byte]) => byte !== (synced.get(at) ?? 0) && seen.get(at)?.has(byte) !== true,
     );
-    t.same(bad.slice(0, 3), [], `seed ${seed}`);
+    t.strictSame(bad.slice(0, 3), [], `seed ${seed}`);
     for (const at of synced.keys()) if (at >= file.size) t.fail(`seed ${seed}: synced byte ${at} is gone`);
   }
   t.end();

@@ -109,5 +109,5 @@ void t.test('the log keeps acknowledged entries after kills, failed syncs and po
     }
     return problems;
   });
-  t.same(problems, []);
+  t.strictSame(problems, []);
 });

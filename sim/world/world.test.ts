@@ -54,7 +54,7 @@ void t.test('three members serve writes and a watch, and keep writes after a pow
       t.ok(world.runUntil(() => put.value !== undefined, 5_000));
     }
     world.runFor(100);
-    t.same(events, ['1', '2', '3']);
+    t.strictSame(events, ['1', '2', '3']);
     for (const { place } of world.cluster.members) world.cluster.crash(place, { kind: 'power' });
     t.equal(world.cluster.running.length, 0);
     t.equal(read(world, 0), 'connection refused');
@@ -62,8 +62,8 @@ void t.test('three members serve writes and a watch, and keep writes after a pow
     t.ok(world.runUntil(() => world.cluster.leader() !== undefined, 20_000));
     t.equal(read(world, 2), '3');
     world.runFor(10_000);
-    t.same(events.slice(3), ['end: connection lost']);
-    t.same(world.failures, []);
+    t.strictSame(events.slice(3), ['end: connection lost']);
+    t.strictSame(world.failures, []);
   });
 });
 
@@ -83,7 +83,7 @@ void t.test('the others continue after the leader’s death, and it catches up l
     t.equal(cluster.stateOf(old)!.revision, 2);
     cluster.stop(old);
     t.ok(world.runUntil(() => cluster.members[old]!.life === 'down', 5_000));
-    t.same(world.failures, []);
+    t.strictSame(world.failures, []);
   });
 });
 
@@ -98,7 +98,7 @@ void t.test('a paused leader is replaced, and follows when it resumes', async (t
     t.equal(old.view!.role, 'leader', 'it does not know yet');
     cluster.resume(old.place);
     t.ok(world.runUntil(() => old.view!.role === 'follower', 5_000));
-    t.same(world.failures, []);
+    t.strictSame(world.failures, []);
   });
 });
 
@@ -122,7 +122,7 @@ void t.test('the smaller side of a partition does not answer, and catches up aft
         10_000,
       ),
     );
-    t.same(world.failures, []);
+    t.strictSame(world.failures, []);
   });
 });
 
@@ -150,7 +150,7 @@ void t.test('a member that lags far behind gets a snapshot', async (t) => {
     const hashes = (): number => new Set(cluster.members.map((member) => cluster.stateOf(member.place)?.hash)).size;
     t.ok(world.runUntil(() => cluster.running.length === 3 && hashes() === 1, 20_000));
     t.ok(snapshots.length > 0);
-    t.same(world.failures, []);
+    t.strictSame(world.failures, []);
   });
 });
 

@@ -41,7 +41,7 @@ void t.test('policies from files hold for all, and nobody changes them through t
   t.match(refused, { status: 422, text: /small\.static\.k8s\.io.*not here/ });
 
   const policies = `${registration}/validatingadmissionpolicies`;
-  t.same((await admin.request('GET', policies)).json['items'], [], 'the API does not show them');
+  t.strictSame((await admin.request('GET', policies)).json['items'], [], 'the API does not show them');
   const body = {
     metadata: { name: 'mine' },
     spec: {

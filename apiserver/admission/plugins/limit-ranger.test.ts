@@ -22,11 +22,11 @@ void t.test('LimitRanger adds missing values of containers and an annotation', a
     { type: 'Container', default: { cpu: '500m', memory: '1Gi' }, defaultRequest: { cpu: '100m', memory: '200Mi' } },
   ];
   const { metadata, spec } = await run(limits, pod({}, { requests: { cpu: '150m' }, limits: { memory: '2Gi' } }));
-  t.same(spec?.containers[0]?.resources, {
+  t.strictSame(spec?.containers[0]?.resources, {
     requests: { cpu: '100m', memory: '200Mi' },
     limits: { cpu: '500m', memory: '1Gi' },
   });
-  t.same(spec?.containers[1]?.resources, {
+  t.strictSame(spec?.containers[1]?.resources, {
     requests: { cpu: '150m', memory: '200Mi' },
     limits: { cpu: '500m', memory: '2Gi' },
   });

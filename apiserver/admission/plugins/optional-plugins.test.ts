@@ -51,7 +51,7 @@ void t.test('ExtendedResourceToleration', async (t) => {
   const requests = { cpu: '1', 'example.com/gpu': '1', 'a.example.com/b': '1' };
   const request = admissionRequest('pods', pod({ containers: [{ name: 'c', resources: { requests } }] }));
   await admit(extendedResourceToleration, request);
-  t.same((request.object['spec'] as { tolerations?: object[] }).tolerations, [
+  t.strictSame((request.object['spec'] as { tolerations?: object[] }).tolerations, [
     { key: 'a.example.com/b', operator: 'Exists', effect: 'NoSchedule' },
     { key: 'example.com/gpu', operator: 'Exists', effect: 'NoSchedule' },
   ]);
@@ -86,7 +86,7 @@ void t.test('PodTopologyLabels copies zone and region from the node', async (t) 
   const binding = { metadata: { name: 'p' }, target: { kind: 'Node', name: 'n' } };
   const request = admissionRequest('pods', binding, { subresource: 'binding' });
   await admit(podTopologyLabels(store), request);
-  t.same(request.object.metadata?.labels, {
+  t.strictSame(request.object.metadata?.labels, {
     'topology.kubernetes.io/zone': 'a',
     'topology.kubernetes.io/region': 'r',
   });

@@ -9,7 +9,7 @@ void t.test('readPodSecurityConfiguration uses privileged for missing levels', (
     defaults: { enforce: 'baseline', 'enforce-version': 'v1.30' },
     exemptions: { namespaces: ['kube-system'] },
   });
-  t.same(read, {
+  t.strictSame(read, {
     defaults: {
       enforce: { level: 'baseline', version: 30 },
       audit: { level: 'privileged', version: 'latest' },

@@ -132,12 +132,16 @@ void t.test('PodSecurity accepts pods that respect the level', async (t) => {
 
 void t.test('PodSecurity warns about pods and about workloads', async (t) => {
   const warning = `would violate PodSecurity "restricted:latest": ${restricted}`;
-  t.same((await check({ [label('warn')]: 'restricted' }, pod({}))).warnings, [warning]);
+  t.strictSame((await check({ [label('warn')]: 'restricted' }, pod({}))).warnings, [warning]);
   const deployment = { metadata: { name: 'd' }, spec: { template: { spec: pod({}).spec } } };
   const enforce = { [label('enforce')]: 'restricted' };
-  t.same((await check(enforce, deployment, 'apps/deployments')).warnings, [warning], 'what is enforced is warned of');
+  t.strictSame(
+    (await check(enforce, deployment, 'apps/deployments')).warnings,
+    [warning],
+    'what is enforced is warned of',
+  );
   const cronJob = { metadata: { name: 'j' }, spec: { jobTemplate: { spec: { template: { spec: pod({}).spec } } } } };
-  t.same((await check(enforce, cronJob, 'batch/cronjobs')).warnings, [warning]);
+  t.strictSame((await check(enforce, cronJob, 'batch/cronjobs')).warnings, [warning]);
 });
 
 void t.test('PodSecurity checks only updates that change the image', async (t) => {
@@ -174,7 +178,7 @@ void t.test('PodSecurity warns about existing pods when a namespace gets a stric
   const labels = { [label('enforce')]: 'baseline' };
   const request = admissionRequest('namespaces', { metadata: { name: 'default', labels } }, { old: { metadata: {} } });
   await admit(podSecurity(store), request);
-  t.same(request.warnings, [
+  t.strictSame(request.warnings, [
     'existing pods in namespace "default" violate the new PodSecurity enforce level "baseline:latest"',
     'a (and 2 other pods): host namespaces',
     'x: privileged',
@@ -189,7 +193,7 @@ void t.test('PodSecurity ignores exempt users, classes and namespaces', async (t
   const labels = { [label('enforce')]: 'baseline' };
   const request = admissionRequest('namespaces', { metadata: { name: 'default', labels } });
   await admit(podSecurity(store, configuration), request);
-  t.same(request.warnings, [
+  t.strictSame(request.warnings, [
     'namespace "default" is exempt from Pod Security, and the policy (enforce=baseline:latest) will be ignored',
   ]);
 });

@@ -50,7 +50,7 @@ void t.test('Priority keeps the values if an update omits them', async (t) => {
   const old = { metadata: { name: 'p' }, spec: { priority: 7, preemptionPolicy: 'Never' } };
   const request = admissionRequest('pods', { metadata: { name: 'p' }, spec: {} }, { old });
   await admit(priority(storeWith()), request);
-  t.same(request.object['spec'], old.spec);
+  t.strictSame(request.object['spec'], old.spec);
 });
 
 void t.test('Priority allows one default class', async (t) => {

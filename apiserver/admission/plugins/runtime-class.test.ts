@@ -28,7 +28,7 @@ async function admitted(spec: object): Promise<Pod['spec']> {
 
 void t.test('RuntimeClass copies overhead and scheduling to the pod', async (t) => {
   const tolerations = [{ key: 'own', operator: 'Exists' }];
-  t.same(await admitted({ runtimeClassName: 'vm', nodeSelector: { disk: 'ssd' }, tolerations }), {
+  t.strictSame(await admitted({ runtimeClassName: 'vm', nodeSelector: { disk: 'ssd' }, tolerations }), {
     runtimeClassName: 'vm',
     overhead: { cpu: '250m', memory: '120Mi' },
     nodeSelector: { disk: 'ssd', vm: 'true' },
@@ -37,7 +37,7 @@ void t.test('RuntimeClass copies overhead and scheduling to the pod', async (t) 
       { key: 'vm', operator: 'Exists' },
     ],
   });
-  t.same(await admitted({ runtimeClassName: 'plain' }), { runtimeClassName: 'plain' });
+  t.strictSame(await admitted({ runtimeClassName: 'plain' }), { runtimeClassName: 'plain' });
 });
 
 void t.test('RuntimeClass refuses', async (t) => {

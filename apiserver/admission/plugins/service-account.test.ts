@@ -29,7 +29,7 @@ void t.test('ServiceAccount mounts token, CA and namespace in every container', 
   t.match(spec, { serviceAccountName: 'default', serviceAccount: 'default' });
   const [volume] = spec?.volumes ?? [];
   t.match(volume?.name, /^kube-api-access-[a-z0-9]{5}$/);
-  t.same(volume?.projected, {
+  t.strictSame(volume?.projected, {
     defaultMode: 420,
     sources: [
       { serviceAccountToken: { path: 'token', expirationSeconds: 3607 } },
@@ -42,7 +42,7 @@ void t.test('ServiceAccount mounts token, CA and namespace in every container', 
     ],
   });
   for (const { volumeMounts } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]) {
-    t.same(volumeMounts, [{ name: volume?.name, readOnly: true, mountPath }]);
+    t.strictSame(volumeMounts, [{ name: volume?.name, readOnly: true, mountPath }]);
   }
 });
 
@@ -55,21 +55,21 @@ void t.test('ServiceAccount mounts no token if a pod opts out', async (t) => {
   const own = pod({ initContainers: [], containers: [{ name: 'a', volumeMounts: mounted }] });
   const { spec } = await admitted(own);
   t.equal(spec?.volumes, undefined);
-  t.same(spec?.containers[0]?.volumeMounts, mounted);
+  t.strictSame(spec?.containers[0]?.volumeMounts, mounted);
 });
 
 void t.test('ServiceAccount uses an existing token volume', async (t) => {
   const volumes = [{ name: 'kube-api-access-mine', emptyDir: {} }];
   const { spec } = await admitted(pod({ volumes }));
-  t.same(spec?.volumes, volumes);
+  t.strictSame(spec?.volumes, volumes);
   t.equal(spec?.containers[0]?.volumeMounts?.[0]?.name, 'kube-api-access-mine');
 });
 
 void t.test('ServiceAccount gives image pull secrets to pods that have none', async (t) => {
   const account = { imagePullSecrets: [{ name: 'pull' }] };
-  t.same((await admitted(pod(), account)).spec?.imagePullSecrets, [{ name: 'pull' }]);
+  t.strictSame((await admitted(pod(), account)).spec?.imagePullSecrets, [{ name: 'pull' }]);
   const own = pod({ imagePullSecrets: [{ name: 'own' }] });
-  t.same((await admitted(own, account)).spec?.imagePullSecrets, [{ name: 'own' }]);
+  t.strictSame((await admitted(own, account)).spec?.imagePullSecrets, [{ name: 'own' }]);
 });
 
 const secretVolume = { volumes: [{ name: 'v', secret: { secretName: 's' } }] };

@@ -10,11 +10,14 @@ void t.test('StorageObjectInUseProtection adds its finalizer once', async (t) =>
     await admit(storageObjectInUseProtection, request);
     return request.object.metadata?.finalizers;
   };
-  t.same(await finalizersOf('persistentvolumes', {}), ['kubernetes.io/pv-protection']);
-  t.same(await finalizersOf('persistentvolumeclaims', { finalizers: ['a'] }), ['a', 'kubernetes.io/pvc-protection']);
-  t.same(await finalizersOf('storage.k8s.io/volumeattributesclasses', {}), ['kubernetes.io/vac-protection']);
+  t.strictSame(await finalizersOf('persistentvolumes', {}), ['kubernetes.io/pv-protection']);
+  t.strictSame(await finalizersOf('persistentvolumeclaims', { finalizers: ['a'] }), [
+    'a',
+    'kubernetes.io/pvc-protection',
+  ]);
+  t.strictSame(await finalizersOf('storage.k8s.io/volumeattributesclasses', {}), ['kubernetes.io/vac-protection']);
   const there = { finalizers: ['kubernetes.io/pvc-protection'] };
-  t.same(await finalizersOf('persistentvolumeclaims', there), there.finalizers);
+  t.strictSame(await finalizersOf('persistentvolumeclaims', there), there.finalizers);
   t.equal(await finalizersOf('configmaps', {}), undefined);
 });
 

@@ -205,7 +205,7 @@ void t.test('mutating webhooks', async (t) => {
       () => post('a'),
       ({ json }) => json['data'] !== undefined && 'second' in (json['data'] as object),
     );
-    t.same(made.json['data'], { a: 'b', first: 'yes', second: 'yes', again: 'yes' });
+    t.strictSame(made.json['data'], { a: 'b', first: 'yes', second: 'yes', again: 'yes' });
     t.equal(hooks.seen.find(({ path }) => path.startsWith('/b-second'))?.review.apiVersion, 'admission.k8s.io/v1beta1');
     await removeAll(setup);
   });
@@ -224,7 +224,7 @@ void t.test('mutating webhooks', async (t) => {
       () => admin.request('POST', '/apis/stable.example.com/v1/namespaces/default/crontabs?dryRun=All', { body }),
       ({ json }) => JSON.stringify(json).includes('image'),
     );
-    t.same(made.json['spec'], { image: 'x', cronSpec: '5 0 * * *' });
+    t.strictSame(made.json['spec'], { image: 'x', cronSpec: '5 0 * * *' });
     await removeAll(setup);
   });
 

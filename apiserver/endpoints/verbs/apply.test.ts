@@ -43,8 +43,8 @@ void t.test('server-side apply', async (t) => {
   await t.test('creates a missing object, and owns the applied fields', async (t) => {
     const made = await apply(admin, `${deployments}/new`, deployment('new'));
     t.equal(made.status, 201, made.text);
-    t.same(managers(made), ['one Apply']);
-    t.same(fieldsOf(made, 'one'), {
+    t.strictSame(managers(made), ['one Apply']);
+    t.strictSame(fieldsOf(made, 'one'), {
       'f:metadata': { 'f:labels': { 'f:app': {} } },
       'f:spec': {
         'f:replicas': {},
@@ -80,7 +80,11 @@ void t.test('server-side apply', async (t) => {
     await apply(admin, path, policy({ namespaceSelector: {} }));
     const changed = await apply(admin, path, policy({ podSelector: {} }));
     t.match(changed.json, { metadata: { generation: 2 }, spec: { ingress: [{ from: [{ podSelector: Object }] }] } });
-    t.same((await apply(admin, path, policy({ podSelector: {} }))).json, changed.json, 'the same again is no write');
+    t.strictSame(
+      (await apply(admin, path, policy({ podSelector: {} }))).json,
+      changed.json,
+      'the same again is no write',
+    );
   });
 
   await t.test('removes fields that are no longer applied, unless another manager owns them', async (t) => {
@@ -94,8 +98,8 @@ void t.test('server-side apply', async (t) => {
     await apply(admin, path, config({ a: '1', b: '1' }), 'fieldManager=one');
     await apply(admin, path, config({ b: '1', c: '1' }), 'fieldManager=two');
     const less = await apply(admin, path, config({}), 'fieldManager=one');
-    t.same(less.json['data'], { b: '1', c: '1' });
-    t.same(managers(less), ['one Apply', 'two Apply'], 'an empty data is still owned');
+    t.strictSame(less.json['data'], { b: '1', c: '1' });
+    t.strictSame(managers(less), ['one Apply', 'two Apply'], 'an empty data is still owned');
   });
 
   await t.test('reports conflicts with other managers, and can force them', async (t) => {
@@ -211,8 +215,8 @@ void t.test('server-side apply', async (t) => {
     const status = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'parts' }, status: { replicas: 1 } };
     const withStatus = await apply(admin, `${path}/status`, status, 'fieldManager=controller');
     t.equal(withStatus.status, 200, withStatus.text);
-    t.same(fieldsOf(withStatus, 'controller'), { 'f:status': { 'f:replicas': {} } });
-    t.same(managers(withStatus), ['controller Apply status', 'one Apply']);
+    t.strictSame(fieldsOf(withStatus, 'controller'), { 'f:status': { 'f:replicas': {} } });
+    t.strictSame(managers(withStatus), ['controller Apply status', 'one Apply']);
 
     const scaled = await admin.request('PATCH', `${path}/scale?fieldManager=scaler`, {
       body: { spec: { replicas: 5 } },
@@ -221,8 +225,8 @@ void t.test('server-side apply', async (t) => {
     t.equal(scaled.status, 200);
     t.equal(scaled.json.metadata?.managedFields, undefined, 'a Scale shows none');
     const after = await admin.request('GET', path);
-    t.same(managers(after), ['controller Apply status', 'one Apply', 'scaler Update scale']);
-    t.same(fieldsOf(after, 'scaler'), { 'f:spec': { 'f:replicas': {} } });
+    t.strictSame(managers(after), ['controller Apply status', 'one Apply', 'scaler Update scale']);
+    t.strictSame(fieldsOf(after, 'scaler'), { 'f:spec': { 'f:replicas': {} } });
     t.notMatch(fieldsOf(after, 'one'), { 'f:spec': { 'f:replicas': {} } });
     const back = await apply(admin, path, deployment('parts'));
     t.equal(
@@ -252,7 +256,7 @@ void t.test('managedFields of other writes', async (t) => {
     t.match(managedFields(made), [
       { manager: 'tool', operation: 'Update', apiVersion: 'v1', fieldsType: 'FieldsV1', time: /Z$/ },
     ]);
-    t.same(fieldsOf(made, 'tool'), { 'f:data': { '.': {}, 'f:a': {} } });
+    t.strictSame(fieldsOf(made, 'tool'), { 'f:data': { '.': {}, 'f:a': {} } });
   });
 
   await t.test('move with the fields that a write changes', async (t) => {
@@ -260,11 +264,11 @@ void t.test('managedFields of other writes', async (t) => {
       body: { data: { a: '2' } },
       contentType: 'application/merge-patch+json',
     });
-    t.same(fieldsOf(patched, 'patcher'), { 'f:data': { 'f:a': {} } });
-    t.same(fieldsOf(patched, 'tool'), { 'f:data': {} });
+    t.strictSame(fieldsOf(patched, 'patcher'), { 'f:data': { 'f:a': {} } });
+    t.strictSame(fieldsOf(patched, 'tool'), { 'f:data': {} });
     const { metadata } = patched.json;
     const put = await admin.request('PUT', `${path}?fieldManager=putter`, { body: { metadata, data: { b: '3' } } });
-    t.same(fieldsOf(put, 'putter'), { 'f:data': { 'f:b': {} } });
+    t.strictSame(fieldsOf(put, 'putter'), { 'f:data': { 'f:b': {} } });
     t.equal(fieldsOf(put, 'patcher'), undefined, 'who owns nothing any more is gone');
   });
 
@@ -275,9 +279,9 @@ void t.test('managedFields of other writes', async (t) => {
     const kept = await admin.request('PUT', path, {
       body: { metadata: { ...metadata, managedFields: garbage }, data: { b: '3' } },
     });
-    t.same(managers(kept), managers(before));
+    t.strictSame(managers(kept), managers(before));
     const bare = await admin.request('PUT', path, { body: { metadata: { name: 'kept' }, data: { b: '3' } } });
-    t.same(managers(bare), managers(before), 'a client that does not know them does not lose them');
+    t.strictSame(managers(bare), managers(before), 'a client that does not know them does not lose them');
     const reset = await admin.request('PATCH', path, {
       body: { metadata: { managedFields: [{}] } },
       contentType: 'application/merge-patch+json',

@@ -46,14 +46,14 @@ void t.test('generateName gives a name before the kind derives other fields from
       'batch.kubernetes.io/job-name': metadata.name,
       'controller-uid': metadata.uid,
     });
-    t.same(spec.selector?.matchLabels, { 'batch.kubernetes.io/controller-uid': metadata.uid });
+    t.strictSame(spec.selector?.matchLabels, { 'batch.kubernetes.io/controller-uid': metadata.uid });
   });
 
   await t.test('a Namespace gets the label with its name', async (t) => {
     const made = await admin.request('POST', '/api/v1/namespaces', { body: { metadata: { generateName: 'team-' } } });
     const { name, labels } = made.json.metadata as { name: string; labels: object };
     t.match(name, /^team-/);
-    t.same(labels, { 'kubernetes.io/metadata.name': name });
+    t.strictSame(labels, { 'kubernetes.io/metadata.name': name });
   });
 });
 

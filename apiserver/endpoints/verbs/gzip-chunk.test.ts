@@ -8,6 +8,7 @@ void t.test('chunks of a stream, each a gzip file', async (t) => {
   t.equal(gunzipSync(Buffer.concat(files)).toString(), texts.join(''));
   // without this block, clients in Go get each event only with the next one
   const flushed = Buffer.from([0, 0, 0xff, 0xff, 1, 0, 0, 0xff, 0xff]);
-  for (const [i, file] of files.entries()) t.same(file.subarray(-17, -8), flushed, `data before the end of file ${i}`);
+  for (const [i, file] of files.entries())
+    t.strictSame(file.subarray(-17, -8), flushed, `data before the end of file ${i}`);
   t.ok((files[2] as Buffer).length < 2_000, 'long ones are compressed');
 });

@@ -29,7 +29,7 @@ void t.test('a long list has every item once in every format', async (t) => {
     const query = { headers: { accept } };
     const { json, text } = await admin.request('GET', `${path}?labelSelector=part%3Dyes`, query);
     t.equal(json.kind, kind);
-    t.same(
+    t.strictSame(
       itemsOf(json as never).map(({ metadata }) => metadata.name),
       names,
     );

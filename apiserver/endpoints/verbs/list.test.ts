@@ -70,7 +70,7 @@ void t.test('list', async (t) => {
 
   await t.test('lists share encoded items only while they are current and in the same version', async (t) => {
     const again = await get('');
-    t.same(await get(''), again);
+    t.strictSame(await get(''), again);
     await admin.request('PATCH', `${path}/a`, {
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { data: { changed: 'yes' } },
@@ -107,9 +107,9 @@ void t.test('a selector finds the same objects among few and thousands', async (
     (await server.admin.request('GET', `${path}?labelSelector=last%3D7&${query}`)).json as unknown as List;
   const names = ({ items }: List): string[] => items.map(({ metadata }) => metadata.name);
   const all = ['c0007', 'c0507', 'c1007', 'c1507', 'c2007'];
-  t.same(names(await get('')), all);
+  t.strictSame(names(await get('')), all);
   const first = await get('limit=3');
-  t.same(names(first), all.slice(0, 3));
-  t.same(names(await get(`limit=3&continue=${first.metadata.continue ?? ''}`)), all.slice(3));
+  t.strictSame(names(first), all.slice(0, 3));
+  t.strictSame(names(await get(`limit=3&continue=${first.metadata.continue ?? ''}`)), all.slice(3));
   t.equal((await get('limit=5')).metadata.continue, undefined);
 });

@@ -26,7 +26,7 @@ void t.test('lists that are sent while they are encoded arrive whole', async (t)
   t.teardown(() => client.close());
   const { items, metadata } = await client.resource(configMaps).list({ namespace: 'default' });
   const long = items.filter(({ data }) => data?.['text'] === text);
-  t.same(
+  t.strictSame(
     long.map((item) => item.metadata?.name),
     names,
   );

@@ -102,7 +102,7 @@ void t.test('events share a lease, and each write restarts their lifetime', asyn
   for (let i = 0; i < 5; i++) {
     t.equal((await admin.request('POST', events, { body: body(`e${i}`) })).status, 201);
   }
-  t.same(
+  t.strictSame(
     granted.filter((seconds) => seconds > 60),
     [3_660],
   );

@@ -28,8 +28,8 @@ void t.test('plain JSON is sent as it is stored, without decoding it', (t) => {
     metadata: { ...metadata, resourceVersion: '7' },
     data: { k: 'v' },
   };
-  t.same(sent(json), { object: whole, isDecoded: false });
+  t.strictSame(sent(json), { object: whole, isDecoded: false });
   const { managedFields: _, ...slim } = whole.metadata;
-  t.same(sent({ ...json, slim: true }), { object: { ...whole, metadata: slim }, isDecoded: false });
+  t.strictSame(sent({ ...json, slim: true }), { object: { ...whole, metadata: slim }, isDecoded: false });
   t.end();
 });

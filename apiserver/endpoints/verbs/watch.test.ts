@@ -62,17 +62,17 @@ void t.test('watch', async (t) => {
   const second = await create('b');
 
   await t.test('without a version begins with the current objects', async (t) => {
-    t.same(brief(await frames(admin, '', 2)), ['ADDED a', 'ADDED b']);
-    t.same(brief(await frames(admin, 'resourceVersion=0', 2)), ['ADDED a', 'ADDED b']);
+    t.strictSame(brief(await frames(admin, '', 2)), ['ADDED a', 'ADDED b']);
+    t.strictSame(brief(await frames(admin, 'resourceVersion=0', 2)), ['ADDED a', 'ADDED b']);
   });
 
   await t.test('from a version begins after it', async (t) => {
-    t.same(brief(await frames(admin, `resourceVersion=${first}`, 1)), ['ADDED b']);
+    t.strictSame(brief(await frames(admin, `resourceVersion=${first}`, 1)), ['ADDED b']);
     const coming = frames(admin, `resourceVersion=${second}`, 2);
     await sleep(50);
     await create('c');
     await admin.request('DELETE', `${path}/c`);
-    t.same(brief(await coming), ['ADDED c', 'DELETED c']);
+    t.strictSame(brief(await coming), ['ADDED c', 'DELETED c']);
   });
 
   await t.test('from a compacted version gets an ERROR 410 Expired', async (t) => {
@@ -84,7 +84,7 @@ void t.test('watch', async (t) => {
   await t.test('with sendInitialEvents marks the end of the initial objects by a bookmark', async (t) => {
     const query = 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
     const seen = await frames(admin, query, 3);
-    t.same(brief(seen), ['ADDED a', 'ADDED b', 'BOOKMARK ']);
+    t.strictSame(brief(seen), ['ADDED a', 'ADDED b', 'BOOKMARK ']);
     t.equal(seen[2]?.object.metadata?.annotations?.['k8s.io/initial-events-end'], 'true');
     t.ok(Number(seen[2]?.object.metadata?.resourceVersion) >= Number(second));
     const abort = new AbortController();
@@ -108,7 +108,7 @@ void t.test('watch', async (t) => {
       contentType: 'application/merge-patch+json',
     });
     await label('x');
-    t.same(brief(await coming), ['ADDED a', 'MODIFIED a', 'DELETED a']);
+    t.strictSame(brief(await coming), ['ADDED a', 'MODIFIED a', 'DELETED a']);
   });
 
   await t.test('of one name shows only that object, in one namespace and in all', async (t) => {
@@ -120,14 +120,15 @@ void t.test('watch', async (t) => {
       await create(name);
       await admin.request('DELETE', `${path}/${name}`);
     }
-    for (const seen of await both) t.same(brief(seen), ['ADDED d', 'DELETED d', 'ADDED d'], 'nothing of the other');
+    for (const seen of await both)
+      t.strictSame(brief(seen), ['ADDED d', 'DELETED d', 'ADDED d'], 'nothing of the other');
   });
 
   await t.test('in its old form with a name shows only that object', async (t) => {
     const old = '/api/v1/watch/namespaces/default/configmaps/b?timeoutSeconds=1&resourceVersion=0';
     const seen: Frame[] = [];
     for await (const frame of admin.watch(old)) seen.push(frame);
-    t.same(brief(seen), ['ADDED b']);
+    t.strictSame(brief(seen), ['ADDED b']);
   });
 
   await t.test('comes without managedFields if the client does not want them, like a list', async (t) => {
@@ -139,8 +140,8 @@ void t.test('watch', async (t) => {
       t.ok(listed?.name !== undefined && seen?.name !== undefined, 'both show an object');
       return [listed, seen].map((metadata) => metadata !== undefined && 'managedFields' in metadata);
     };
-    t.same(await managed(''), [true, true]);
-    t.same(await managed('omitManagedFields=true'), [false, false]);
+    t.strictSame(await managed(''), [true, true]);
+    t.strictSame(await managed('omitManagedFields=true'), [false, false]);
   });
 
   await t.test('ends after timeoutSeconds, with a bookmark if the client allows it', async (t) => {
@@ -150,7 +151,7 @@ void t.test('watch', async (t) => {
     const query = `watch=true&timeoutSeconds=1&allowWatchBookmarks=true&resourceVersion=${second}&labelSelector=no`;
     for await (const frame of admin.watch(`${path}?${query}`)) seen.push(frame);
     t.ok(performance.now() - started < 30_000);
-    t.same(brief(seen), ['BOOKMARK ']);
+    t.strictSame(brief(seen), ['BOOKMARK ']);
   });
 
   await t.test('shows Tables, with columns only in the first', async (t) => {

@@ -22,15 +22,23 @@ void t.test('planRepairs', (t) => {
   const repairs = (services: Service[], ...addresses: IPAddress[]): string[] =>
     planRepairs(services, addresses, nowMs).map(({ ip, service }) => `${ip} ${service?.metadata?.name ?? '-'}`);
   const right = [reserved('10.96.0.7', 'web'), reserved('fd00::7', 'web')];
-  t.same(repairs([web, serviceOf('headless', 'None')], ...right), []);
-  t.same(repairs([web], right[0]!), ['fd00::7 web'], 'one is missing');
-  t.same(repairs([web], right[0]!, reserved('fd00::7', 'other')), ['fd00::7 web'], 'it belongs to nobody');
-  t.same(repairs([web], right[0]!, reserved('fd00::7', 'web', { labels: {} })), ['fd00::7 web'], 'it lost its labels');
-  t.same(repairs([web, serviceOf('twin', '10.96.0.7')], ...right), [], 'only people can give one of them another');
-  t.same(repairs([], right[0]!), ['10.96.0.7 -'], 'nobody has it');
+  t.strictSame(repairs([web, serviceOf('headless', 'None')], ...right), []);
+  t.strictSame(repairs([web], right[0]!), ['fd00::7 web'], 'one is missing');
+  t.strictSame(repairs([web], right[0]!, reserved('fd00::7', 'other')), ['fd00::7 web'], 'it belongs to nobody');
+  t.strictSame(
+    repairs([web], right[0]!, reserved('fd00::7', 'web', { labels: {} })),
+    ['fd00::7 web'],
+    'it lost its labels',
+  );
+  t.strictSame(
+    repairs([web, serviceOf('twin', '10.96.0.7')], ...right),
+    [],
+    'only people can give one of them another',
+  );
+  t.strictSame(repairs([], right[0]!), ['10.96.0.7 -'], 'nobody has it');
   const young = { creationTimestamp: '2026-01-01T00:01:00Z' };
-  t.same(repairs([], reserved('10.96.0.7', 'web', young)), [], 'its Service may follow');
-  t.same(repairs([], reserved('10.96.0.7', 'web', { labels: {} })), [], 'somebody else made it');
+  t.strictSame(repairs([], reserved('10.96.0.7', 'web', young)), [], 'its Service may follow');
+  t.strictSame(repairs([], reserved('10.96.0.7', 'web', { labels: {} })), [], 'somebody else made it');
   t.end();
 });
 

@@ -117,7 +117,7 @@ for (const { name, served, spec, before, settled } of cases) {
     else {
       settle();
       const { ipFamilyPolicy, ipFamilies, clusterIPs } = wanted.spec ?? {};
-      t.same({ ipFamilyPolicy, ipFamilies, ...(clusterIPs && { clusterIPs }) }, settled);
+      t.strictSame({ ipFamilyPolicy, ipFamilies, ...(clusterIPs && { clusterIPs }) }, settled);
     }
     t.end();
   });

@@ -4,8 +4,8 @@ import { startTestServer } from '../../testing/test-server.ts';
 import { ServiceRanges } from './service-ranges.ts';
 
 void t.test('ServiceRanges accepts one range, or one for each family', (t) => {
-  t.same(new ServiceRanges('10.96.0.0/16').families, ['IPv4']);
-  t.same(new ServiceRanges('fd00:10:96::/112,10.96.0.0/16').families, ['IPv6', 'IPv4']);
+  t.strictSame(new ServiceRanges('10.96.0.0/16').families, ['IPv4']);
+  t.strictSame(new ServiceRanges('fd00:10:96::/112,10.96.0.0/16').families, ['IPv6', 'IPv4']);
   const refusals = [
     ['10.96.0.0/16,10.97.0.0/16', /two ranges of IPv4/],
     ['10.96.0.0/16,fd00::/112,fd01::/112', /must not contain more than two entries/],
@@ -51,9 +51,9 @@ void t.test('Services get an address of each requested family, and release it', 
   const known = await addresses();
   t.ok(known.includes(v4) && known.includes(v6), 'both are reserved');
   const reduced = await send('PATCH', 'web', { ipFamilyPolicy: 'SingleStack' });
-  t.same(reduced.clusterIPs, [v4]);
+  t.strictSame(reduced.clusterIPs, [v4]);
   t.notOk((await addresses()).includes(v6));
   const chosen = await send('POST', 'chosen', { ports, clusterIP: 'FD00:10:96:0::7' });
-  t.same(chosen.ipFamilies, ['IPv6']);
+  t.strictSame(chosen.ipFamilies, ['IPv6']);
   t.ok((await addresses()).includes('fd00:10:96::7'), 'whatever its spelling');
 });

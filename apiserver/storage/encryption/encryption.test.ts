@@ -38,7 +38,7 @@ void t.test('values are encrypted and decrypted', (t) => {
     t.equal(opened?.form, `k8s:enc:${kind}:v1:k1:`);
     sealed[sealed.length - 1]! ^= 1;
     if (kind !== 'aescbc') t.throws(() => transformer?.open(sealed, at), 'changed since');
-    t.same(transformer?.open(plain, at).form, '', 'what was stored before is read as it is');
+    t.strictSame(transformer?.open(plain, at).form, '', 'what was stored before is read as it is');
   }
   t.end();
 });

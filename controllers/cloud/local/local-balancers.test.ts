@@ -96,12 +96,17 @@ void t.test('a port that cannot be opened gets a higher one, and an event names 
   const balancer = fakeBalancer(['80', '8080']);
   const { balancers, warnings } = start(balancer);
   const status = await balancers.ensure(service('web', [{ port: 80 }, { port: 53, protocol: 'UDP' }]), []);
-  t.same(balancer.listening(), ['127.25.43.51:9080', '127.25.43.51:53/udp', 'localhost:9080', 'localhost:53/udp']);
-  t.same(status.ingress?.[0]?.ports, [
+  t.strictSame(balancer.listening(), [
+    '127.25.43.51:9080',
+    '127.25.43.51:53/udp',
+    'localhost:9080',
+    'localhost:53/udp',
+  ]);
+  t.strictSame(status.ingress?.[0]?.ports, [
     { port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-9080' },
     { port: 53, protocol: 'UDP' },
   ]);
-  t.same(warnings, [
+  t.strictSame(warnings, [
     'PortMoved: port 80 opens at 127.25.43.51:9080, because this machine lets only root open the port',
   ]);
 });
@@ -113,8 +118,8 @@ void t.test('a new balancer opens the ports again, and another implementation’
   balancer.restart(new Error('the balancer is not running'));
   await eventually('the port is open again', () => balancer.listening().join() === '127.25.43.51:80,localhost:80');
   const foreign = service('foreign', [{ port: 80 }], '192.0.2.7');
-  t.same(await balancers.ensure(foreign, []), foreign.status?.loadBalancer);
-  t.same(balancer.listening(), ['127.25.43.51:80', 'localhost:80']);
+  t.strictSame(await balancers.ensure(foreign, []), foreign.status?.loadBalancer);
+  t.strictSame(balancer.listening(), ['127.25.43.51:80', 'localhost:80']);
 });
 
 void t.test('the local provider conforms', async (t) => {
