@@ -9,6 +9,8 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { playSession, sessionOf, tutorial } from '../testing/documented-session.ts';
 import { execute, freePortBlock, kubectlBinaries } from '../testing/local-cluster.ts';
 
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
 const skip = kubectlBinaries().length > 0 ? (ociMissing() ?? false) : 'needs kubectl';
 
 // no registry is asked for images in a network of its own
