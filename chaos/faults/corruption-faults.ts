@@ -61,13 +61,15 @@ async function writePastSnapshots({ cluster, victims }: Strike): Promise<void> {
   if (survivor === undefined) return;
   const client = new StoreClient(cluster.layout, cluster.place(survivor));
   const deadline = systemClock.monotonicMs() + lagMs;
-  let written = 0;
   const write = async (): Promise<void> => {
-    while (written < 2 * snapshotCount && systemClock.monotonicMs() < deadline) {
-      await client.call('KV/Put', { key: bytesOf('filler') }, acceptanceMs).then(
-        () => written++,
-        () => sleep(100), // the survivors may be electing a leader
-      );
+    let left = (2 * snapshotCount) / lagWriters;
+    while (left > 0 && systemClock.monotonicMs() < deadline) {
+      try {
+        await client.call('KV/Put', { key: bytesOf('filler') }, acceptanceMs);
+        left--;
+      } catch {
+        await sleep(100); // the survivors may be electing a leader
+      }
     }
   };
   await Promise.all(Array.from({ length: lagWriters }, write));
