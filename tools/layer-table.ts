@@ -26,6 +26,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   client: ['api', 'wire/http2'],
   apiserver: ['api', 'wire/proto', 'wire/http2', 'wire/grpc'],
   controllers: ['client', 'api'],
+  cloud: ['controllers/cloud'],
   'controllers/cloud': ['client', 'api', 'controllers'],
   'controllers/cloud/local': ['controllers/cloud', 'client', 'api', 'node/ports'],
   'node/cri': ['wire/grpc', 'wire/proto'],

@@ -1,0 +1,2 @@
+/** Released path, which cloud providers import from a checkout. */
+export type * from '../controllers/cloud/provider.ts';
