@@ -1,5 +1,5 @@
 # Configuration of the cluster that `kuorum up` (or `npm start`) starts. All keys are optional; these are the defaults.
-# To apply a change, run `kuorum down` and `kuorum up`. Paths begin at this file's folder, or at your home with ~.
+# `kuorum up` applies a change, and says if it needs a `kuorum down` first. Paths begin at this file's folder, or at your home with ~.
 
 # Name of the cluster and of its kubeconfig context. Members of clusters with different names refuse each other.
 name: kuorum

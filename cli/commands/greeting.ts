@@ -36,7 +36,9 @@ export function greeting(layout: Layout, ms: number): string {
     command(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`, ''),
     command('kubectl get nodes', 'the nodes'),
     command('kubectl create deployment web --image=nginx --replicas=3', 'some pods'),
-    command(`${kuorum} kill leader && ${kuorum} status`, 'nothing is lost'),
+    layout.replicas.length > 1
+      ? command(`${kuorum} kill leader && ${kuorum} status`, 'nothing is lost')
+      : command(`${kuorum} status`, 'the components'),
     '',
     ...nodeNotes(layout.nodes.map((node) => ({ name: node.name, note: runtimeNoteOf(node) }))).flatMap((line) => [
       pc.yellow(line),
