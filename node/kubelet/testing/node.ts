@@ -65,8 +65,9 @@ export async function startNode(test: Test, options: Partial<KubeletOptions> = {
     client,
     dataDir,
     get,
-    async restart() {
+    async restart(whileDown?: () => Promise<unknown>) {
       await kubelet.stop();
+      await whileDown?.();
       kubelet = await start();
     },
     get kubelet() {
