@@ -53,6 +53,16 @@ function healingLines({ name, healing }: ReplicaStatus): string[] {
   return [pc.yellow(`  ${name} will join as a new member when the other replicas are healthy: ${healing.cause}`)];
 }
 
+/** Says which replicas heal, or that too many are damaged for that. */
+export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
+  const damaged = replicas.filter(({ healing }) => healing?.state === 'waiting');
+  if (damaged.length === 0 || damaged.length < replicas.length / 2) return replicas.flatMap(healingLines);
+  return [
+    ...damaged.map(({ name, healing }) => `  ${name} is damaged: ${healing?.cause}`),
+    '  The other replicas are no majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`',
+  ].map(pc.yellow);
+}
+
 /** Returns why components do not run, and how to start them. */
 function stopLines({ front, boundary, replicas, nodes, fleet }: ClusterStatus): string[] {
   const all = [front, ...replicas, ...(fleet ? [fleet] : nodes), ...(boundary ? [boundary] : [])];
@@ -121,7 +131,7 @@ export function statusText(status: ClusterStatus): string {
     '',
     ...replicaLines,
     ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problem}`))),
-    ...status.replicas.flatMap(healingLines),
+    ...damageLines(status.replicas),
     '',
     ...nodeLines,
     ...nodeNotes(status.nodes.map(({ name, runtimeNote }) => ({ name, note: runtimeNote }))).map((line) =>
