@@ -1,5 +1,5 @@
 // Compiles test files and all that they import, the packages too, into few files: a process that starts from them takes a
-// quarter of the processor time that tsx takes to find, read and compile the same modules, and there are hundreds of them.
+// quarter of the CPU time that tsx takes to find, read and compile the same modules, and there are hundreds of them.
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';

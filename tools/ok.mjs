@@ -1,10 +1,10 @@
-// The one command that says whether all is well: types, lint, format, layers, tidy, tests. `node tools/ok.mjs [--no-tests]`
-// The checks run side by side, since several use one processor only; the tests follow alone.
+// The one command that says whether all is well: types, lint, format, layers, tidy, the quick tests. `node tools/ok.mjs [--no-tests]`
+// The checks run side by side, since several use only one CPU; the tests follow alone.
 import { spawn } from 'node:child_process';
 
 const checks = ['types', 'lint', 'format:check', 'layers', 'tidy'];
 
-/** @returns whether it passed; what it says is printed in one piece */
+/** @returns whether it passed; its output is printed in one piece */
 function check(name) {
   const started = performance.now();
   const child = spawn('npm', ['run', '--silent', name], { stdio: ['ignore', 'pipe', 'pipe'] });

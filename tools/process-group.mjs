@@ -1,4 +1,4 @@
-// A process and all that it starts, those too that outlive it: Linux keeps them in a control group, and adds up their processor time.
+// A process and all that it starts, those too that outlive it: Linux keeps them in a control group, and adds up their CPU time.
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -17,9 +17,9 @@ const versions = [
   },
 ];
 
-const withoutGroup = (pid) => ({ processorMs: () => undefined, kill: () => killed(-pid), remove: () => {} });
+const withoutGroup = (pid) => ({ cpuMs: () => undefined, kill: () => killed(-pid), remove: () => {} });
 
-/** @returns the processor time so far, an end for all processes at once, and the removal of the group */
+/** @returns the CPU time so far, an end for all processes at once, and the removal of the group */
 export function processGroup(pid) {
   for (const { parent, msOf } of versions) {
     try {
@@ -27,7 +27,7 @@ export function processGroup(pid) {
       const folder = join(parent(), `kuorum-test-${pid}-${Date.now().toString(36)}`);
       mkdirSync(folder);
       writeFileSync(join(folder, 'cgroup.procs'), String(pid));
-      return { processorMs: () => Math.round(msOf(folder)), kill: () => killAll(folder), remove: () => remove(folder) };
+      return { cpuMs: () => Math.round(msOf(folder)), kill: () => killAll(folder), remove: () => remove(folder) };
     } catch {
       // not this version, or not permitted
     }
@@ -43,7 +43,7 @@ function killed(pid) {
   }
 }
 
-/** Again and again, since what is being killed may have started more. */
+/** Again and again, since a process may have started more. */
 function killAll(folder) {
   for (let round = 0; round < 100; round++) {
     const pids = readFileSync(join(folder, 'cgroup.procs'), 'utf8').trim();

@@ -1,19 +1,20 @@
-// Runs test files, short ones several to a process: `node tools/test.mjs [--peers] [--jobs N] [--repeat N] [path or folder ...]`.
-// Files named `*.peers.test.ts` compare with real programs at length: `--peers` runs these alone, all other runs leave them out
-// unless they are named.
+// Runs test files, short ones several to a process: `node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [path ...]`.
+// test-suites.mjs defines the suites. Without `--suite`, a folder stands for its quick and its long tests.
 // A test file is a plain program (`import t from 'tap'`), so one also runs alone: npm run one raft/core/log.test.ts
-// Many files mostly wait, for a cluster, an election or a time-out: as long as a processor idles, another file starts.
+// Many files mostly wait, for a cluster, an election or a time-out: as long as a CPU is idle, another file starts.
 import { spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join, relative } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import { build } from './build.mjs';
 import { compileTests } from './compile-tests.mjs';
 import { processGroup } from './process-group.mjs';
 import { countsOf } from './test-counts.mjs';
 import { groupTests, nameOf, programOf } from './test-groups.mjs';
+import { isEndToEnd, suiteOf } from './test-suites.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum']);
@@ -21,48 +22,29 @@ const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum
 const timeoutMs = 720_000;
 // as many as e2e/testing/ports.ts keeps apart
 const jobsMax = 8;
-// where this share of all processors had nothing to do for this long, there is room for one more file
+// another file starts when the CPUs were idle for this share of this time
 const idleShareMin = 0.15;
 const idleForMs = 1000;
-// End-to-end files start whole clusters and take longest: they run first, and the short ones fill the gaps.
-const isHeavy = (file) => file.startsWith('e2e/') || file.endsWith('.e2e.test.ts');
 
-const isForPeers = (file) => file.endsWith('.peers.test.ts');
-
-function* testFiles(path, peers) {
-  if (statSync(path).isFile()) {
-    yield path;
-    return;
-  }
-  for (const entry of readdirSync(path, { withFileTypes: true })) {
+function* testFiles(folder, suites) {
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
     if (skippedFolders.has(entry.name)) continue;
-    const child = join(path, entry.name);
-    if (entry.isDirectory()) yield* testFiles(child, peers);
-    else if (entry.name.endsWith('.test.ts') && isForPeers(entry.name) === peers) yield child;
+    const child = join(folder, entry.name);
+    if (entry.isDirectory()) yield* testFiles(child, suites);
+    else if (entry.name.endsWith('.test.ts') && suites.includes(suiteOf(relative(root, child)))) yield child;
   }
-}
-
-function parseArguments(argv) {
-  const options = { peers: false, jobs: undefined, repeat: 1, paths: [] };
-  for (let i = 0; i < argv.length; i++) {
-    if (argv[i] === '--peers') options.peers = true;
-    else if (argv[i] === '--jobs') options.jobs = Number(argv[++i]);
-    else if (argv[i] === '--repeat') options.repeat = Number(argv[++i]);
-    else options.paths.push(argv[i]);
-  }
-  return options;
 }
 
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test' };
 
-/** What tells a test file apart from those that run beside it: see freePortBlock in e2e/testing/local-cluster.ts. */
+/** Tells a test file apart from those that run beside it: see freePortBlock in e2e/testing/local-cluster.ts. */
 const forJob = (job) => ({ KUORUM_TEST_JOB: String(job) });
 
 /** the processes of each test file that runs */
 const running = new Set();
 for (const [signal, exitCode] of Object.entries({ SIGINT: 130, SIGTERM: 143 })) {
   process.once(signal, () => {
-    // clusters that tests started would go on for ever
+    // clusters that tests started would keep running
     for (const processes of running) processes.kill();
     process.exit(exitCode);
   });
@@ -94,7 +76,7 @@ function run(name, program, job) {
       clearTimeout(timer);
       running.delete(processes);
       const exitCode = code ?? 1;
-      const processorMs = processes.processorMs();
+      const cpuMs = processes.cpuMs();
       processes.remove();
       resolve({
         name,
@@ -102,37 +84,37 @@ function run(name, program, job) {
         signal,
         output,
         ms: Math.round(performance.now() - started),
-        processorMs,
+        cpuMs,
         ...countsOf(output, exitCode),
       });
     });
   });
 }
 
-function processorTimes() {
+function cpuTimes() {
   const sum = { idle: 0, all: 0 };
   for (const { times } of cpus()) {
-    sum.idle += times.idle + times.nice; // what runs at a lower priority makes room
+    sum.idle += times.idle + times.nice; // processes of a lower priority make room
     for (const ms of Object.values(times)) sum.all += ms;
   }
   return sum;
 }
 
-async function processorsIdle() {
-  const before = processorTimes();
+async function cpusIdle() {
+  const before = cpuTimes();
   await pause(idleForMs);
-  const after = processorTimes();
+  const after = cpuTimes();
   return (after.idle - before.idle) / Math.max(1, after.all - before.all) >= idleShareMin;
 }
 
-/** Runs `jobs` processes at a time; without a number, one a processor, and more as long as processors idle. */
+/** Runs `jobs` processes at a time; without a number, one for each CPU, and more while CPUs are idle. */
 async function runAll(groups, jobs, start) {
   const [jobsAtLeast, jobsAtMost] = [jobs ?? availableParallelism(), jobs ?? jobsMax];
   const jobsRunning = new Map();
   let room = true;
   for (const group of groups) {
     while (jobsRunning.size >= jobsAtLeast && !(room && jobsRunning.size < jobsAtMost))
-      room = await Promise.race([processorsIdle(), ...jobsRunning.values()]);
+      room = await Promise.race([cpusIdle(), ...jobsRunning.values()]);
     let job = 0;
     while (jobsRunning.has(job)) job++;
     const end = () => jobsRunning.delete(job) && false;
@@ -142,40 +124,49 @@ async function runAll(groups, jobs, start) {
   await Promise.all(jobsRunning.values());
 }
 
-const options = parseArguments(process.argv.slice(2));
-const paths = options.paths.length > 0 ? options.paths : [root];
-const files = [...new Set(paths.flatMap((path) => [...testFiles(path, options.peers)]))]
-  .map((f) => relative(root, f))
-  .sort((a, b) => Number(isHeavy(b)) - Number(isHeavy(a)) || (a < b ? -1 : 1));
-const total = { passed: 0, failed: 0, skipped: 0, processorMs: 0 };
+const { values: options, positionals: paths } = parseArgs({
+  allowPositionals: true,
+  options: {
+    suite: { type: 'string', multiple: true, default: ['quick', 'long'] },
+    jobs: { type: 'string' },
+    repeat: { type: 'string', default: '1' },
+  },
+});
+const filesOf = (path) => (statSync(path).isFile() ? [path] : [...testFiles(path, options.suite)]);
+// end-to-end files take longest: they run first, and the short ones fill the gaps
+const files = [...new Set((paths.length > 0 ? paths : [root]).flatMap(filesOf))]
+  .map((file) => relative(root, file))
+  .sort((a, b) => Number(isEndToEnd(b)) - Number(isEndToEnd(a)) || (a < b ? -1 : 1));
+const total = { passed: 0, failed: 0, skipped: 0, cpuMs: 0 };
 
 function report(result) {
   total.passed += result.passed;
   total.failed += result.failed;
   total.skipped += result.skipped.length;
-  total.processorMs += result.processorMs ?? 0;
+  total.cpuMs += result.cpuMs ?? 0;
   const mark = result.failed > 0 ? 'FAIL' : 'ok  ';
-  const processor = result.processorMs === undefined ? '' : `, ${result.processorMs} ms of a processor`;
-  console.log(`${mark} ${result.name}  ${result.passed} passed, ${result.failed} failed  ${result.ms} ms${processor}`);
+  const cpu = result.cpuMs === undefined ? '' : `, ${result.cpuMs} ms of CPU time`;
+  console.log(`${mark} ${result.name}  ${result.passed} passed, ${result.failed} failed  ${result.ms} ms${cpu}`);
   for (const name of result.skipped) console.log(`     skipped: ${name}`);
   for (const text of result.measured) console.log(`     ${text}`);
   if (result.failed > 0) console.log(result.output.replace(/^/gm, '     '));
 }
 
-if (files.some(isHeavy)) {
+if (files.some(isEndToEnd)) {
   // once for all: to look for changes takes as long as many a command of `kuorum`
   await build();
   environment.KUORUM_NO_BUILD = '1';
 }
 const compiled = await compileTests(root, files);
-const groups = groupTests(root, files, isHeavy).map((group) => ({
+const groups = groupTests(root, files, isEndToEnd).map((group) => ({
   name: nameOf(group),
   program: programOf(group, compiled),
 }));
-for (let round = 1; round <= options.repeat; round++) {
-  if (options.repeat > 1) console.log(`round ${round} of ${options.repeat}`);
-  await runAll(groups, options.jobs, async ({ name, program }, job) => report(await run(name, program, job)));
+const [rounds, jobs] = [Number(options.repeat), Number(options.jobs) || undefined];
+for (let round = 1; round <= rounds; round++) {
+  if (rounds > 1) console.log(`round ${round} of ${rounds}`);
+  await runAll(groups, jobs, async ({ name, program }, job) => report(await run(name, program, job)));
 }
-if (total.processorMs > 0) console.log(`${Math.round(total.processorMs / 1000)} s of a processor`);
+if (total.cpuMs > 0) console.log(`${Math.round(total.cpuMs / 1000)} s of CPU time`);
 console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
 process.exit(total.failed > 0 || total.passed + total.skipped === 0 ? 1 : 0);

@@ -1,0 +1,80 @@
+// Sorts test files into three suites: `quick` (npm test), `long` (npm run test:long) and `peers` (npm run test:peers).
+// CI runs the first two. `quick` must end within five minutes on two cores, and has a real flow of every feature.
+
+/** End-to-end tests are long, except these. */
+export const quickEndToEnd = [
+  'chaos/short.e2e',
+  'e2e/api/streams',
+  'e2e/cli/help',
+  'e2e/cli/manual',
+  'e2e/cli/package',
+  'e2e/cli/up',
+  'e2e/dashboard/dashboard',
+  'e2e/etcd/etcd3-client',
+  'e2e/etcd/gateway-curl',
+  'e2e/library/snapshots',
+  'e2e/node/pods-and-api',
+  'e2e/security/security',
+];
+
+/** Other tests are quick, except these files and folders: random runs, hostile peers, and variants of a quick test. */
+export const longUnits = [
+  'apiserver/admission/webhook/connections',
+  'apiserver/authentication/client-certificates',
+  'apiserver/authorization/outside-authorities',
+  'apiserver/clients',
+  'apiserver/egress/',
+  'apiserver/endpoints/verbs/long-lists',
+  'apiserver/exchanges',
+  'apiserver/hostile-input',
+  'apiserver/openapi/custom-openapi',
+  'apiserver/storage/etcd-channel',
+  'apiserver/storage/etcd-client',
+  'apiserver/storage/etcd-endpoints',
+  'apiserver/storage/shared-leases',
+  'apiserver/testing/',
+  'apiserver/transport/',
+  'cluster/balancer/balancer',
+  'controllers/manager/daemonset/promises',
+  'controllers/manager/deployment/promises',
+  'controllers/manager/job/promises',
+  'controllers/manager/replicaset/promises',
+  'controllers/manager/statefulset/promises',
+  'controllers/scheduler/indexed-decisions',
+  'node/kubelet/containers/user-namespace-oci',
+  'node/kubelet/node/node-care-oci',
+  'node/kubelet/runtime/oci-in-process',
+  'node/kubelet/volumes/block-volume-oci',
+  'node/proxy/follows-api',
+  'node/proxy/random-changes',
+  'node/runtime/server',
+  'node/runtime/user-namespace',
+  'raft/core/random-group',
+  'raft/runtime/node-faults',
+  'sim/bugs/',
+  'sim/run/',
+  'sim/world/auth',
+  'sim/world/wal-on-sim-disk',
+  'store/backend/level-space',
+  'store/etcd/auth/',
+  'store/etcd/client-port/',
+  'store/etcd/gateway/',
+  'store/etcd/member/kill',
+  'store/etcd/member/member-removal',
+  'store/etcd/verify/verify-directory',
+  'store/mvcc/model',
+  'tools/new-kind',
+];
+
+/** These start whole clusters from `dist/`. */
+export const isEndToEnd = (file) => file.startsWith('e2e/') || file.endsWith('.e2e.test.ts');
+
+/** Whether an entry of the lists above names `file` or one of its folders. */
+export const names = (entry, file) => (entry.endsWith('/') ? file.startsWith(entry) : file === `${entry}.test.ts`);
+
+/** @param file a path from the project's root */
+export function suiteOf(file) {
+  if (file.endsWith('.peers.test.ts')) return 'peers';
+  if (isEndToEnd(file)) return quickEndToEnd.some((entry) => names(entry, file)) ? 'quick' : 'long';
+  return longUnits.some((entry) => names(entry, file)) ? 'long' : 'quick';
+}

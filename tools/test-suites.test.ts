@@ -1,0 +1,24 @@
+import { existsSync } from 'node:fs';
+import t from 'tap';
+// @ts-expect-error the build's scripts have no types
+import { longUnits, quickEndToEnd, suiteOf } from './test-suites.mjs';
+
+void t.test('a new end-to-end test is long, and a new unit test is quick', async (t) => {
+  const suites = {
+    'e2e/cli/up.test.ts': 'quick',
+    'e2e/cli/upgrade.test.ts': 'long',
+    'bench/new.e2e.test.ts': 'long',
+    'e2e/cli/up.peers.test.ts': 'peers',
+    'raft/core/new.test.ts': 'quick',
+    'sim/run/new.test.ts': 'long',
+  };
+  for (const [file, suite] of Object.entries(suites)) t.equal(suiteOf(file), suite, file);
+});
+
+void t.test('the lists name only files and folders that exist', async (t) => {
+  const entries = [...quickEndToEnd, ...longUnits] as string[];
+  t.strictSame(
+    entries.filter((entry) => !existsSync(entry.endsWith('/') ? entry : `${entry}.test.ts`)),
+    [],
+  );
+});
