@@ -14,8 +14,6 @@ const reasonOfContext = (context: string | undefined): string => context ?? 'ele
 /** Campaigns, unless that would be useless or unsafe. Returns whether it did. */
 export function maybeCampaign(raft: Raft, reason: string, transfer = false): boolean {
   if (raft.role === 'leader' || !raft.isPromotable || hasUnappliedConfChange(raft)) return false;
-  // Our promise to the leader also binds our own vote.
-  if (!transfer && raft.promise.isBinding) return false;
   // A new campaign would need a new vote, so with a slow disk no election would ever end.
   if (!transfer && raft.isSavingVote) return false;
   raft.campaignReason = reason;
@@ -107,8 +105,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   if (isPreVote && raft.isSavingVote) return;
   const mayVote =
     raft.vote === message.from || (raft.vote === '' && raft.leader === '') || (isPreVote && message.term > raft.term);
-  const promised = raft.promise.isBinding && !overridesLeases(message);
-  const granted = mayVote && !promised && raft.log.isUpToDate(message.index ?? 0, message.logTerm ?? 0);
+  const granted = mayVote && raft.log.isUpToDate(message.index ?? 0, message.logTerm ?? 0);
   if (!granted) {
     rejectVote(raft, message);
     return;
@@ -166,18 +163,16 @@ export function noteCandidacy(raft: Raft, message: Message): void {
 
 /** A closed connection means that the leader is probably dead: campaign early, and grant votes to others. */
 export function handlePeerClosed(raft: Raft): void {
-  // Without pre-vote and leases, one broken connection could depose a healthy leader. With lease reads, a leader relies on
-  // nobody being elected within its lease.
-  const { preVote, checkQuorum, readOnly } = raft.config;
-  if (!preVote || !checkQuorum || readOnly === 'lease') return;
+  // Without pre-vote and leases, one broken connection could depose a healthy leader.
+  const { preVote, checkQuorum } = raft.config;
+  if (!preVote || !checkQuorum) return;
   raft.closedLeader = raft.leader;
   raft.setLeader('', 'peer connection closed');
   raft.timer.startEarly();
 }
 
-/** Gives up the leader without waiting for its lease to end. Refused under lease reads, which rely on it. */
+/** Gives up the leader without waiting for its lease to end. */
 export function handleForgetLeader(raft: Raft): Refusal | undefined {
-  if (raft.config.readOnly === 'lease') return 'refused-to-forget';
   if (raft.leader === '') return 'no-leader';
   raft.setLeader('', 'leader forgotten on request');
   return undefined;

@@ -50,7 +50,6 @@ export function handleHeartbeatResponse(raft: Raft, message: Message): void {
   const progress = raft.tracker.progress.get(message.from);
   if (!progress) return;
   progress.recentActive = true;
-  progress.leaseTick = Math.max(progress.leaseTick, message.index ?? 0);
   progress.resume();
   if (progress.match < raft.log.lastIndex || progress.state === 'probe') sendAppend(raft, message.from);
   if (message.context !== undefined) confirmRound(raft, message.context, message.from);
@@ -69,8 +68,8 @@ export function handleSnapshotReport(raft: Raft, peer: NodeId, outcome: 'finishe
 
 /** The ticks between heartbeats. An idle group needs fewer, because there is nothing to repeat or repair. */
 export function heartbeatInterval(raft: Raft): number {
-  const { heartbeatTicks, restingHeartbeatTicks = heartbeatTicks, readOnly } = raft.config;
-  return readOnly === 'safe' && isAtRest(raft) ? restingHeartbeatTicks : heartbeatTicks;
+  const { heartbeatTicks, restingHeartbeatTicks = heartbeatTicks } = raft.config;
+  return isAtRest(raft) ? restingHeartbeatTicks : heartbeatTicks;
 }
 
 function isAtRest(raft: Raft): boolean {
@@ -84,7 +83,6 @@ function isAtRest(raft: Raft): boolean {
 }
 
 export function tickLeader(raft: Raft): void {
-  raft.leaderTicks++;
   raft.heartbeatElapsed++;
   raft.timer.elapsed++;
   if (raft.timer.elapsed >= raft.config.electionTicks) {

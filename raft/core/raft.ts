@@ -1,7 +1,6 @@
 import { configurationOf } from './configuration.ts';
 import { ElectionTimer } from './election-timer.ts';
 import { RaftLog } from './log/raft-log.ts';
-import { leaseTicks, LeasePromise } from './lease.ts';
 import { Outbox } from './outbox.ts';
 import { Tracker } from './progress/tracker.ts';
 import { ReadOnly } from './read-only.ts';
@@ -47,11 +46,6 @@ export class Raft {
   leadTransferee: NodeId = '';
   /** the reason of the transfer, for people */
   transferReason = '';
-  /** ticks since we became leader, starting at 1 */
-  leaderTicks = 1;
-  readonly promise: LeasePromise;
-  /** a member was told to campaign despite leases in this term, so lease reads are no longer safe */
-  leaseWaived = false;
 
   /** our vote in the election under way is not on disk yet */
   isSavingVote = false;
@@ -76,7 +70,6 @@ export class Raft {
     const limits = { maxMessages: config.maxInflightMessages, maxBytes: config.maxInflightBytes };
     this.tracker = new Tracker(configurationOf(confState), limits, this.log.lastIndex);
     this.outbox = new Outbox(config.id);
-    this.promise = new LeasePromise(config, this.term > 0);
     this.timer = new ElectionTimer(config.electionTicks, config.heartbeatTicks, config.random, () => this.#rank());
   }
 
@@ -96,17 +89,7 @@ export class Raft {
 
   /** True if we heard from a leader so recently that we should not help to elect another. */
   get holdsLease(): boolean {
-    return this.promise.isBinding || (this.config.checkQuorum && this.leader !== '' && this.timer.withinLease);
-  }
-
-  /** True if a quorum answered so recently that its promises rule out another leader. */
-  get leadsByLease(): boolean {
-    const { readOnly, checkQuorum, electionTicks } = this.config;
-    if (readOnly !== 'lease' || !checkQuorum || this.leaseWaived) return false;
-    const since = this.leaderTicks - leaseTicks(electionTicks);
-    const { progress } = this.tracker;
-    const renewed = (id: NodeId): boolean => (progress.get(id)?.leaseTick ?? 0) > Math.max(since, 0);
-    return this.tracker.quorumOf((id) => id === this.id || renewed(id));
+    return this.config.checkQuorum && this.leader !== '' && this.timer.withinLease;
   }
 
   /** Our position among the voters that can replace a lost leader. */

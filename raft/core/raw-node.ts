@@ -75,7 +75,6 @@ export class RawNode implements RawNodeApi {
   }
 
   tick(): void {
-    this.#raft.promise.tick();
     if (this.#raft.role === 'leader') {
       tickLeader(this.#raft);
       return;

@@ -14,10 +14,6 @@ export function handleReadIndexAsLeader(raft: Raft, message: Message): Refusal |
 
 function startRead(raft: Raft, from: NodeId, context: string): Refusal | undefined {
   const index = raft.log.committed;
-  if (raft.leadsByLease) {
-    answerRead(raft, from, context, index);
-    return undefined;
-  }
   const round = raft.reads.add({ from, context, index });
   if (round === undefined) return 'too-many-reads';
   // A single voter is a quorum by itself and needs no heartbeats.

@@ -5,10 +5,8 @@ import { CheckedGroup } from './testing/checked-group.ts';
 const config = { heartbeatTicks: 4, restingHeartbeatTicks: 10, electionTicks: 40, random: () => 15 };
 
 /** A group of three that member 1 leads and that has nothing left to do. */
-function settled(change: Partial<typeof config & { readOnly: 'lease' }> = {}): CheckedGroup {
+function settled(change: Partial<typeof config> = {}): CheckedGroup {
   const group = new CheckedGroup(seededRandom(1), 3, 0, { ...config, ...change });
-  // with lease reads, a member does not vote just after its start
-  for (const { node } of group.members.values()) for (let tick = 0; tick < config.electionTicks; tick++) node.tick();
   group.member('1').node.campaign('test');
   group.settle();
   return group;
@@ -30,7 +28,6 @@ function heartbeatTicks(group: CheckedGroup, ticks: number, answered = true): nu
 
 void t.test('a leader with up-to-date followers sends a heartbeat every restingHeartbeatTicks', (t) => {
   t.strictSame(heartbeatTicks(settled(), 40), [10, 20, 30, 40]);
-  t.strictSame(heartbeatTicks(settled({ readOnly: 'lease' }), 12), [4, 8, 12], 'under lease reads each heartbeatTicks');
   t.end();
 });
 

@@ -18,8 +18,6 @@ function reset(raft: Raft, term: Term): void {
   raft.heartbeatElapsed = 0;
   raft.leadTransferee = '';
   raft.transferReason = '';
-  raft.leaseWaived = false;
-  raft.leaderTicks = 1;
   raft.isSavingVote = false;
   raft.campaignOnceApplied = false;
   raft.pendingConfIndex = 0;
@@ -42,7 +40,6 @@ export function becomeFollower(raft: Raft, term: Term, leader: NodeId, reason = 
 /** Handles the arrival of a message that only the leader of the term sends. */
 export function hearLeader(raft: Raft, leader: NodeId): void {
   raft.timer.heardLeader();
-  raft.promise.renew();
   raft.isSavingVote = false;
   raft.closedLeader = '';
   raft.setLeader(leader, heardLeaderReason);

@@ -47,13 +47,6 @@ export function broadcastHeartbeat(raft: Raft, round: string | undefined = raft.
     if (to === raft.id) continue;
     // The peer may lack entries that it has not acknowledged, so do not tell it to commit them.
     const commit = Math.min(progress.match, raft.log.committed);
-    raft.outbox.send({
-      type: 'heartbeat',
-      to,
-      term: raft.term,
-      commit,
-      index: raft.config.readOnly === 'lease' ? raft.leaderTicks : undefined,
-      context: round,
-    });
+    raft.outbox.send({ type: 'heartbeat', to, term: raft.term, commit, context: round });
   }
 }

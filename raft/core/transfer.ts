@@ -50,7 +50,6 @@ export function abortTransfer(raft: Raft): void {
 }
 
 export function sendTimeoutNow(raft: Raft, to: NodeId): void {
-  raft.leaseWaived = true;
   const { transferReason: context } = raft;
   raft.outbox.send({ type: 'timeout-now', to, term: raft.term, context: context === '' ? undefined : context });
 }

@@ -83,10 +83,7 @@ export interface Message {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: Term;
-  /**
-   * `app`: index and term of the entry before `entries`; `vote`: of the last entry; `app-resp`: the acknowledged index;
-   * `heartbeat` under lease reads, and its answer: the leader's tick when it was sent
-   */
+  /** `app`: index and term of the entry before `entries`; `vote`: of the last entry; `app-resp`: the acknowledged index */
   readonly index?: LogIndex;
   readonly logTerm?: Term;
   readonly entries?: readonly Entry[];
@@ -173,7 +170,7 @@ export interface RaftConfig {
   readonly heartbeatTicks: number;
   /**
    * The ticks between heartbeats of an idle group; default: `heartbeatTicks`. At most a little more
-   * than half of `electionTicks`, so that followers miss one before they campaign. Lease reads ignore it, because heartbeats renew the lease.
+   * than half of `electionTicks`, so that followers miss one before they campaign.
    */
   readonly restingHeartbeatTicks?: number | undefined;
   readonly storage: LogStorage;
@@ -182,7 +179,6 @@ export interface RaftConfig {
   readonly random: RandomBelow;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
-  readonly readOnly: 'safe' | 'lease';
   readonly maxSizePerMessageBytes: number;
   readonly maxInflightMessages: number;
   readonly maxInflightBytes: number;
@@ -220,7 +216,7 @@ export type Refusal =
   /** leadership can be handed to voters only */
   | 'not-a-voter'
   | 'too-many-reads'
-  /** a leader cannot forget itself, and followers must not forget a leader under lease reads */
+  /** a leader cannot forget itself */
   | 'refused-to-forget';
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
@@ -267,8 +263,7 @@ export interface RawNodeApi {
   campaign(reason: string): void;
   /**
    * Tells that the connection to `peer` closed. Followers of that peer start an early pre-vote after a few ticks. Call it
-   * after `step` for the last message from that connection. It has no effect without preVote and checkQuorum, or
-   * with lease reads.
+   * after `step` for the last message from that connection. It has no effect without preVote and checkQuorum.
    */
   peerClosed(peer: NodeId): void;
   /** 'dropped' without a leader, during a leadership transfer, or if the uncommitted tail is full; `refusal` tells the reason */

@@ -106,7 +106,6 @@ function coreConfig(options: RaftNodeOptions, storage: LogWindow, applied: numbe
     random: (bound) => random.below(bound),
     preVote: true,
     checkQuorum: true,
-    readOnly: 'safe',
     disableProposalForwarding: false,
     stepDownOnRemoval: true,
     lazyCommit: true,

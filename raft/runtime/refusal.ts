@@ -20,7 +20,7 @@ const refusals: Readonly<Record<Refusal, [kind: Kind, why: string]>> = {
   ],
   'not-a-voter': ['no-leader', 'leadership can be handed to voters only'],
   'too-many-reads': ['too-many', 'too many reads wait already'],
-  'refused-to-forget': ['no-leader', 'a leader does not forget itself, and lease reads rely on followers that do not'],
+  'refused-to-forget': ['no-leader', 'a leader does not forget itself'],
 };
 
 export function refusedError(what: string, refusal: Refusal): RaftUnavailableError {

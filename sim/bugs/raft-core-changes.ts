@@ -8,8 +8,9 @@ export const extensionBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/core/read-index.ts',
-        find: 'if (raft.leadsByLease) {',
-        replace: "if (raft.role === 'leader') {",
+        find: '  const round = raft.reads.add({ from, context, index });',
+        replace: `  if (raft.role === 'leader') return void answerRead(raft, from, context, index);
+  const round = raft.reads.add({ from, context, index });`,
       },
     ],
   },

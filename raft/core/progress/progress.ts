@@ -19,8 +19,6 @@ export class Progress {
   /** heard from in the period before that */
   #wasActive = false;
   isLearner: boolean;
-  /** the leader's tick of the newest heartbeat that was answered, under lease reads */
-  leaseTick = 0;
   /** the snapshot on its way, in state 'snapshot' */
   pendingSnapshot: LogIndex = 0;
   readonly inflights: Inflights;

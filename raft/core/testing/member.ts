@@ -10,7 +10,6 @@ export const defaultMemberConfig: MemberConfig = {
   random: () => 0,
   preVote: true,
   checkQuorum: true,
-  readOnly: 'safe',
   maxSizePerMessageBytes: 1 << 20,
   maxInflightMessages: 64,
   maxInflightBytes: 0,

@@ -37,8 +37,8 @@ const cases: Readonly<Record<string, Case>> = {
   'members that change and do not step down': { size: 3, spare: 1, config: { stepDownOnRemoval: false } },
   'three members without pre-vote and check-quorum': { size: 3, config: { preVote: false, checkQuorum: false } },
   'three members with slow state machines': { size: 3, asyncApply: true, eager: true },
-  'three members under lease reads': { size: 3, timed: true, config: { readOnly: 'lease' } },
-  'members that change under lease reads': { size: 3, spare: 2, timed: true, config: { readOnly: 'lease' } },
+  'three members with long partitions': { size: 3, timed: true },
+  'members that change, with long partitions': { size: 3, spare: 2, timed: true },
   'three members with narrow windows': {
     size: 3,
     config: {

@@ -110,7 +110,6 @@ function memberConfig(options: Call['options'], randomValue: number): MemberConf
     random: (bound) => randomValue % bound,
     preVote: options.get('pre-vote') !== 'off',
     checkQuorum: options.get('check-quorum') !== 'off',
-    readOnly: options.get('reads') === 'lease' ? 'lease' : 'safe',
     stepDownOnRemoval: options.get('step-down-on-removal') !== 'off',
     electionTicks: number(options.get('election'), defaultMemberConfig.electionTicks),
     heartbeatTicks: number(options.get('heartbeat'), defaultMemberConfig.heartbeatTicks),
