@@ -6,7 +6,7 @@ name: kuorum
 
 # Number of control plane replicas: 1, 3, 5 or 7. 3 survive the loss of one, 5 the loss of two.
 # Each replica is a process with a store member, an API server, the scheduler and the controllers.
-# Fixed once the cluster has data.
+# `kuorum up` adds or removes replicas while the cluster runs (docs/guides/members.md).
 replicas: 3
 
 # A replica whose data is damaged or lost joins as a new member, if the others are healthy (docs/guides/recovery.md).

@@ -13,6 +13,8 @@ import type { AuthSettings } from './authorization/auth-settings.ts';
 export interface ApiServerOptions extends AuthSettings, ServedApi {
   /** the URLs of the store, beginning with the own member */
   readonly etcdServers: readonly string[];
+  /** returns the store's URLs if members can be added. Called when the member in use fails */
+  readonly currentEtcdServers?: () => readonly string[];
   readonly etcdTls?: ClientPem;
   /** the connection to the first of `etcdServers` if it is in this process; by default like the others */
   readonly ownMember?: () => EtcdTransport;

@@ -66,9 +66,9 @@ const graceMsDefault = 2_000;
 const readyPollMs = 100;
 
 function connect(options: ApiServerOptions, log: Log): EtcdClient {
-  const { etcdServers: servers, etcdTls: tls, ownMember, egress } = options;
+  const { etcdServers: servers, currentEtcdServers: current, etcdTls: tls, ownMember, egress } = options;
   const client =
-    options.etcdClient ?? new GrpcEtcdClient({ servers, tls, ownMember, proxy: egress?.proxyTo('etcd'), log });
+    options.etcdClient ?? new GrpcEtcdClient({ servers, current, tls, ownMember, proxy: egress?.proxyTo('etcd'), log });
   const { encryption: transformers } = options;
   if (transformers === undefined) return client;
   const prefix = keyPrefixOf(options.etcdPrefix ?? etcdPrefixDefault);

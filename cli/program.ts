@@ -1,5 +1,6 @@
 import { Command } from 'commander';
 import { registerBackupCommands } from './commands/backup-commands.ts';
+import { registerChangeCommands } from './commands/change-commands.ts';
 import { registerChaosCommand } from './commands/chaos-command.ts';
 import { registerClusterCommands } from './commands/cluster-commands.ts';
 import { registerDashboardCommand } from './commands/dashboard-command.ts';
@@ -38,6 +39,7 @@ export function createProgram(): Command {
       '\nExamples:\n  kuorum up\n  kuorum status\n  kuorum kill leader\n  kuorum doctor\n  kuorum up --help',
     );
   registerClusterCommands(program);
+  registerChangeCommands(program);
   registerDashboardCommand(program);
   registerMembershipCommands(program);
   registerImageCommands(program);

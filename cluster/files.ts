@@ -14,7 +14,7 @@ export {
   unusedData,
 } from './folders/refuse-folder.ts';
 export { kubeconfigPaths } from './kubeconfig/kubeconfig-place.ts';
-export { type Layout, type ReplicaPlace, componentsOf, layoutOf } from './layout/layout.ts';
+export { type Layout, type ReplicaPlace, componentsOf, everyPlace, layoutOf } from './layout/layout.ts';
 export { findState, loadState, loadStateOrDefaults, saveState } from './layout/state.ts';
 export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './project/find-folder.ts';
 export { hasLostProject, noteOrigin, originOf, originalOf } from './project/origin.ts';

@@ -6,8 +6,8 @@ import { UserError } from '../base/user-error.ts';
 import { ApiError } from '../client/types.ts';
 import type { KubeClient } from '../client/types.ts';
 import { Cluster, PeerNetwork, adminClient, ensurePki, onReservedPorts, withChoices } from '../cluster/cluster.ts';
-import type { Plan } from '../cluster/cluster.ts';
-import { findState, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
+import type { Plan, RunOptions } from '../cluster/cluster.ts';
+import { everyPlace, findState, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../cluster/files.ts';
 import {
   Snapshots,
@@ -24,7 +24,7 @@ import type { Answer, HostCalls, HostOptions, Place, Request, Warning } from './
 import { readManifests } from './read-manifests.ts';
 import type { ObjectRequest } from './testkit/messages.ts';
 import { ObjectServer } from './testkit/object-server.ts';
-import type { Manifest } from './types.ts';
+import type { Manifest, ScaleOptions } from './types.ts';
 
 const leaderWithinMs = 30_000;
 const pollMs = 20;
@@ -85,15 +85,33 @@ class HostedCluster implements HostCalls {
   /** Starts a cluster whose replicas read these choices from their environment. */
   async #startProcesses(plan: Plan, components: ComponentOptions): Promise<void> {
     const layout = this.#known;
-    if (layout.replicas.length > 1) this.#network = await PeerNetwork.start(layout);
+    const replicas = everyPlace(layout); // `scale()` may add them
+    const network = (this.#network = await PeerNetwork.start({ replicas }));
     const variablesOf = (name: string): Record<string, string> => ({
       [componentOptionsVariable]: JSON.stringify(components),
-      ...(this.#network && { KUORUM_PEER_DIAL: this.#network.dialOverrides(name) }),
+      KUORUM_PEER_DIAL: network.dialOverrides(name),
     });
-    const environment = Object.fromEntries(layout.replicas.map(({ name }) => [name, variablesOf(name)]));
+    const environment = Object.fromEntries(replicas.map(({ name }) => [name, variablesOf(name)]));
     this.#processes = new Cluster({ ...layout, environment });
-    const faults = await this.#processes.run(plan);
-    if (faults.length > 0) throw new UserError(faults.join('\n'));
+    await this.#run(plan);
+  }
+
+  async #run(plan: Plan, options?: RunOptions): Promise<void> {
+    const { layout } = this.#several;
+    try {
+      const faults = await this.#several.run(plan, options);
+      if (faults.length > 0) throw new UserError(faults.join('\n'));
+    } finally {
+      this.#layout = findState(layout.dataDir) ?? layout;
+      this.#processes = new Cluster({ ...layout, ...this.#layout });
+    }
+  }
+
+  async scale({ replicas, nodes, drainTimeoutMs }: ScaleOptions): Promise<void> {
+    const config = withChoices(this.#several.layout.config, { replicas, nodes }, 'names', false);
+    await this.#opened?.close(); // it knows the former replicas
+    this.#opened = undefined;
+    await this.#run(await Cluster.plan({ config }), { drainTimeoutMs });
   }
 
   async apply(manifests: readonly Manifest[]): Promise<void> {
@@ -204,7 +222,8 @@ class HostedCluster implements HostCalls {
   #networkOf(replica: string): PeerNetwork {
     const { replicas } = this.#several.layout;
     if (!replicas.some(({ name }) => name === replica)) throw new UserError(`there is no replica "${replica}"`);
-    if (this.#network === undefined) throw new UserError('a partition needs `replicas: 3` or more');
+    if (this.#network === undefined || replicas.length === 1)
+      throw new UserError('a partition needs `replicas: 3` or more');
     return this.#network;
   }
 

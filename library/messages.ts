@@ -30,6 +30,7 @@ export interface HostCalls {
   partition: ReplicatedCluster['partition'];
   heal: ReplicatedCluster['heal'];
   start: ReplicatedCluster['start'];
+  scale: ReplicatedCluster['scale'];
   /** The folder stays when the cluster ends, even if it is a temporary one. */
   keepFolder(): Promise<void>;
 }

@@ -5,7 +5,7 @@ import { ClusterHost } from './cluster-host.ts';
 import type { Place } from './messages.ts';
 import { checkOptions } from './testkit/check-options.ts';
 import { TestKit } from './testkit/test-kit.ts';
-import type { ClusterClock, ClusterOptions, Manifest, ReplicatedCluster, Snapshot } from './types.ts';
+import type { ClusterClock, ClusterOptions, Manifest, ReplicatedCluster, ScaleOptions, Snapshot } from './types.ts';
 
 const optionNames = Object.keys({
   replicas: true,
@@ -103,6 +103,11 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
 
   start(component: string): Promise<void> {
     return this.#host.call('start', component);
+  }
+
+  async scale(size: ScaleOptions): Promise<void> {
+    checkOptions('scale', size, ['replicas', 'nodes', 'drainTimeoutMs']);
+    await this.#host.call('scale', size);
   }
 
   stop(options: { readonly keep?: boolean } = {}): Promise<void> {

@@ -97,6 +97,15 @@ export interface RunningCluster extends ObjectHelpers {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
+/** The new size of a cluster. Absent numbers stay as they are. */
+export interface ScaleOptions {
+  /** 1, 3, 5 or 7 */
+  readonly replicas?: number;
+  readonly nodes?: number;
+  /** How long disruption budgets may hold up the removal of a node. Default: 2 minutes. */
+  readonly drainTimeoutMs?: number;
+}
+
 /** A cluster of several processes, to test how programs behave while one of them fails. */
 export interface ReplicatedCluster extends RunningCluster {
   /** Kills the replica that leads, as a power cut would. Resolves with its name, for `start()`. */
@@ -113,6 +122,12 @@ export interface ReplicatedCluster extends RunningCluster {
   heal(replica: string): Promise<void>;
   /** Starts a component that was killed, and waits until it is ready. */
   start(component: string): Promise<void>;
+  /**
+   * Adds or removes replicas and nodes while the cluster keeps serving, like `kuorum scale`. Nodes are drained before they leave. Also starts
+   * the components that were killed.
+   * @example await cluster.scale({ replicas: 5, nodes: 4 });
+   */
+  scale(size: ScaleOptions): Promise<void>;
 }
 
 /** Starts a Kubernetes cluster on this machine, with free ports of its own. Resolves when it is ready for use. */

@@ -19,7 +19,9 @@ const avoidMs = 1_000;
  * we leave a member within about two seconds if it is dead, paused or cut off.
  */
 export class EtcdEndpoints {
-  readonly #channels: readonly EtcdChannel[];
+  #channels: readonly EtcdChannel[];
+  readonly #connect: (url: string) => EtcdTransport;
+  readonly #current: (() => readonly string[]) | undefined;
   readonly #avoidUntilMs = new Map<EtcdChannel, number>();
   readonly #log: Log;
   readonly #stopPinging: () => void;
@@ -30,22 +32,26 @@ export class EtcdEndpoints {
   /** true if the current member has a leader. Without a quorum, no member has one, and we try them in turn */
   #isSettled = true;
 
-  constructor(urls: readonly string[], connect: (url: string) => EtcdTransport, log: Log) {
+  constructor(
+    urls: readonly string[],
+    connect: (url: string) => EtcdTransport,
+    log: Log,
+    current?: () => readonly string[],
+  ) {
     const [first, ...rest] = urls.map((url) => new EtcdChannel(url, () => connect(url)));
     if (first === undefined) throw new Error('--etcd-servers names no server');
     this.#channels = [first, ...rest];
     this.#inUse = first;
+    this.#connect = connect;
+    this.#current = current;
     this.#log = log;
     this.#stopPinging = systemClock.every(pingPeriodMs, () => void this.#watchOver());
     void this.#watchOver();
   }
 
-  get count(): number {
-    return this.#channels.length;
-  }
-
   pick(): EtcdChannel {
     if (!this.#avoided(this.#inUse)) return this.#inUse;
+    this.#followMembers();
     const next = this.#channels.find((channel) => !this.#avoided(channel)) ?? this.#soonest();
     if (next !== this.#inUse) {
       const level = this.#isSettled ? 'info' : 'debug';
@@ -64,6 +70,21 @@ export class EtcdEndpoints {
   close(): void {
     this.#stopPinging();
     for (const channel of this.#channels) channel.close();
+  }
+
+  /** Adds new members, and forgets those that have left. */
+  #followMembers(): void {
+    const urls = this.#current?.();
+    if (urls === undefined) return;
+    const stays = (channel: EtcdChannel, at: number): boolean => at === 0 || urls.includes(channel.url);
+    const kept = this.#channels.filter(stays);
+    for (const channel of this.#channels) {
+      if (kept.includes(channel)) continue;
+      channel.reset(); // its watches move to another member
+      this.#avoidUntilMs.delete(channel);
+    }
+    const added = urls.filter((url) => !kept.some((channel) => channel.url === url));
+    this.#channels = [...kept, ...added.map((url) => new EtcdChannel(url, () => this.#connect(url)))];
   }
 
   #avoided(channel: EtcdChannel): boolean {
@@ -94,6 +115,7 @@ export class EtcdEndpoints {
     }
     this.#leaderlessPings = inUse.leader === 0n ? this.#leaderlessPings + 1 : 0;
     this.#isSettled ||= inUse.leader !== 0n;
+    if (this.#leaderlessPings > 0) this.#followMembers();
     if (this.#leaderlessPings >= leaderlessPingsMax && this.#channels.length > 1) {
       this.#leaderlessPings = 0;
       this.avoid(inUse);

@@ -42,6 +42,8 @@ import { EtcdWatch } from './etcd-watch.ts';
 export interface GrpcEtcdClientOptions {
   /** for example `http://127.0.0.1:2379`; our own member is first */
   readonly servers: readonly string[];
+  /** returns the URLs of the members now, if that can change */
+  readonly current?: (() => readonly string[]) | undefined;
   readonly tls?: ClientPem;
   /** the transport to the first of `servers`, if it runs in this process */
   readonly ownMember?: () => EtcdTransport;
@@ -98,7 +100,7 @@ export class GrpcEtcdClient implements EtcdClient {
     const dial = proxy && ((place: TunnelTarget) => new TunnelStream(proxy, place));
     const connect = (url: string): EtcdTransport =>
       url === servers[0] && ownMember !== undefined ? ownMember() : new GrpcClient(memberUrl(url), tls, dial);
-    this.#endpoints = new EtcdEndpoints(servers, connect, this.#log);
+    this.#endpoints = new EtcdEndpoints(servers, connect, this.#log, options.current);
   }
 
   async range(request: RangeRequest): Promise<RangeResponse> {

@@ -41,7 +41,7 @@ async function makeStores(layout: Layout, backup: string, options: RestoreCluste
   const salt = randomBytes(16).toString('hex');
   const made: Restored[] = [];
   for (const replica of layout.replicas) {
-    const bootstrap = bootstrapOf(storeFlagsOf(layout, replica));
+    const bootstrap = bootstrapOf(storeFlagsOf(layout, replica, layout.replicas.length));
     const { bumpRevision, skipHashCheck = false } = options;
     const dataDir = restoredDirOf(layout, replica.name);
     made.push(await restoreBackup({ file: backup, dataDir, bootstrap, skipHashCheck, bumpRevision, salt }));

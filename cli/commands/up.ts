@@ -1,5 +1,4 @@
 import { dirname } from 'node:path';
-import { counted } from '../../base/counted.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
@@ -11,23 +10,26 @@ import {
   isStoppedByCommand,
   notifyReady,
   onWantedPorts,
-  stepText,
   switchHint,
   wantedFor,
   withClusterFolder,
   withClusterLock,
 } from '../../cluster/cluster.ts';
 import type { Plan, UpOptions } from '../../cluster/cluster.ts';
-import { clusterFolderFault, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
+import { clusterFolderFault, findState, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
 import type { FoundFolder } from '../../cluster/files.ts';
 import { componentOptionsOf } from '../../cluster/process.ts';
 import { colors as pc } from '../colors.ts';
 import { statusLine } from '../status/status-line.ts';
 import { greeting } from './greeting.ts';
+import { printDryRun, printHeading, printProgress, printSteps } from './plan-text.ts';
 
 const statusPeriodMs = 2000;
 /** Long enough for the start of a cluster by another `up`. */
 const timeoutMs = 200_000;
+
+/** Reads the cluster again, because `kuorum scale` may have changed it. */
+const current = ({ layout }: Cluster): Cluster => new Cluster(findState(layout.dataDir) ?? layout);
 
 /** The key `d` opens the dashboard. Its code loads only then. */
 async function listenForDashboard({ layout }: Cluster): Promise<void> {
@@ -53,7 +55,7 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal): Promise<void>
   if (terminal) await listenForDashboard(cluster);
   let shown = '';
   while (!signal.aborted && !isStoppedByCommand(cluster.layout)) {
-    const line = statusLine(await cluster.status(), terminal ? process.stdout.columns : undefined);
+    const line = statusLine(await current(cluster).status(), terminal ? process.stdout.columns : undefined);
     if (terminal) process.stdout.write(`\r\x1b[2K${line}`);
     const essence = line.replace(/revision \d+/, '');
     if (!terminal && essence !== shown) print(line);
@@ -88,23 +90,16 @@ interface Running {
 
 async function stopAll(cluster: Cluster, { name }: Interrupted): Promise<void> {
   print(`${name()}: stopping`);
-  await cluster.stop();
+  await current(cluster).stop();
   print('Stopped. The data is kept; `kuorum up` starts the cluster again.');
-}
-
-function printHeading({ config }: Plan['wanted']): void {
-  const size = `${counted(config.replicas, 'replica')}, ${counted(config.nodes.count, 'node')}`;
-  print(`${pc.bold(config.name)}: ${size}, data in ${config.dataDir}`);
 }
 
 async function startAll(plan: Plan): Promise<Running> {
   const cluster = new Cluster(layoutOf(plan.wanted.config));
-  const ranBefore = plan.stopped.length === 0;
+  const { ranBefore } = plan;
   const interrupted = untilInterrupted();
   printHeading(plan.wanted);
-  const progress = (component: string, what: string, ms: number): void =>
-    print(`  ${pc.green('✓')} ${component.padEnd(14)}${what.padEnd(12)}${pc.dim(`${(ms / 1000).toFixed(2)} s`)}`);
-  const starting = cluster.run(plan, { progress, say: print, signal: interrupted.signal });
+  const starting = cluster.run(plan, { progress: printProgress, say: print, signal: interrupted.signal });
   const aborted = new Promise<undefined>((done) => interrupted.signal.addEventListener('abort', () => done(undefined)));
   const faults = await Promise.race([starting, aborted]);
   if (faults === undefined) {
@@ -129,17 +124,12 @@ async function planFor(options: UpOptions, place: FoundFolder, dataDir: string):
 /** Prints the steps. It takes no lock, because that is a file. */
 async function dryRun(options: UpOptions, place: FoundFolder): Promise<void> {
   const original = originalOf(place.folder);
-  let steps = [
-    `copy the cluster of ${dirname(original ?? '')}, of which this project is a copy, then plan the other steps`,
-  ];
-  if (original === undefined) {
-    refuse(clusterFolderFault(place.folder));
-    const plan = await planFor(options, place, dataDirFor(place));
-    printHeading(plan.wanted);
-    steps = plan.steps.map(stepText);
+  if (original !== undefined) {
+    const from = dirname(original);
+    return printDryRun([`copy the cluster of ${from}, of which this project is a copy, then plan the other steps`]);
   }
-  for (const [i, step] of steps.entries()) print(`${String(i + 1).padStart(4)}. ${step}`);
-  print('Dry run: nothing was changed');
+  refuse(clusterFolderFault(place.folder));
+  printSteps(await planFor(options, place, dataDirFor(place)));
 }
 
 export async function up(options: UpOptions): Promise<void> {

@@ -72,7 +72,14 @@ async function start(t: Test) {
     runs: () => processStateOf(pid ?? 0) === 'running',
   }));
   const socket = join(folder, 'front.sock');
-  const balancer = await startBalancer({ host: '127.0.0.1', port: 0, socket, backends, ca: ca.cert, log: silentLog });
+  const balancer = await startBalancer({
+    host: '127.0.0.1',
+    port: 0,
+    socket,
+    backends: () => backends,
+    ca: ca.cert,
+    log: silentLog,
+  });
   t.teardown(() => balancer.stop());
   const connection = (): Agent => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });

@@ -15,8 +15,8 @@ export interface BalancerOptions {
   readonly port: number;
   /** a unix socket for the nodes' own networks, which cannot reach `host` */
   readonly socket?: string;
-  /** the API servers on `host` */
-  readonly backends: readonly BackendPlace[];
+  /** returns the API servers on `host`. Called for each connection */
+  readonly backends: () => readonly BackendPlace[];
   /** the PEM of the authority that must have signed the API servers' certificates */
   readonly ca: string;
   readonly log: Log;
@@ -32,7 +32,8 @@ const connectionsMax = 10_000;
 /** Passes bytes between clients and live API servers. TLS remains between the two. */
 class TcpBalancer {
   readonly #options: BalancerOptions;
-  readonly #backends: readonly Backend[];
+  /** the prober shares this list */
+  readonly #backends: Backend[];
   readonly #server: Server;
   /** the same server at the unix socket */
   readonly #inner: Server;
@@ -42,7 +43,7 @@ class TcpBalancer {
 
   constructor(options: BalancerOptions) {
     this.#options = options;
-    this.#backends = options.backends.map(newBackend);
+    this.#backends = options.backends().map(newBackend);
     const newServer = (): Server => {
       const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.#accept(client));
       server.maxConnections = connectionsMax;
@@ -88,7 +89,15 @@ class TcpBalancer {
     await Promise.all(closed);
   }
 
+  /** Follows the replicas that join and leave. */
+  #renewBackends(): void {
+    const known = new Map(this.#backends.map((backend) => [backend.port, backend]));
+    const now = this.#options.backends().map((place) => known.get(place.port) ?? newBackend(place));
+    this.#backends.splice(0, Infinity, ...now);
+  }
+
   #accept(client: Socket): void {
+    this.#renewBackends();
     const waits = (): void => this.#prober?.hurry();
     new PassedConnection(client, this.#options.host, waits).passTo(chooseBackend(this.#backends, this.#next++));
   }

@@ -1,6 +1,6 @@
 import { existsSync, renameSync } from 'node:fs';
 import type { Layout } from '../layout/layout.ts';
-import { saveState } from '../layout/state.ts';
+import { noteRestored } from '../layout/state.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import { setAside } from '../membership/set-aside.ts';
 import type { Say } from '../membership/set-aside.ts';
@@ -18,5 +18,5 @@ export function putInPlace(layout: Layout, say: Say): void {
     }
     setReplicaRole(layout, name, undefined);
   }
-  saveState(layout.config, [], true); // the replicas begin new logs
+  noteRestored(layout);
 }

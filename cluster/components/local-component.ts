@@ -10,9 +10,10 @@ import { fleetName } from '../layout/layout.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
 import { damageIn } from '../membership/damage.ts';
+import { onEndClients } from '../processes/component-signals.ts';
 import { noteEnd, stateOf } from '../processes/processes.ts';
 import { hasProc } from '../../base/process-table.ts';
-import { loadState } from '../layout/state.ts';
+import { latestLayout, loadState } from '../layout/state.ts';
 import { machineErrorText } from '../lifecycle/machine-error.ts';
 import { installClockFault } from '../faults/clock-fault.ts';
 import type { NamedServices } from '../balancer/names/serve-names.ts';
@@ -102,15 +103,17 @@ async function runBalancer(layout: Layout): Promise<void> {
   dieLoudly(log);
   const { startBalancer } = await import('../balancer/balancer.ts');
   const names = await namesPort(layout, log);
+  const latest = latestLayout(layout);
   const balancer = await startBalancer({
     host: '127.0.0.1',
     port: layout.config.port,
     ...(hasProc && { socket: socketIn(layout.runDir, 'front') }), // only Linux has nodes with their own network
-    backends: layout.replicas.map(({ name, apiPort }) => ({
-      port: apiPort,
-      isPaused: () => stateOf(layout, name).state === 'paused',
-      ...(hasProc && { runs: () => stateOf(layout, name).state === 'running' }),
-    })),
+    backends: () =>
+      latest().replicas.map(({ name, apiPort }) => ({
+        port: apiPort,
+        isPaused: () => stateOf(layout, name).state === 'paused',
+        ...(hasProc && { runs: () => stateOf(layout, name).state === 'running' }),
+      })),
     ca: readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'),
     log,
   });
@@ -151,7 +154,7 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
     const damage = damageIn(error);
     if (damage !== undefined) noteEnd(layout, name, { damage });
   };
-  const parts = await startReplica(layout, replica, log, {
+  const { parts, endClients } = await startReplica(layout, replica, log, {
     controllers: options.controllers,
     ...settings,
     apiServer: { ...(audit && { audit }), ...settings?.apiServer },
@@ -160,6 +163,7 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
     throw error;
   });
   for (const { failed } of parts) void failed?.then(noteDamage);
+  onEndClients(layout, name, endClients);
   const bounds = [name, ...(audit ? [auditLogOf(name)] : [])].map((each) => logBound(layout, each, log));
   await liveUntilSignal([folderGuard(layout), ...bounds, ...parts], log);
 }

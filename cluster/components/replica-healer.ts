@@ -4,7 +4,7 @@ import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../changes/cluster-lock.ts';
 import type { Layout } from '../layout/layout.ts';
-import { loadState } from '../layout/state.ts';
+import { latestLayout, loadState } from '../layout/state.ts';
 import type { Part } from '../lifecycle/process-life.ts';
 import { damageToHeal, isRejoining } from '../membership/damage.ts';
 import { notedDamageOf, stateOf } from '../processes/processes.ts';
@@ -16,18 +16,19 @@ const hasWork = (layout: Layout): boolean =>
   layout.replicas.some(({ name, dir }) =>
     isRejoining(layout, name)
       ? !existsSync(dir) || stateOf(layout, name).state === 'running'
-      : notedDamageOf(layout, name) !== undefined && damageToHeal(loadState(layout.dataDir), name) !== undefined,
+      : notedDamageOf(layout, name) !== undefined && damageToHeal(layout, name) !== undefined,
   );
 
 /** Heals replicas that find damage while they run, or that had no healthy majority at their start. Only the balancer does this. */
 export function replicaHealer(layout: Layout, log: Log): Part {
   const { dataDir } = layout;
+  const latest = latestLayout(layout);
   const ending = new AbortController();
   const say = (line: string): void => log.warn({}, line);
   let lastObstacle = '';
   const heal = async (): Promise<void> => {
     try {
-      if (!hasWork(layout)) return;
+      if (!hasWork(latest())) return;
       const { healReplicas } = await import('../start/heal-replicas.ts');
       await healReplicas(loadState(dataDir), say, (step) => changeCluster(dataDir, step, say));
       lastObstacle = '';

@@ -15,6 +15,7 @@ import type { ComponentOptions, ComponentSettings } from './component-options.ts
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { loopbacksFor } from '../layout/loopbacks.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
+import { latestLayout } from '../layout/state.ts';
 import { storeFlagsOf } from '../layout/store-flags.ts';
 import { startCampaigns } from '../control-loops/campaign.ts';
 import { LoopMonitor } from '../control-loops/loop-monitor.ts';
@@ -33,12 +34,23 @@ const ownFirst = (layout: Layout, replica: ReplicaPlace): ReplicaPlace[] => [
   ...layout.replicas.filter((other) => other.name !== replica.name),
 ];
 
+/** A cluster of one can grow to seven at once. */
+const maxLearners = 6;
+/** The time for running requests when the process stops, and when only its API server does. */
+const [stopGraceMs, handOverGraceMs] = [1000, 10_000];
+
 export interface ReplicaOptions extends ComponentSettings {
   readonly controllers?: ComponentOptions['controllers'] | undefined;
   /** if false, writes do not wait for the disk, so a power failure may lose acknowledged ones */
   readonly isDurable?: boolean;
   /** work for the ready API server, before the controllers start and keep it busy */
   readonly beforeControllers?: () => Promise<void>;
+}
+
+interface StartedReplica {
+  readonly parts: Part[];
+  /** stops the controllers and the API server, whose clients move to other replicas. The member keeps running */
+  readonly endClients: () => Promise<void>;
 }
 
 interface OwnMember {
@@ -63,6 +75,7 @@ async function startMember(
     advertiseClientUrls: [replica.clientUrl],
     listenPeerUrls: [replica.peerUrl],
     initialClusterState: replicaRoles(layout)[replica.name] === 'joins' ? ('vacant' as const) : ('new' as const),
+    maxLearners,
     heartbeatMs: timeouts.heartbeat,
     electionMs: timeouts.election,
     snapshotCount: store.snapshotCount,
@@ -91,6 +104,7 @@ function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>):
     started.then(() => (starting = stopped ? undefined : start())).catch(fail);
   });
   const stop = async (): Promise<void> => {
+    if (stopped) return;
     stopped = true;
     const parts = (await starting?.catch(() => [])) ?? [];
     await Promise.all(parts.map((part) => part.stop()));
@@ -164,13 +178,18 @@ export async function startReplica(
   replica: ReplicaPlace,
   log: Log,
   options: ReplicaOptions = {},
-): Promise<Part[]> {
+): Promise<StartedReplica> {
   refuse(memberFolderFault(replica.dir, storeFlagsOf(layout, replica)));
   const serverLog = log.child({ part: 'apiserver' });
   const etcdTls = await renewedPair(layout, 'apiserver-etcd-client', serverLog, 'etcd-ca');
   const { member, port } = await startMember(layout, replica, options, log);
+  const parts: Part[] = [{ name: 'store member', stop: () => member.stop(), failed: member.failed }];
+  // the others may need its vote for its removal
+  if (replicaRoles(layout)[replica.name] === 'leaves') return { parts, endClients: () => Promise.resolve() };
+  const latest = latestLayout(layout);
   const server = await startApiServer({
     etcdServers: ownFirst(layout, replica).map((r) => r.clientUrl),
+    currentEtcdServers: () => latest().replicas.map((r) => r.clientUrl),
     etcdTls,
     ...ownMemberOf(port, etcdTls.cert),
     securePort: replica.apiPort,
@@ -190,17 +209,18 @@ export async function startReplica(
     ...options.apiServer,
   });
   const ready = server.started.then(options.beforeControllers);
-  const parts: Part[] = [
-    { name: 'store member', stop: () => member.stop(), failed: member.failed },
-    { name: 'API server', stop: () => server.stop(1000), ready },
-  ];
+  parts.push({ name: 'API server', stop: () => server.stop(stopGraceMs), ready });
   const monitors = {
     controllers: new LoopMonitor('kube-controller-manager', systemClock),
     scheduler: new LoopMonitor('kube-scheduler', systemClock),
   };
   if (hasNodeNetwork(layout)) parts.push(await serveMetrics(layout, replica, monitors, log.child({ part: 'metrics' })));
-  if (options.controllers === false) return parts;
   const apiUrls = ownFirst(layout, replica).map((r) => r.apiUrl);
   const start = (): Promise<Part[]> => startCampaigns(layout, replica, apiUrls, member, log, monitors, options.loops);
-  return [...parts, controllersAfter(ready, start)];
+  const controllers = options.controllers === false ? undefined : controllersAfter(ready, start);
+  const endClients = async (): Promise<void> => {
+    await controllers?.stop();
+    await server.stop(handOverGraceMs);
+  };
+  return { parts: controllers ? [...parts, controllers] : parts, endClients };
 }

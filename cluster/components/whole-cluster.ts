@@ -44,7 +44,7 @@ export async function runWholeCluster(
   writeKubeconfig(layout, false);
   const [replica] = layout.replicas;
   const beforeControllers = (): Promise<void> => makeFirstObjects(layout);
-  const parts = await startReplica(layout, replica!, log, { ...options, isDurable: false, beforeControllers });
+  const { parts } = await startReplica(layout, replica!, log, { ...options, isDurable: false, beforeControllers });
   for (const { name, failed } of parts) {
     void failed?.then((error) => {
       log.error({ error: error.message }, `${name} failed: ${error.message}`);

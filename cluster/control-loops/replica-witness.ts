@@ -1,6 +1,6 @@
 import type { LeaseWitness } from '../../client/lease-witness.ts';
 import type { EtcdMember } from '../../store/etcd/member/member.ts';
-import type { Layout, ReplicaPlace } from '../layout/layout.ts';
+import { type Layout, type ReplicaPlace, everyPlace } from '../layout/layout.ts';
 import { stateOf } from '../processes/processes.ts';
 
 /** The share of a Lease's duration after which a holder without a connection has stopped its work. */
@@ -55,7 +55,7 @@ export function witnessOf(layout: Layout, replica: ReplicaPlace, member: EtcdMem
   const { lease, election } = layout.config.timeouts;
   return new ReplicaWitness({
     own: replica.name,
-    replicas: layout.replicas.map(({ name }) => name),
+    replicas: everyPlace(layout).map(({ name }) => name),
     silentMsMax: Math.max(lease * silentShare, election * silentElections),
     member: { leader: () => member.status().leader, linkTo: (name) => member.linkTo(name) },
     hasEnded: (name) => stateOf(layout, name).state === 'stopped',

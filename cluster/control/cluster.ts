@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { unmountBelow } from '../../node/kubelet/volumes/memory-volume.ts';
 import { isCutOff, setCutOff } from '../faults/cut-off.ts';
-import { isOfCluster, layoutOf } from '../layout/layout.ts';
+import { isOfCluster } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { findState, loadState } from '../layout/state.ts';
 import { joinReplica, removeReplica } from '../start/join-replica.ts';
@@ -17,7 +17,7 @@ import { startComponent } from '../processes/real-nodes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
 import { checkConfig } from '../plan/check-config.ts';
 import { observe } from '../plan/observe.ts';
-import { plan } from '../plan/plan.ts';
+import { layoutDuring, plan } from '../plan/plan.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Wanted } from '../plan/wanted.ts';
 import { runPlan } from '../plan/run.ts';
@@ -46,10 +46,10 @@ export class Cluster {
 
   /** Returns the steps that make a new or existing cluster run as wanted, and changes nothing. Throws a UserError if that cannot work. */
   static async plan(wanted: Wanted, say: Say = quiet): Promise<Plan> {
-    const layout = layoutOf(wanted.config);
-    const existing = findState(layout.dataDir);
+    const existing = findState(wanted.config.dataDir);
+    const layout = layoutDuring(wanted.config, existing?.replicas.length);
     await checkConfig(layout, existing, say);
-    const planned = plan(wanted, observe(layout, existing?.config));
+    const planned = plan(wanted, observe(layout, existing));
     for (const note of planned.notes) say(note);
     return planned;
   }

@@ -24,7 +24,7 @@ export class PeerNetwork {
     this.#links = links;
   }
 
-  static async start({ replicas }: Layout): Promise<PeerNetwork> {
+  static async start({ replicas }: Pick<Layout, 'replicas'>): Promise<PeerNetwork> {
     const links: Link[] = [];
     for (const { name: from } of replicas) {
       for (const { name: to, peerPort, peerUrl: url } of replicas) {

@@ -98,7 +98,10 @@ export const clusterDomain = 'cluster.local';
 
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
-export function layoutOf(config: ClusterConfig): Layout {
+const replicasMax = 7;
+
+/** `places` is above `config.replicas` while replicas leave. */
+export function layoutOf(config: ClusterConfig, places = config.replicas): Layout {
   const { dataDir } = config;
   const { count } = config.nodes;
   return {
@@ -114,7 +117,7 @@ export function layoutOf(config: ClusterConfig): Layout {
     apiAddresses: addressesAt(config.network.nodeCidr, 1),
     apiServiceAddresses: addressesAt(config.network.serviceCidr, 1),
     dnsServiceAddresses: addressesAt(config.network.serviceCidr, 10),
-    replicas: numbers(config.replicas).map((n) => replicaPlace(config, n)),
+    replicas: numbers(places).map((n) => replicaPlace(config, n)),
     nodes: numbers(count > nodesApartMax ? 0 : count).map((n) => ({
       name: `node-${n}`,
       dir: join(dataDir, `node-${n}`),
@@ -127,6 +130,13 @@ export function layoutOf(config: ClusterConfig): Layout {
     })),
   };
 }
+
+/** Returns the places of all replicas that the cluster can grow to. */
+export const everyPlace = ({ config }: Layout): ReplicaPlace[] =>
+  numbers(replicasMax).map((n) => replicaPlace(config, n));
+
+export const replicaNamed = ({ replicas }: Layout, name: string): ReplicaPlace =>
+  replicas.find((each) => each.name === name)!;
 
 /** Returns all processes of a cluster in the order of their start: the replicas, the nodes, and the balancer. */
 export const componentsOf = (layout: Layout): string[] => [

@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { stampOf } from '../../base/file-stamp.ts';
 
 /** The folder of this installation. A bundle lies in `dist` and has no `import.meta.url`. */
 const root =
@@ -22,6 +23,9 @@ export function ownProgram(): OwnProgram {
   const isKuorum = started === installed || started === fromSources;
   return isKuorum ? { file: started, flags: process.execArgv } : { file: installed, flags: [] };
 }
+
+/** Identifies the installed files of Kuorum and Node.js. It changes with each installation, even of the same version. */
+export const ownBuild = (): string => stampOf([join(root, 'dist', 'kuorum.cjs'), process.execPath]);
 
 /** Returns the folders that a node must see to run this program. */
 export const programFolders = (): string[] => [dirname(process.execPath), root];

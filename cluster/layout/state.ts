@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { stampOf } from '../../base/file-stamp.ts';
 import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import { freeNodeCidr } from '../config/network-ranges.ts';
@@ -37,6 +38,10 @@ interface StateFile {
   readonly restored?: boolean;
   /** the preference of `nodes.runtime: auto`; absent means containerd, as in older versions */
   readonly auto?: AutoRuntime;
+  /** the number of replicas that formed the store, from which its id follows; absent means `config.replicas` */
+  readonly founders?: number | undefined;
+  /** the number of replicas with those that leave; absent means `config.replicas` */
+  readonly places?: number | undefined;
 }
 
 /** `oci` means real containers with runc or crun, and `containerd` its socket if there is one. */
@@ -58,17 +63,45 @@ export function autoRuntimeOf(dataDir: string): AutoRuntime {
   return state === undefined ? autoOfNewClusters : (state.auto ?? 'containerd');
 }
 
-/** Saves the state durably, because after a power failure it shows which replicas have lost data. */
-export function saveState(
-  config: ClusterConfig,
-  started = startedReplicas(config.dataDir),
-  restored = isRestored(config.dataDir),
-): Layout {
-  const layout = layoutOf(config);
-  const auto = autoRuntimeOf(config.dataDir);
-  const state: StateFile = { formatVersion, config, ...(started && { started }), ...(restored && { restored }), auto };
-  writeWholeSync(layout.stateFile, `${JSON.stringify(state, null, 2)}\n`);
-  return layout;
+/** Returns the number of replicas that formed the store. Undefined if there is no cluster yet. */
+export function foundersOf(dataDir: string): number | undefined {
+  const state = readState(dataDir);
+  return state?.founders ?? state?.config.replicas;
+}
+
+/** Writes the state durably, because after a power failure it shows which replicas have lost data. */
+function writeState(dataDir: string, state: StateFile): void {
+  writeWholeSync(join(dataDir, 'cluster.json'), `${JSON.stringify(state, null, 2)}\n`);
+}
+
+/** Replicas beyond `config.replicas` keep their places until they have left the store. */
+export function saveState(config: ClusterConfig, started = startedReplicas(config.dataDir)): Layout {
+  const { dataDir, replicas } = config;
+  const before = readState(dataDir);
+  const founders = foundersOf(dataDir);
+  const places = Math.max(replicas, before?.places ?? before?.config.replicas ?? 0);
+  writeState(dataDir, {
+    formatVersion,
+    config,
+    started,
+    restored: before?.restored,
+    auto: autoRuntimeOf(dataDir),
+    founders: founders === replicas ? undefined : founders,
+    places: places === replicas ? undefined : places,
+  });
+  return layoutOf(config, places);
+}
+
+/** Changes records of an existing cluster, and keeps its configuration. */
+export function updateState(dataDir: string, change: Omit<Partial<StateFile>, 'config'>): void {
+  const state = readState(dataDir);
+  if (state !== undefined) writeState(dataDir, { ...state, ...change });
+}
+
+/** Records that all replicas have a store from a backup. They form a new cluster, and begin new logs. */
+export function noteRestored({ dataDir, config, replicas }: Layout): void {
+  const founders = replicas.length === config.replicas ? undefined : replicas.length;
+  updateState(dataDir, { started: [], restored: true, founders });
 }
 
 class DamagedStateError extends UserError {}
@@ -106,7 +139,7 @@ export function findState(folder: string): Layout | undefined {
   };
   const nodes = { ...defaults.nodes, ...state.config.nodes };
   // use the current path, because the folder may have moved
-  return layoutOf({ ...defaults, ...state.config, network, nodes, dataDir });
+  return layoutOf({ ...defaults, ...state.config, network, nodes, dataDir }, state.places);
 }
 
 export function loadState(dataDir: string): Layout {
@@ -119,6 +152,16 @@ export function loadState(dataDir: string): Layout {
     );
   }
   return layout;
+}
+
+/** Returns a function that reads the current layout, because `kuorum scale` changes replicas and nodes. */
+export function latestLayout(first: Layout): () => Layout {
+  let [layout, stamp] = [first, ''];
+  return () => {
+    const now = stampOf([first.stateFile]);
+    if (now !== stamp) [layout, stamp] = [findState(first.dataDir) ?? layout, now];
+    return layout;
+  };
 }
 
 /** Loads the state for a deletion, which must work even if the file is damaged. */
@@ -136,7 +179,6 @@ export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void 
   const { podCidr } = existing.config.network;
   const fixed: readonly (readonly [string, unknown, unknown])[] = [
     ['name', existing.config.name, wanted.name],
-    ['replicas', existing.config.replicas, wanted.replicas],
     ['port', existing.config.port, wanted.port],
     ['network.serviceCidr', existing.config.network.serviceCidr, wanted.network.serviceCidr],
     // the range of a Node cannot change, but the cluster's may grow around it

@@ -2,15 +2,24 @@ import { type KnownMembers, checkOwner, isOfCluster, knownIdsOf } from '../../st
 import type { Identity } from '../../store/etcd/machine/identity.ts';
 import { type BootstrapOptions, bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { messageOf } from '../../base/user-error.ts';
-import type { Layout, ReplicaPlace } from './layout.ts';
+import { type Layout, type ReplicaPlace, everyPlace } from './layout.ts';
+import { foundersOf } from './state.ts';
 
-/** Returns the flags that name a member's peers. They never change, even if members are replaced. */
-export const storeFlagsOf = ({ config, replicas }: Layout, { name, peerUrl }: ReplicaPlace): BootstrapOptions => ({
-  name,
-  initialCluster: Object.fromEntries(replicas.map((replica) => [replica.name, [replica.peerUrl]])),
-  initialAdvertisePeerUrls: [peerUrl],
-  initialClusterToken: config.name,
-});
+/** Returns the flags that name a member's peers. The founders never change, even if members are replaced, added or removed. */
+export function storeFlagsOf(
+  layout: Layout,
+  { name, peerUrl }: ReplicaPlace,
+  founders = foundersOf(layout.dataDir) ?? layout.replicas.length,
+): BootstrapOptions {
+  const places = everyPlace(layout).slice(0, Math.max(founders, layout.replicas.length));
+  return {
+    name,
+    initialCluster: Object.fromEntries(places.map((place) => [place.name, [place.peerUrl]])),
+    founders: places.slice(0, founders).map((place) => place.name),
+    initialAdvertisePeerUrls: [peerUrl],
+    initialClusterToken: layout.config.name,
+  };
+}
 
 /** Returns why the replica's member would refuse this data. Undefined if it would start. */
 export function foreignData(

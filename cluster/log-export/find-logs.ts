@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { readDeletedPod } from '../../node/kubelet/deleted-logs/deleted-logs.ts';
 import type { DeletedPod } from '../../node/kubelet/deleted-logs/deleted-logs.ts';
 import { partsOf } from '../../node/kubelet/housekeeping/log-rotation.ts';
-import type { Layout } from '../layout/layout.ts';
+import { type Layout, everyPlace } from '../layout/layout.ts';
 import { logFileOf } from '../processes/processes.ts';
 import { auditLogOf, isAuditLog } from './log-names.ts';
 import type { LogKind } from './export-settings.ts';
@@ -112,7 +112,7 @@ export class LogFinder {
   }
 
   *#auditLogs(): Generator<FoundLog, void, void> {
-    for (const { name } of this.#layout.replicas) {
+    for (const { name } of everyPlace(this.#layout)) {
       const id = auditLogOf(name);
       const path = logFileOf(this.#layout, id);
       const resource = { 'service.name': 'kube-apiserver', 'service.instance.id': name };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { stateOf } from '../processes/processes.ts';
-import { isRestored, saveState, startedReplicas } from '../layout/state.ts';
+import { isRestored, startedReplicas, updateState } from '../layout/state.ts';
 import { replicaRoles } from './replica-roles.ts';
 
 /** True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and which a restored one has before its log. */
@@ -20,7 +20,7 @@ export function everStarted(layout: Layout): readonly string[] {
 /** Records `everStarted`, and returns it. */
 export function noteStarted(layout: Layout): readonly string[] {
   const started = everStarted(layout);
-  if (started.length !== startedReplicas(layout.dataDir)?.length) saveState(layout.config, started);
+  if (started.length !== startedReplicas(layout.dataDir)?.length) updateState(layout.dataDir, { started });
   return started;
 }
 

@@ -1,32 +1,51 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
-import type { Member } from '../../wire/proto/etcd-types.ts';
+import type { Member, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError } from '../../base/user-error.ts';
-import { callMember } from './call-member.ts';
-import type { Layout, ReplicaPlace } from '../layout/layout.ts';
-import { stateOf } from '../processes/processes.ts';
-import { missingMajority } from './majority.ts';
+import type { Layout } from '../layout/layout.ts';
+import { localReach } from './store-reach.ts';
+import type { ReachedMember, StoreReach } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
 /** Long enough for a learner, and for a member, which counts as healthy only after a connection of 5 s. */
 const timeoutMs = 30_000;
+/** A learner shows no progress while it receives a snapshot. */
+const catchUpTimeoutMs = 600_000;
 
 export const hexId = (id: bigint): string => id.toString(16).padStart(16, '0');
+
+type Placed = Pick<ReachedMember, 'peerUrl'>;
+
+interface Answer {
+  readonly member: ReachedMember;
+  readonly status: StatusResponse;
+}
+
+const isAt = ({ peerURLs }: Member, urls: readonly string[]): boolean => peerURLs.some((url) => urls.includes(url));
+
+export const memberOf = (members: readonly Member[], { peerUrl }: Placed): Member | undefined =>
+  members.find((member) => isAt(member, [peerUrl]));
+
+const call = <Res>(member: ReachedMember, method: string, request: object): Promise<Res> =>
+  member.call((client) => callEtcd<Res>(client, method, request, callTimeoutMs));
+
+const later = (why: string): GrpcError => new GrpcError(grpcCode.unavailable, why);
 
 /** True for errors after which a later call or another replica may succeed. */
 const passing = ({ code, message }: GrpcError): boolean =>
   code === grpcCode.unavailable ||
   code === grpcCode.deadlineExceeded ||
-  /not supported for learner|in sync with leader/.test(message);
+  /not supported for learner|in sync with leader|not leader/.test(message);
 
-/** Manages the members of a local cluster's store through any replica that answers. */
+/** Manages the members of a store through any member that answers. Each method can repeat after an interruption. */
 export class StoreAdmin {
-  readonly #layout: Layout;
+  readonly #reach: StoreReach;
 
-  constructor(layout: Layout) {
-    this.#layout = layout;
+  /** A layout means the replicas of this machine. */
+  constructor(store: Layout | StoreReach) {
+    this.#reach = 'config' in store ? localReach(store) : store;
   }
 
   async list(): Promise<Member[]> {
@@ -47,7 +66,7 @@ export class StoreAdmin {
   }
 
   /** `replica` is the member's own replica, which is called last. */
-  async remove(ID: bigint, replica?: ReplicaPlace): Promise<void> {
+  async remove(ID: bigint, replica?: Placed): Promise<void> {
     try {
       await this.#call('MemberRemove', { ID }, replica);
     } catch (error) {
@@ -64,36 +83,89 @@ export class StoreAdmin {
     }
   }
 
-  async #call<Res>(method: string, request: object, last?: ReplicaPlace): Promise<Res> {
-    const deadlineMs = systemClock.monotonicMs() + timeoutMs;
-    for (;;) {
-      let trouble: GrpcError | undefined;
-      for (const replica of this.#running(last)) {
-        try {
-          return await callMember(this.#layout, replica, (client) =>
-            callEtcd<Res>(client, `Cluster/${method}`, request, callTimeoutMs),
-          );
-        } catch (error) {
-          if (!(error instanceof GrpcError)) throw error;
-          trouble = error;
-          if (!passing(trouble)) throw new UserError(trouble.message, 1, { cause: error });
-        }
-      }
-      if (trouble === undefined) throw new UserError('no replica is running; start them with `kuorum up`');
-      const missing = missingMajority(this.#layout);
-      if (missing !== undefined) {
-        const lost = 'or, if their data is permanently lost, run `kuorum down` and `kuorum recover`';
-        throw new UserError(`${missing}; ${lost}`, 1, { cause: trouble });
-      }
-      if (systemClock.monotonicMs() >= deadlineMs) {
-        throw new UserError(`${trouble.message} (tried for ${timeoutMs / 1000} s; see \`kuorum status\`)`);
-      }
-      await sleep(pauseMs);
+  /** Promotes the learners with these peer URLs when all have caught up. The reach must include them. */
+  async promoteTogether(peerUrls: readonly string[]): Promise<void> {
+    const learners = (await this.list()).filter((member) => member.isLearner && isAt(member, peerUrls));
+    const { raftIndex } = (await this.#repeat(() => this.#leader())).status;
+    for (const learner of learners) await this.#untilApplied(learner, raftIndex);
+    for (const { ID } of learners) await this.promote(ID);
+  }
+
+  /** Makes a voter with one of these peer URLs the leader, unless one leads already. Resolves with true if the leader has changed. */
+  async handOver(toPeerUrls: readonly string[]): Promise<boolean> {
+    let hasMoved = false;
+    return this.#repeat(async () => {
+      const { member: leader, all } = await this.#leader();
+      if (toPeerUrls.includes(leader.peerUrl)) return hasMoved;
+      const [next] = all
+        .filter(({ member, status }) => toPeerUrls.includes(member.peerUrl) && !status.isLearner)
+        .sort((a, b) => b.status.raftIndex - a.status.raftIndex);
+      if (next === undefined) throw later('no other voter answers');
+      hasMoved = true;
+      await call(leader, 'Maintenance/MoveLeader', { targetID: next.status.header?.memberId });
+      return true;
+    });
+  }
+
+  /** Waits until the member has applied the log up to `index`. The time limit begins anew while it makes progress. */
+  async #untilApplied(learner: Member, index: number): Promise<void> {
+    const name = learner.name || learner.peerURLs.join();
+    for (let applied = -1; applied < index;) {
+      const before = applied;
+      applied = await this.#repeat(async () => {
+        const reached = this.#reach.members().find(({ peerUrl }) => isAt(learner, [peerUrl]));
+        if (reached === undefined) throw new UserError(`${name} is not running`);
+        const { raftAppliedIndex } = await call<StatusResponse>(reached, 'Maintenance/Status', {});
+        if (raftAppliedIndex <= before) throw later(`${name} does not catch up with the leader`);
+        return raftAppliedIndex;
+      }, catchUpTimeoutMs);
     }
   }
 
-  #running(last: ReplicaPlace | undefined): ReplicaPlace[] {
-    const running = this.#layout.replicas.filter(({ name }) => stateOf(this.#layout, name).state === 'running');
-    return [...running.filter((r) => r !== last), ...running.filter((r) => r === last)];
+  async #leader(): Promise<Answer & { readonly all: readonly Answer[] }> {
+    const ask = async (member: ReachedMember): Promise<Answer> => ({
+      member,
+      status: await call<StatusResponse>(member, 'Maintenance/Status', {}),
+    });
+    const all = (await Promise.all(this.#reach.members().map((member) => ask(member).catch(() => [])))).flat();
+    const [leader] = all
+      .filter(({ status }) => status.leader === status.header?.memberId)
+      .sort((a, b) => b.status.raftTerm - a.status.raftTerm);
+    if (leader === undefined) throw later('the store has no leader');
+    return { ...leader, all };
+  }
+
+  #call<Res>(method: string, request: object, last?: Placed): Promise<Res> {
+    const isLast = ({ peerUrl }: ReachedMember): number => Number(peerUrl === last?.peerUrl);
+    return this.#repeat(async () => {
+      let trouble: Error = new UserError('no replica is running; start them with `kuorum up`');
+      for (const member of this.#reach.members().toSorted((a, b) => isLast(a) - isLast(b))) {
+        try {
+          return await call<Res>(member, `Cluster/${method}`, request);
+        } catch (error) {
+          if (!(error instanceof GrpcError && passing(error))) throw error;
+          trouble = error;
+        }
+      }
+      throw trouble;
+    });
+  }
+
+  /** Repeats `attempt` while its errors may pass. */
+  async #repeat<T>(attempt: () => Promise<T>, limitMs = timeoutMs): Promise<T> {
+    const deadlineMs = systemClock.monotonicMs() + limitMs;
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (!(error instanceof GrpcError)) throw error;
+        const reason = passing(error) ? this.#reach.obstacle() : error.message;
+        if (reason !== undefined) throw new UserError(reason, 1, { cause: error });
+        if (systemClock.monotonicMs() >= deadlineMs) {
+          throw new UserError(`${error.message} (tried for ${limitMs / 1000} s; see \`kuorum status\`)`);
+        }
+      }
+      await sleep(pauseMs);
+    }
   }
 }

@@ -2,7 +2,7 @@ import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { startRelay } from '../../node/router/relay.ts';
 import type { Relay } from '../../node/router/relay.ts';
-import type { Layout } from '../layout/layout.ts';
+import { type Layout, everyPlace } from '../layout/layout.ts';
 import type { Part } from '../lifecycle/process-life.ts';
 import { monitoredParts, monitoredPorts, monitoringSocket } from '../layout/monitored-ports.ts';
 
@@ -10,7 +10,7 @@ import { monitoredParts, monitoredPorts, monitoringSocket } from '../layout/moni
 export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
   const relays: Relay[] = [];
   try {
-    for (const replica of layout.replicas) {
+    for (const replica of everyPlace(layout)) {
       for (const part of monitoredParts) {
         const addresses = replica.addresses.map((host) => ({ host, port: monitoredPorts[part] }));
         relays.push(await startRelay({ addresses, socket: monitoringSocket(layout, replica, part) }));

@@ -7,6 +7,7 @@ import type { KubeClient } from '../../client/types.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { marksOf, taintId } from '../config/node-groups.ts';
 import type { NodeMarks } from '../config/node-groups.ts';
+import { cordonPatch, isDraining } from './drain-nodes.ts';
 
 /** Lists the labels and taints that came from `nodes.groups`, so that they can be taken away again. */
 const marksAnnotation = 'kuorum.dev/group-marks';
@@ -49,7 +50,8 @@ export const planNodes = ({ count, groups }: ClusterConfig['nodes'], all: readon
     const name = node.metadata?.name ?? '';
     if (Number(name.slice('node-'.length)) > count) return [{ do: 'remove', name }];
     const patch = patchOf(node, marksOf(groups, name));
-    return patch === undefined ? [] : [{ do: 'patch', name, patch }];
+    const patches = [...(patch ? [patch] : []), ...(isDraining(node) ? [cordonPatch(false)] : [])]; // of an interrupted drain
+    return patches.map((each) => ({ do: 'patch', name, patch: each }));
   });
 
 /** Deletes stopped nodes, and their pods at once, so that controllers replace them. */

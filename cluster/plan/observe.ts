@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { unfinishedWork } from '../changes/unfinished-work.ts';
 import type { Work } from '../changes/unfinished-work.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
@@ -9,19 +10,23 @@ import { replicaRoles } from '../membership/replica-roles.ts';
 import type { ReplicaRole } from '../membership/replica-roles.ts';
 import { dueCertificates } from '../pki/cluster-pki.ts';
 import { hasRouter } from '../processes/own-components.ts';
-import { everyComponent, stateOf } from '../processes/processes.ts';
+import { buildOf, everyComponent, runningComponents, stateOf } from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
 
-/** `lost`: a voter whose log is gone. `heals`: its damaged member was removed, and the new one does not vote yet. */
-export type Membership = ReplicaRole | 'lost' | 'heals';
+/** `lost`: a voter whose log is gone. `heals`: its damaged member was removed, and the new one does not vote yet. `left`: its removal is complete. */
+export type Membership = ReplicaRole | 'lost' | 'heals' | 'left';
 
 /** What this machine has of a cluster. */
 export interface Observed {
   /** the configuration of the last start; undefined if there is no cluster */
   readonly stored: ClusterConfig | undefined;
+  /** the number of replicas, with those that leave; 0 if there is no cluster */
+  readonly places: number;
   readonly unfinished: Work | undefined;
   /** by component, also for former nodes. Absent components are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
+  /** the running components that an older version has started, and that cannot follow a change of the replicas */
+  readonly older: readonly string[];
   /** by replica. Absent replicas are ordinary voters */
   readonly members: Readonly<Record<string, Membership>>;
   /** true if a replica has ever had a log */
@@ -35,15 +40,20 @@ export interface Observed {
 }
 
 /** Reads the state of the cluster that `layout` describes, and writes nothing. */
-export function observe(layout: Layout, stored: ClusterConfig | undefined): Observed {
-  const started = everStarted(layout);
+export function observe(layout: Layout, existing: Layout | undefined): Observed {
+  const stored = existing?.config;
+  const started = everStarted(existing ?? layout);
   const members: Record<string, Membership> = { ...replicaRoles(layout) };
   for (const name of Object.keys(members)) if (isRejoining(layout, name)) members[name] = 'heals';
-  for (const { name } of lostReplicas(layout, started)) members[name] = 'lost';
+  for (const { name, dir } of layout.replicas)
+    if (members[name] === 'leaves' && !existsSync(dir)) members[name] = 'left';
+  for (const { name } of lostReplicas(existing ?? layout, started)) members[name] = 'lost';
   return {
     stored,
+    places: existing?.replicas.length ?? 0,
     unfinished: stored && unfinishedWork(layout),
     processes: Object.fromEntries(everyComponent(layout).map((name) => [name, stateOf(layout, name).state])),
+    older: runningComponents(layout).filter((name) => buildOf(layout, name) === undefined),
     members,
     hasStarted: started.length > 0,
     isRestored: isRestored(layout.dataDir),

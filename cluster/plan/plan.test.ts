@@ -13,6 +13,8 @@ const run = (names: string[]) => Object.fromEntries(names.map((name) => [name, '
 
 const stopped: Observed = {
   stored: config,
+  places: 3,
+  older: [],
   unfinished: undefined,
   processes: {},
   members: {},
@@ -21,7 +23,7 @@ const stopped: Observed = {
   needsRouter: false,
   dueCertificates: [],
 };
-const absent = { stored: undefined, hasStarted: false, dueCertificates: ['admin', 'sa'] };
+const absent = { stored: undefined, places: 0, hasStarted: false, dueCertificates: ['admin', 'sa'] };
 
 const kubeconfig = 'keep the kubeconfig up to date';
 const unchanged = ['keep the settings', kubeconfig];
@@ -33,6 +35,21 @@ const inApi = [objects, 'match the Node objects with nodes.count and nodes.group
 const volumes = 'copy the volumes that the restored backup names and this cluster lacks';
 const [saveNew, certificates] = ['save the settings of a new cluster', 'make 2 certificates: admin, sa'];
 const noHealing = configOf('{healReplicas: false, nodes: {count: 1}}');
+
+const sized = (replicas: number, count = 1) => configOf(`{replicas: ${replicas}, nodes: {count: ${count}}}`);
+const resized = ['save the changed settings: replicas', kubeconfig];
+const join = (...names: string[]) => [
+  ...names.map((name) => `add ${name} as a learner, and start it`),
+  `promote when they have caught up: ${names.join(', ')}`,
+];
+const remove = (name: string) =>
+  `move the clients of ${name} to the others, remove its member, stop it and delete its data`;
+const leave = (...names: string[]) => [
+  `hand the leadership over if one of these leads: ${names.join(', ')}`,
+  ...names.map(remove),
+  `release the ports and certificates of ${names.join(', ')}`,
+];
+const first = except('replica-2', 'replica-3');
 
 const cases: Record<string, [observed: Partial<Observed>, steps: string[], wanted?: Wanted]> = {
   'a new cluster': [absent, [saveNew, certificates, kubeconfig, ...start(all), wait(all), objects]],
@@ -55,7 +72,8 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
   'fewer nodes': [
     { stored: configOf('nodes: {count: 2}'), processes: run([...all, 'node-2', 'boundary']), needsRouter: true },
     [
-      'stop node-2, because the number of nodes was reduced',
+      'drain node-2',
+      'stop node-2, because the number of nodes changes',
       'save the changed settings: nodes.count',
       kubeconfig,
       wait(all),
@@ -83,12 +101,68 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
   ],
   'a replica that joins and a removed one': [
     { processes: run(['replica-1', 'front', 'node-1']), members: { 'replica-2': 'joins', 'replica-3': 'removed' } },
+    [...unchanged, wait(['replica-1', 'front', 'node-1']), ...join('replica-2'), ...inApi],
+  ],
+  'more replicas': [
+    { processes: run(all) },
     [
-      ...unchanged,
-      wait(['replica-1', 'front', 'node-1']),
-      'add replica-2 as a learner, start it and promote it',
+      'record that these replicas are new: replica-4, replica-5',
+      ...resized,
+      wait(all),
+      ...join('replica-4', 'replica-5'),
       ...inApi,
     ],
+    { config: sized(5) },
+  ],
+  'fewer replicas of a stopped cluster, which all start first': [
+    {},
+    [...resized, ...start(all), wait(all), healAny, ...leave('replica-3', 'replica-2'), ...inApi],
+    { config: sized(1) },
+  ],
+  'an interrupted removal, whose replica may still have a vote': [
+    { stored: sized(1), members: { 'replica-3': 'left', 'replica-2': 'leaves' } },
+    [
+      ...unchanged,
+      ...start([...first, 'replica-2']),
+      wait(first),
+      healAny,
+      ...leave('replica-3', 'replica-2'),
+      ...inApi,
+    ],
+    { config: sized(1) },
+  ],
+  'an interrupted removal that the user takes back': [
+    { stored: sized(1), processes: run(except('replica-3')), members: { 'replica-3': 'left', 'replica-2': 'leaves' } },
+    [
+      'record that these replicas are new: replica-3',
+      ...resized,
+      wait(first),
+      remove('replica-2'),
+      ...join('replica-2', 'replica-3'),
+      ...inApi,
+    ],
+  ],
+  'an interrupted growth that the user takes back': [
+    { processes: run(first), members: { 'replica-2': 'joins', 'replica-3': 'joins' } },
+    [...resized, wait(first), ...leave('replica-3', 'replica-2'), ...inApi],
+    { config: sized(1) },
+  ],
+  'fewer nodes of a stopped cluster, which need no drain': [
+    { stored: sized(3, 2) },
+    ['save the changed settings: nodes.count', kubeconfig, ...start(all), wait(all), healAny, ...inApi],
+  ],
+  'a smaller fleet': [
+    { stored: sized(3, 70), processes: run([...except('node-1'), 'nodes']) },
+    [
+      'drain node-61 to node-70',
+      'stop nodes, because the number of nodes changes',
+      'save the changed settings: nodes.count',
+      kubeconfig,
+      'start nodes',
+      wait([...except('node-1'), 'nodes']),
+      ...inApi,
+    ],
+    { config: sized(3, 60) },
   ],
   'a restored cluster': [
     { hasStarted: false, isRestored: true },
@@ -110,6 +184,16 @@ for (const [name, [observed, steps, wanted = { config }]] of Object.entries(case
 void t.test('plan refuses to start if a majority has lost its data', (t) => {
   const members = { 'replica-1': 'lost', 'replica-3': 'lost' } as const;
   t.throws(() => plan({ config }, { ...stopped, members }), /replica-1, replica-3 of 3 replicas in \/data lost/);
+  t.end();
+});
+
+void t.test('plan refuses a change of the replicas that cannot work', (t) => {
+  const removed = { ...stopped, members: { 'replica-1': 'removed' } } as const;
+  t.throws(() => plan({ config: sized(1) }, removed), /replica-1 was removed. First run `kuorum member add replica-1`/);
+  const older = { ...stopped, processes: run(all), older: ['front', 'node-1'] };
+  for (const replicas of [1, 5]) {
+    t.throws(() => plan({ config: sized(replicas) }, older), /an older version runs \(front\). Run `kuorum upgrade`/);
+  }
   t.end();
 });
 

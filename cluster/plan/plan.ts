@@ -1,10 +1,14 @@
+import { UserError } from '../../base/user-error.ts';
 import { changedKeys, valuesOf } from '../config/config-keys.ts';
-import { routerName, componentsOf, layoutOf } from '../layout/layout.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { routerName, componentsOf, fleetName, layoutOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { canHeal } from '../membership/damage.ts';
 import { checkMajorityLeft } from '../membership/lost-replicas.ts';
+import { nodesText } from '../objects/drain-nodes.ts';
 import type { RunState } from '../processes/processes.ts';
 import type { Membership, Observed } from './observe.ts';
+import { memberSteps, nodesToDrain, resizeOf } from './size-steps.ts';
 import type { Step } from './steps.ts';
 import type { Wanted } from './wanted.ts';
 
@@ -15,6 +19,8 @@ export interface Plan {
   readonly notes: readonly string[];
   /** the components that do not run yet. A failed run stops them again */
   readonly stopped: readonly string[];
+  /** true if the cluster runs already, except for the components that the plan adds */
+  readonly ranBefore: boolean;
   /** the replicas of which a majority must start */
   readonly voters: readonly string[];
   /** true for the first start, at which every failure counts, because there is no data to lose yet */
@@ -22,7 +28,7 @@ export interface Plan {
 }
 
 /** Running processes read all other keys of cluster.yaml only at their start. */
-const keysWithoutRestart = ['nodes.count', 'nodes.groups'];
+const keysWithoutRestart = ['replicas', 'nodes.count', 'nodes.groups'];
 
 const stateIn = ({ processes }: Observed, component: string): RunState => processes[component] ?? 'stopped';
 const runningIn = (observed: Observed): string[] =>
@@ -38,48 +44,94 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
     .filter((component) => observed.members[component] === undefined)
     .map((component) => ({ component, was: stateIn(observed, component) }));
   const starts = components.filter(({ was }) => was === 'stopped').map(({ component }) => component);
+  // the others may need their votes
+  const leaving = replicasThat(layout, observed, 'leaves').filter((name) => stateIn(observed, name) === 'stopped');
   const known = canHeal(layout)
     ? replicasThat(layout, observed, 'lost', 'heals')
     : replicasThat(layout, observed, 'heals');
   const mayFindDamage =
     canHeal(layout) && observed.hasStarted && layout.replicas.some(({ name }) => starts.includes(name));
   return [
-    ...starts.map((component): Step => ({ do: 'start', component })),
+    ...[...starts, ...leaving].map((component): Step => ({ do: 'start', component })),
     ...replicasThat(layout, observed, 'lost').map((replica): Step => ({ do: 'skip-lost', replica })),
     { do: 'wait', components },
     ...when(known.length > 0 || mayFindDamage, { do: 'heal', known }),
-    ...replicasThat(layout, observed, 'joins').map((replica): Step => ({ do: 'join', replica })),
   ];
 }
 
+/** Returns the layout while the plan runs, in which replicas that leave still have their places. */
+export const layoutDuring = (config: ClusterConfig, places = 0): Layout =>
+  layoutOf(config, Math.max(config.replicas, places));
+
+/** Returns the running components that must stop. A fleet reads its nodes only at its start. */
+function surplusOf(layout: Layout, observed: Observed): string[] {
+  const stays = (name: string): boolean =>
+    name === fleetName
+      ? layout.fleet.length === observed.stored?.nodes.count
+      : name === routerName || componentsOf(layout).includes(name);
+  return runningIn(observed).filter((name) => !stays(name));
+}
+
+function hasMajority(layout: Layout, observed: Observed): boolean {
+  const voters = replicasThat(layout, observed, undefined, 'lost');
+  return voters.filter((name) => stateIn(observed, name) === 'running').length > voters.length / 2;
+}
+
+function notesOn(observed: Observed, changed: readonly string[], undrained: readonly string[]): string[] {
+  const unapplied = runningIn(observed).length === 0 ? [] : changed.filter((key) => !keysWithoutRestart.includes(key));
+  const settings = `Running components keep their old settings (${unapplied.join(', ')}). To apply the new ones, run \`kuorum down\` and \`kuorum up\``;
+  const drain = `${nodesText(undrained)} will stop without a drain, because no majority of the replicas runs`;
+  return [...(unapplied.length > 0 ? [settings] : []), ...(undrained.length > 0 ? [drain] : [])];
+}
+
+/** Older balancers do not follow the replicas, and older members accept only one learner. */
+function checkCanResize({ older }: Observed): void {
+  const behind = older.filter((name) => name === 'front' || name.startsWith('replica-'));
+  if (behind.length === 0) return;
+  throw new UserError(
+    `the replicas cannot change while an older version runs (${behind.join(', ')}). Run \`kuorum upgrade\` first`,
+  );
+}
+
 /** Returns the steps from the observed cluster to the wanted one. Pure. Throws a UserError if no steps can get there. */
-export function plan(wanted: Wanted, observed: Observed): Plan {
+export function plan(wanted: Wanted, found: Observed): Plan {
   const { config, origin, snapshot } = wanted;
-  const { stored, unfinished, dueCertificates } = observed;
-  const layout = layoutOf(config);
-  const components = componentsOf(layout);
+  const { stored, unfinished, dueCertificates } = found;
+  const layout = layoutDuring(config, found.places);
+  const resize = resizeOf(layout, found);
+  const surplus = surplusOf(layout, found);
+  /** what the steps after `save` find */
+  const observed: Observed = {
+    ...found,
+    members: { ...found.members, ...Object.fromEntries(resize.added.map((name) => [name, 'joins'])) },
+    processes: { ...found.processes, ...Object.fromEntries(surplus.map((name) => [name, 'stopped'])) },
+  };
   const changed = stored && changedKeys(valuesOf(stored), valuesOf(config));
-  const running = runningIn(observed);
-  const unapplied = running.length === 0 ? [] : (changed ?? []).filter((key) => !keysWithoutRestart.includes(key));
-  const note = `Running components keep their old settings (${unapplied.join(', ')}). To apply the new ones, run \`kuorum down\` and \`kuorum up\``;
+  const stopped = componentsOf(layout).filter((name) => stateIn(found, name) === 'stopped');
+  const drained = nodesToDrain(config, found);
+  const canDrain = hasMajority(layout, observed);
   const facts = {
     wanted,
-    notes: unapplied.length > 0 ? [note] : [],
-    stopped: components.filter((name) => !running.includes(name)),
+    notes: notesOn(found, changed ?? [], canDrain ? [] : drained),
+    stopped,
+    ranBefore: stored !== undefined && !componentsOf(layoutOf(stored)).some((name) => stopped.includes(name)),
     voters: replicasThat(layout, observed, undefined, 'lost'),
-    isNew: !observed.hasStarted,
+    isNew: !found.hasStarted,
   };
   if (unfinished !== undefined) return { ...facts, steps: [{ do: 'finish', work: unfinished.kind }] };
   checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
-  const surplus = running.filter((name) => name !== routerName && !components.includes(name));
-  const isRestored = observed.isRestored || snapshot !== undefined;
+  if (resize.leaving.length > 0 || replicasThat(layout, observed, 'joins').length > 1) checkCanResize(found);
+  const isRestored = found.isRestored || snapshot !== undefined;
   const steps: Step[] = [
+    ...when(canDrain && drained.length > 0, { do: 'drain', nodes: drained }),
     ...when(surplus.length > 0, { do: 'stop', components: surplus }),
+    ...when(resize.added.length > 0, { do: 'reserve', replicas: resize.added }),
     { do: 'save', changed, origin },
     ...(snapshot === undefined ? [] : [{ do: 'load-snapshot', file: snapshot } as const]),
     ...when(dueCertificates.length > 0, { do: 'certificates', names: dueCertificates }),
     { do: 'kubeconfig' },
     ...processSteps(layout, observed),
+    ...memberSteps(layout, observed, resize),
     { do: 'objects' },
     ...when(!facts.isNew || isRestored || config.nodes.groups.length > 0, { do: 'nodes' }),
     ...when(isRestored, { do: 'copy-volumes' }),

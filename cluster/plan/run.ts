@@ -4,26 +4,29 @@ import type { KubeClient } from '../../client/types.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { finishWork } from '../changes/unfinished-work.ts';
 import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
-import type { Layout, ReplicaPlace } from '../layout/layout.ts';
+import { type Layout, replicaNamed } from '../layout/layout.ts';
 import { keepSchedulerFile } from '../layout/scheduler-configuration.ts';
-import { loadState, saveState } from '../layout/state.ts';
+import { findState, loadState, saveState } from '../layout/state.ts';
 import { everStarted, lossText } from '../membership/lost-replicas.ts';
+import { setReplicaRole } from '../membership/replica-roles.ts';
 import type { Say } from '../membership/set-aside.ts';
+import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
 import { ensureFirstObjects, untilAnswered } from '../objects/first-objects.ts';
 import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
 import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
 import { adminClient } from '../pki/admin-client.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
+import { haltsOf } from '../processes/fleet.ts';
 import { stateOf } from '../processes/processes.ts';
 import { endUnusedNamespaces, stopComponents } from '../processes/stop-components.ts';
 import { noteOrigin } from '../project/origin.ts';
 import { healReplicas, replicasToHeal } from '../start/heal-replicas.ts';
-import { joinReplica } from '../start/join-replica.ts';
 import { readinessChecks } from '../start/readiness.ts';
 import { runningStart, startNow, untilReady } from '../start/start-one.ts';
 import type { Start } from '../start/start-one.ts';
+import { changeMembers } from './change-members.ts';
 import { observe } from './observe.ts';
-import { plan } from './plan.ts';
+import { layoutDuring, plan } from './plan.ts';
 import type { Plan } from './plan.ts';
 import { StartOutcome } from './start-outcome.ts';
 import type { Progress } from './start-outcome.ts';
@@ -34,22 +37,27 @@ export interface RunOptions {
   readonly say?: Say;
   /** ends the run before its next step */
   readonly signal?: AbortSignal;
+  /** how long disruption budgets may hold up a drain */
+  readonly drainTimeoutMs?: number | undefined;
 }
 
 /** What the steps of one run share. */
-interface Run {
+export interface Run {
   readonly layout: Layout;
   readonly isNew: boolean;
   readonly progress: Progress;
   readonly say: Say;
+  readonly options: RunOptions;
   readonly outcome: StartOutcome;
   readonly starts: Map<string, Start>;
   /** connects at its first use, when the certificates exist */
   readonly client: () => KubeClient;
 }
 
+/** Tells the user that a step is done. */
+export type Report = (name: string, what: string) => void;
+
 const quiet = (): void => {};
-const replicaNamed = ({ replicas }: Layout, name: string): ReplicaPlace => replicas.find((each) => each.name === name)!;
 
 async function untilAllReady({ layout, outcome, starts, client }: Run, components: readonly Awaited[]): Promise<void> {
   const readiness = readinessChecks(layout, client());
@@ -62,8 +70,15 @@ async function untilAllReady({ layout, outcome, starts, client }: Run, component
   await Promise.all(components.map(wait));
 }
 
+async function drain({ layout, client, say, options }: Run, nodes: readonly string[], report: Report): Promise<void> {
+  const halts = haltsOf(layout);
+  const running = nodes.filter((name) => halts[name] === undefined);
+  await drainNodes(client(), running, { say, timeoutMs: options.drainTimeoutMs, signal: options.signal });
+  report(`${nodesText(nodes)} `, 'drained');
+}
+
 /** Heals damaged replicas. If that fails, adds the reason to their faults. */
-async function heal({ layout, outcome: { faults } }: Run, report: (name: string, what: string) => void): Promise<void> {
+async function heal({ layout, outcome: { faults } }: Run, report: Report): Promise<void> {
   const damaged = replicasToHeal(layout);
   const obstacle = await healReplicas(layout, quiet).catch(messageOf);
   for (const name of damaged) {
@@ -83,11 +98,15 @@ async function perform(step: Step, run: Run): Promise<unknown> {
   switch (step.do) {
     case 'finish':
       return finishWork(loadState(layout.dataDir), say);
+    case 'drain':
+      return drain(run, step.nodes, report);
+    case 'reserve':
+      return step.replicas.forEach((name) => setReplicaRole(layout, name, 'joins'));
     case 'stop':
       await stopComponents(layout, step.components);
-      return say(`Stopped ${step.components.join(', ')}, because the number of nodes was reduced`);
+      return say(`Stopped ${step.components.join(', ')}, because the number of nodes changes`);
     case 'save':
-      saveState(layout.config, everStarted(layout));
+      saveState(layout.config, everStarted(findState(layout.dataDir) ?? layout));
       keepSchedulerFile(layout);
       if (step.origin !== undefined) noteOrigin(layout.dataDir, step.origin);
       removeLeftCgroups();
@@ -107,10 +126,14 @@ async function perform(step: Step, run: Run): Promise<unknown> {
       return untilAllReady(run, step.components);
     case 'heal':
       return heal(run, report);
-    case 'join':
-      return outcome.add(step.replica, 'joined', joinReplica(layout, replicaNamed(layout, step.replica), quiet));
+    case 'add-learner':
+    case 'promote':
+    case 'hand-over':
+    case 'remove':
+    case 'forget':
+      return changeMembers(step, run, report);
     case 'objects':
-      return ensureFirstObjects(client(), layout, run.isNew);
+      return ensureFirstObjects(client(), loadState(layout.dataDir), run.isNew);
     case 'nodes':
       return untilAnswered(() => ensureWantedNodes(client(), layout.config));
     case 'copy-volumes':
@@ -124,14 +147,15 @@ async function perform(step: Step, run: Run): Promise<unknown> {
  * Performs the steps in order. If the cluster does not work, stops the components that it has started, and rejects. Otherwise resolves with
  * a text for each faulty component, which names the next step.
  */
-export async function runPlan(layout: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
+export async function runPlan(given: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
   const { progress = quiet, say = quiet, signal } = options;
-  const { isNew, voters } = planned;
+  const { isNew, voters, wanted } = planned;
+  const layout = { ...given, ...layoutDuring(wanted.config, findState(given.dataDir)?.replicas.length) };
   const servers = layout.replicas.map(({ apiUrl }) => apiUrl);
   let connected: KubeClient | undefined;
   const client = (): KubeClient => (connected ??= adminClient(layout, servers, 'kuorum-up'));
   const outcome = new StartOutcome({ members: voters, isNew, progress });
-  const run: Run = { layout, isNew, progress, say, outcome, starts: new Map(), client };
+  const run: Run = { layout, isNew, progress, say, options, outcome, starts: new Map(), client };
   try {
     for (const step of planned.steps) {
       signal?.throwIfAborted();
@@ -146,5 +170,5 @@ export async function runPlan(layout: Layout, planned: Plan, options: RunOptions
     await connected?.close();
   }
   if (planned.steps.at(-1)?.do !== 'finish') return [...outcome.faults.values()];
-  return runPlan(layout, plan(planned.wanted, observe(layout, loadState(layout.dataDir).config)), options);
+  return runPlan(layout, plan(wanted, observe(layout, loadState(layout.dataDir))), options);
 }

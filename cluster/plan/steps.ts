@@ -1,5 +1,6 @@
 import { counted } from '../../base/counted.ts';
 import type { Work } from '../changes/unfinished-work.ts';
+import { nodesText } from '../objects/drain-nodes.ts';
 import type { RunState } from '../processes/processes.ts';
 import type { Origin } from '../project/origin.ts';
 
@@ -13,7 +14,10 @@ export interface Awaited {
 export type Step =
   /** changes the members, so the other steps are planned after it */
   | { readonly do: 'finish'; readonly work: Work['kind'] }
+  | { readonly do: 'drain'; readonly nodes: readonly string[] }
   | { readonly do: 'stop'; readonly components: readonly string[] }
+  /** comes before `save`, so that no start takes them for members with data */
+  | { readonly do: 'reserve'; readonly replicas: readonly string[] }
   /** `changed` has the keys of cluster.yaml that differ from the stored ones; undefined for a new cluster */
   | { readonly do: 'save'; readonly changed: readonly string[] | undefined; readonly origin: Origin | undefined }
   | { readonly do: 'load-snapshot'; readonly file: string }
@@ -26,7 +30,11 @@ export type Step =
   | { readonly do: 'wait'; readonly components: readonly Awaited[] }
   /** heals `known`, and the replicas that found damage in their data as they started */
   | { readonly do: 'heal'; readonly known: readonly string[] }
-  | { readonly do: 'join'; readonly replica: string }
+  | { readonly do: 'add-learner'; readonly replica: string }
+  | { readonly do: 'promote'; readonly replicas: readonly string[] }
+  | { readonly do: 'hand-over'; readonly from: readonly string[]; readonly to: readonly string[] }
+  | { readonly do: 'remove'; readonly replica: string; readonly joinsAgain: boolean }
+  | { readonly do: 'forget'; readonly replicas: readonly string[] }
   | { readonly do: 'objects' }
   | { readonly do: 'nodes' }
   | { readonly do: 'copy-volumes' };
@@ -38,8 +46,12 @@ export function stepText(step: Step): string {
   switch (step.do) {
     case 'finish':
       return `finish the interrupted \`kuorum ${step.work}\`, then plan the other steps`;
+    case 'drain':
+      return `drain ${nodesText(step.nodes)}`;
+    case 'reserve':
+      return `record that these replicas are new: ${list(step.replicas)}`;
     case 'stop':
-      return `stop ${list(step.components)}, because the number of nodes was reduced`;
+      return `stop ${list(step.components)}, because the number of nodes changes`;
     case 'save':
       if (step.changed === undefined) return 'save the settings of a new cluster';
       return step.changed.length === 0 ? 'keep the settings' : `save the changed settings: ${list(step.changed)}`;
@@ -61,8 +73,16 @@ export function stepText(step: Step): string {
     }
     case 'heal':
       return `heal ${step.known.length === 0 ? 'any replica that finds its data damaged' : list(step.known)}`;
-    case 'join':
-      return `add ${step.replica} as a learner, start it and promote it`;
+    case 'add-learner':
+      return `add ${step.replica} as a learner, and start it`;
+    case 'promote':
+      return `promote when they have caught up: ${list(step.replicas)}`;
+    case 'hand-over':
+      return `hand the leadership over if one of these leads: ${list(step.from)}`;
+    case 'remove':
+      return `move the clients of ${step.replica} to the others, remove its member, stop it and delete its data`;
+    case 'forget':
+      return `release the ports and certificates of ${list(step.replicas)}`;
     case 'objects':
       return "create the cluster's own objects where they are missing";
     case 'nodes':

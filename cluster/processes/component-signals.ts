@@ -1,6 +1,7 @@
+import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Layout } from '../layout/layout.ts';
-import { noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
+import { buildOf, hasNoClients, noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 
 /** Sends signals to components. For a node with real containers, they go to all its processes. */
@@ -35,3 +36,23 @@ export const pauseComponent = (layout: Layout, component: string): Promise<numbe
   signalAll(layout, component, 'SIGSTOP');
 export const resumeComponent = (layout: Layout, component: string): Promise<number> =>
   signalAll(layout, component, 'SIGCONT');
+
+/** As for nginx. Processes that do not know it yet ignore it. */
+const endClientsSignal = 'SIGWINCH';
+const [endClientsTimeoutMs, pollMs] = [30_000, 50];
+
+/** Asks a running replica to finish its requests and to run only its member of the store. Resolves when it has done that. */
+export async function endClients(layout: Layout, replica: string): Promise<void> {
+  if (buildOf(layout, replica) === undefined) return;
+  const deadlineMs = systemClock.monotonicMs() + endClientsTimeoutMs;
+  while (!hasNoClients(layout, replica) && systemClock.monotonicMs() < deadlineMs) {
+    if (stateOf(layout, replica).state !== 'running') return;
+    signalComponent(layout, replica, endClientsSignal);
+    await sleep(pollMs);
+  }
+}
+
+/** Lets a replica's own process answer `endClients`. */
+export function onEndClients(layout: Layout, replica: string, end: () => Promise<void>): void {
+  process.once(endClientsSignal, () => void end().then(() => noteEnd(layout, replica, { hasNoClients: true })));
+}

@@ -10,7 +10,7 @@ import type { Layout } from '../layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/process-table.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import { componentEnvironment } from './component-environment.ts';
-import { ownProgram } from '../layout/own-program.ts';
+import { ownBuild, ownProgram } from '../layout/own-program.ts';
 
 /** The record of a component's process in <data-dir>/run. No other process has to supervise it. */
 interface RunFile {
@@ -25,6 +25,10 @@ interface RunFile {
   readonly damage?: string;
   /** true if the process is a shell that restarts the component, which is its only child */
   readonly restarts?: boolean;
+  /** the build that the process runs; absent for older versions */
+  readonly build?: string | undefined;
+  /** true if a replica runs only its member of the store */
+  readonly hasNoClients?: boolean;
 }
 
 export type RunState = 'running' | 'paused' | 'stopped';
@@ -160,7 +164,8 @@ export function noteStart(
   restarts?: true,
 ): void {
   const started = pid === undefined ? undefined : processStartOf(pid);
-  const run: RunFile = { pid: pid ?? 0, started: started ?? '', logBytes, restarts };
+  const build = layout.programs?.[component] === undefined ? ownBuild() : undefined;
+  const run: RunFile = { pid: pid ?? 0, started: started ?? '', logBytes, restarts, build };
   try {
     writeWholeSync(runFileOf(layout, component), JSON.stringify(run), { isDurable: false });
   } catch (error) {
@@ -170,7 +175,11 @@ export function noteStart(
 }
 
 /** Records why a component's process ends. */
-export function noteEnd(layout: Layout, component: string, why: Pick<RunFile, 'killed' | 'damage'>): void {
+export function noteEnd(
+  layout: Layout,
+  component: string,
+  why: Pick<RunFile, 'killed' | 'damage' | 'hasNoClients'>,
+): void {
   try {
     writeWholeSync(runFileOf(layout, component), JSON.stringify({ ...readRun(layout, component), ...why }), {
       isDurable: false,
@@ -179,6 +188,12 @@ export function noteEnd(layout: Layout, component: string, why: Pick<RunFile, 'k
     // on a full disk, the process still ends, but `status` shows less
   }
 }
+
+/** Returns the build that a component runs. Undefined if an older version has started it. */
+export const buildOf = (layout: Layout, component: string): string | undefined => readRun(layout, component)?.build;
+
+export const hasNoClients = (layout: Layout, replica: string): boolean =>
+  readRun(layout, replica)?.hasNoClients === true;
 
 /** Returns the damage that has ended a replica's last run. */
 export function notedDamageOf(layout: Layout, replica: string): string | undefined {

@@ -10,7 +10,7 @@ import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
-import { routerName } from '../layout/layout.ts';
+import { everyPlace, routerName } from '../layout/layout.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
 import { programFolders } from '../layout/own-program.ts';
 import { machineRangeOf } from '../layout/machine-range.ts';
@@ -30,7 +30,7 @@ export function namespacesOf(layout: Layout): ClusterNamespaces {
       ...layout.apiAddresses,
       ...layout.apiServiceAddresses,
       ...layout.dnsServiceAddresses,
-      ...layout.replicas.flatMap(({ addresses }) => addresses),
+      ...everyPlace(layout).flatMap(({ addresses }) => addresses),
     ],
   });
 }

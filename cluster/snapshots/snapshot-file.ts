@@ -6,7 +6,7 @@ import type { ClusterConfig } from '../config/config-schema.ts';
 import { checkBackupFile } from '../folders/refuse-folder.ts';
 import { layoutOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
-import { saveState } from '../layout/state.ts';
+import { noteRestored, saveState } from '../layout/state.ts';
 import { storeFlagsOf } from '../layout/store-flags.ts';
 import { leasesPrefix, saysWhoLives } from './plan-restore.ts';
 import type { StoredState } from './stored-state.ts';
@@ -34,5 +34,7 @@ export async function beginWithSnapshotFile(config: ClusterConfig, file: string)
     const bootstrap = bootstrapOf(storeFlagsOf(layout, replica));
     await restoreBackup({ file, dataDir: replica.dir, bootstrap, salt });
   }
-  return saveState(config, [], true); // the replicas begin new logs
+  saveState(config);
+  noteRestored(layout);
+  return layout;
 }

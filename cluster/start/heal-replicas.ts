@@ -17,11 +17,11 @@ import { lostReplicas } from '../membership/lost-replicas.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import { setAside } from '../membership/set-aside.ts';
 import type { Say } from '../membership/set-aside.ts';
-import { StoreAdmin } from '../membership/store-admin.ts';
+import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
 import { adminClient } from '../pki/admin-client.ts';
 import { notedDamageOf, stateOf, stopProcesses } from '../processes/processes.ts';
 import { describeMember } from '../status/describe.ts';
-import { ensureMember, memberOf } from './join-replica.ts';
+import { ensureMember } from './join-replica.ts';
 import { beginStart, endStart, runningStart } from './start-one.ts';
 import type { Start } from './start-one.ts';
 
@@ -132,7 +132,7 @@ export async function healReplicas(layout: Layout, say: Say, withLock: WithLock 
     await checkOthersAreHealthy(layout); // do not take the lock in vain
     await withLock(() => removeDamaged(layout, say));
   }
-  // the store allows one learner, so a replica that has begun to join comes first
+  // older versions allow one learner, so a replica that has begun to join comes first
   const hasBegun = ({ dir }: ReplicaPlace): number => Number(existsSync(dir));
   const joining = layout.replicas.filter(({ name }) => isRejoining(layout, name));
   for (const replica of joining.sort((a, b) => hasBegun(b) - hasBegun(a))) {

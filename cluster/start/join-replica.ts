@@ -9,10 +9,7 @@ import { noteHealing } from '../membership/damage.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import { setAside } from '../membership/set-aside.ts';
 import type { Say } from '../membership/set-aside.ts';
-import { hexId, StoreAdmin } from '../membership/store-admin.ts';
-
-export const memberOf = (members: readonly Member[], { peerUrl }: ReplicaPlace): Member | undefined =>
-  members.find(({ peerURLs }) => peerURLs.includes(peerUrl));
+import { hexId, memberOf, StoreAdmin } from '../membership/store-admin.ts';
 
 /** Returns the replica's member, and adds it as a learner if necessary. */
 export async function ensureMember(layout: Layout, replica: ReplicaPlace): Promise<Member> {

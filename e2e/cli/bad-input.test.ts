@@ -197,7 +197,8 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       ['an unknown log', ['logs', 'nobody'], /no container that has run matches .*"nobody" is no component/],
       ['start of what runs', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
       ['an output format', ['status', '-o', 'xml'], /-o xml is not supported/],
-      ['another number of replicas', ['up', '--replicas', '3'], /with replicas 1, which cannot change to 3/],
+      ['an even number of replicas', ['scale', '--replicas', '2'], /--replicas must be one of 1, 3, 5, 7/],
+      ['no size', ['scale'], /name the new size/],
       ['another port', ['up', '--port', '7000'], /with port \d+, which cannot change to 7000/],
     ];
     for (const [name, args, message] of commandLines) refused(t, await cluster.tryRun(...args), message, name);

@@ -28,7 +28,7 @@ const withPorts = (text: string, cluster: number, store: number): string =>
 
 void t.test('the commands of the guides on operations', { skip: lacking('kubectl', 'etcdctl', 'curl') }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-operations-'));
-  const port = await freePortBlock(3);
+  const port = await freePortBlock(5);
   const pages = guides.map((name) => readFileSync(`docs/guides/${name}.md`, 'utf8')).join('\n');
   const steps = sessionOf(withPorts(pages, port, await freePortBlock(3)));
   t.ok(steps.length > 30, 'the pages show commands');

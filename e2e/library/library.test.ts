@@ -134,6 +134,9 @@ void t.test('a cluster of three replicas works while its leader is dead, paused 
   const cutOff = await cluster.partition();
   await write('cut-off');
   await cluster.heal(cutOff);
+  await cluster.scale({ replicas: 1 });
+  await write('alone');
+  await t.rejects(cluster.partition('replica-1'), { message: /^a partition needs/ });
   await t.rejects(cluster.partition('replica-4'), { message: 'there is no replica "replica-4"' });
   await t.rejects(cluster.clock.advance('1h'), { message: /^only a cluster in a single process has a clock/ });
 });

@@ -1,5 +1,8 @@
 import { ApiException, CoreV1Api, KubeConfig } from '@kubernetes/client-node';
 import type { ConfigMap } from '../../api/types/core-v1.ts';
+import { createKubeClient } from '../../client/kube-client.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { configMaps } from '../../client/resources.ts';
 import { pause } from './local-cluster.ts';
 import { Rest } from './rest.ts';
 import type { Answer } from './rest.ts';
@@ -167,3 +170,26 @@ export function creatingWriter(kubeconfig: string, prefix: string, periodMs = 90
 
 /** Limits the wait for an answer, because client-node has no time limit, and a paused server would block the writer. */
 const answerTo = <T>(promise: Promise<T>): Promise<T> => within(promise, 'an answer', attemptTimeoutMs);
+
+/** Creates objects over HTTP/2, as Go's clients do, and never repeats a write. Its faults are the writes that failed or are gone. */
+export function strictWriter(kubeconfig: string, prefix: string, periodMs = 50): Writer {
+  const client = createKubeClient(loadKubeconfig(kubeconfig));
+  const all = client.resource(configMaps);
+  const failed: string[] = [];
+  const loop = new Loop(periodMs, async (number) => {
+    const metadata = { name: `${prefix}-${number}`, labels: { writer: prefix } };
+    await all
+      .create({ metadata }, namespace)
+      .catch((error: Error) => failed.push(`${metadata.name}: ${error.message}`));
+  });
+  return {
+    acknowledged: loop.acknowledged,
+    stop: () => loop.stop(),
+    async faults() {
+      const { items } = await all.list({ namespace, labelSelector: `writer=${prefix}` });
+      await client.close();
+      const sent = loop.acknowledged.length;
+      return items.length === sent ? failed : [...failed, `${prefix}: ${items.length} of ${sent} objects exist`];
+    },
+  };
+}

@@ -2,15 +2,16 @@ import type { Log } from '../../../base/log.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import type { Layout } from '../../layout/layout.ts';
 import { renewedPair } from '../../pki/renewed-pair.ts';
-import { latestLayout, nodesOf } from '../sockets/cluster-socket.ts';
+import { latestLayout } from '../../layout/state.ts';
+import { nodesOf } from '../sockets/cluster-socket.ts';
 import { serviceDialer } from '../sockets/dial-service.ts';
 import { NamedServices } from './serve-names.ts';
 
-/** Starts the server for names. It connects directly to the API servers, not through the balancer's own port. */
+/** Starts the server for names. It connects directly to the API servers, and through the balancer's own port to those added later. */
 export async function startNames(layout: Layout, port: number, log: Log): Promise<NamedServices> {
   const latest = latestLayout(layout);
   const client = createKubeClient({
-    servers: layout.replicas.map(({ apiUrl }) => apiUrl),
+    servers: [...layout.replicas.map(({ apiUrl }) => apiUrl), layout.balancerUrl],
     ...(await renewedPair(layout, 'controller-manager', log, 'ca')), // this user may list and watch all kinds
     userAgent: 'kuorum-names',
   });

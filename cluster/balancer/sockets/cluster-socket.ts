@@ -1,7 +1,6 @@
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { stampOf } from '../../../base/file-stamp.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { socketIn } from '../../../base/unix-socket.ts';
 import { serveConnect } from '../../../node/router/connect-server.ts';
@@ -9,7 +8,7 @@ import type { ConnectServer } from '../../../node/router/connect-server.ts';
 import { dial, DialError, dialThrough } from '../../../node/router/dial.ts';
 import type { Target } from '../../../base/connect-target.ts';
 import type { Layout } from '../../layout/layout.ts';
-import { loadState } from '../../layout/state.ts';
+import { latestLayout } from '../../layout/state.ts';
 import { runtimeOf } from '../../runtime/choose-runtime.ts';
 import { FirstConnection } from './first-connection.ts';
 import type { Way } from './first-connection.ts';
@@ -22,16 +21,6 @@ export function nodesOf(layout: Layout): ClusterNode[] {
     const kind = endpoint === 'oci' ? 'real' : endpoint === 'embedded' ? 'simulated' : 'external';
     return { ...node, kind };
   });
-}
-
-/** Returns a function that reads the current layout, because `kuorum up` may add nodes. */
-export function latestLayout(first: Layout): () => Layout {
-  let [layout, stamp] = [first, ''];
-  return () => {
-    const now = stampOf([first.stateFile]);
-    if (now !== stamp) [layout, stamp] = [loadState(first.dataDir), now];
-    return layout;
-  };
 }
 
 async function addressesOf(host: string): Promise<LookupAddress[]> {

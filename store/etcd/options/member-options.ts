@@ -39,6 +39,8 @@ export interface EtcdMemberOptions {
   readonly initialCluster: Readonly<Record<string, readonly string[]>>;
   /** 'vacant' is like 'existing', but `initialCluster` may name more members than exist. Our peer URLs identify us */
   readonly initialClusterState?: 'new' | 'existing' | 'vacant';
+  /** the names in `initialCluster` that formed the cluster, and from which its id follows; default all. The others join it */
+  readonly founders?: readonly string[];
   readonly initialClusterToken?: string;
   readonly heartbeatMs?: number;
   readonly electionMs?: number;
@@ -113,7 +115,7 @@ export interface Bootstrap {
 /** The flags that identify the members. */
 export type BootstrapOptions = Pick<
   EtcdMemberOptions,
-  'name' | 'initialCluster' | 'initialClusterToken' | 'initialAdvertisePeerUrls'
+  'name' | 'initialCluster' | 'founders' | 'initialClusterToken' | 'initialAdvertisePeerUrls'
 >;
 
 /** Computes the ids of a new cluster's members; every member gets the same result. Throws if flags contradict each other. */
@@ -133,6 +135,7 @@ export function bootstrapOf(options: BootstrapOptions): Bootstrap {
   }
   const members = new Map<string, MemberRecord>();
   for (const [peer, peerUrls] of Object.entries(initialCluster)) {
+    if (options.founders?.includes(peer) === false) continue;
     const id = memberIdOf(peerUrls, token);
     if (members.has(id)) throw new Error(`the initial cluster has two members with the peer URLs ${same(peerUrls)}`);
     members.set(id, { name: peer, peerUrls, clientUrls: [] });

@@ -213,7 +213,7 @@ async function findPlace(parts: IdentityParts): Promise<Identity> {
 
 async function newIdentity(parts: IdentityParts, bootstrap: Bootstrap): Promise<Identity> {
   const { options, holdPorts } = parts;
-  if (joins(options)) return join(parts);
+  if (joins(options) || !bootstrap.members.has(bootstrap.memberId)) return join(parts);
   const free = bootstrap.members.size > 1 ? await holdPorts?.(options.listenPeerUrls) : undefined;
   checkNeverRan(await askOthers(parts).finally(free), bootstrap.memberId, options);
   return { memberId: bootstrap.memberId, clusterId: bootstrap.clusterId };

@@ -1,0 +1,27 @@
+import { counted } from '../../base/counted.ts';
+import { print } from '../../base/print.ts';
+import { stepText } from '../../cluster/cluster.ts';
+import type { Plan } from '../../cluster/cluster.ts';
+import type { ClusterConfig } from '../../cluster/files.ts';
+import { colors as pc } from '../colors.ts';
+
+export const sizeText = ({ replicas, nodes }: ClusterConfig): string =>
+  `${counted(replicas, 'replica')}, ${counted(nodes.count, 'node')}`;
+
+export function printHeading({ config }: Plan['wanted']): void {
+  print(`${pc.bold(config.name)}: ${sizeText(config)}, data in ${config.dataDir}`);
+}
+
+export function printProgress(component: string, what: string, ms: number): void {
+  print(`  ${pc.green('✓')} ${component.padEnd(14)}${what.padEnd(12)}${pc.dim(`${(ms / 1000).toFixed(2)} s`)}`);
+}
+
+export function printDryRun(steps: readonly string[]): void {
+  for (const [i, step] of steps.entries()) print(`${String(i + 1).padStart(4)}. ${step}`);
+  print('Dry run: nothing was changed');
+}
+
+export function printSteps({ wanted, steps }: Plan): void {
+  printHeading(wanted);
+  printDryRun(steps.map(stepText));
+}

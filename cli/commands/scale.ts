@@ -1,0 +1,38 @@
+import { print } from '../../base/print.ts';
+import { UserError } from '../../base/user-error.ts';
+import { Cluster, runningComponents, withChoices } from '../../cluster/cluster.ts';
+import type { Plan } from '../../cluster/cluster.ts';
+import { loadState } from '../../cluster/files.ts';
+import type { Layout } from '../../cluster/files.ts';
+import { changeCluster } from '../choice/change-cluster.ts';
+import { printProgress, printSteps, sizeText } from './plan-text.ts';
+
+export interface ScaleOptions {
+  readonly replicas?: number;
+  readonly nodes?: number;
+  /** in seconds */
+  readonly drainTimeout?: number;
+  readonly dryRun?: boolean;
+}
+
+/** Changes the numbers of replicas and nodes. A stopped cluster runs only for the change. */
+export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dryRun }: ScaleOptions): Promise<void> {
+  if (replicas === undefined && nodes === undefined)
+    throw new UserError('name the new size: --replicas, --nodes or both');
+  const planFor = ({ config }: Layout): Promise<Plan> =>
+    Cluster.plan({ config: withChoices(config, { replicas, nodes }, 'flags', false) }, print);
+  if (dryRun === true) return printSteps(await planFor(loadState(dataDir)));
+  await changeCluster(dataDir, async (layout) => {
+    const plan = await planFor(layout);
+    const wasStopped = runningComponents(layout).length === 0;
+    if (wasStopped) print('The cluster is stopped. It runs for the change, and then stops again');
+    const options = { progress: printProgress, say: print, drainTimeoutMs: drainTimeout && drainTimeout * 1000 };
+    try {
+      const faults = await new Cluster(layout).run(plan, options);
+      if (faults.length > 0) throw new UserError(`some steps failed:\n  ${faults.join('\n  ')}`);
+    } finally {
+      if (wasStopped) await Cluster.open(dataDir).stop();
+    }
+    print(`${layout.config.name} has ${sizeText(plan.wanted.config)}`);
+  });
+}

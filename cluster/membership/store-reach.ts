@@ -1,0 +1,33 @@
+import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
+import type { Layout } from '../layout/layout.ts';
+import { stateOf } from '../processes/processes.ts';
+import { callMember } from './call-member.ts';
+import { missingMajority } from './majority.ts';
+
+/** The client port of a member, on this machine or another one. */
+export interface ReachedMember {
+  /** identifies the member in the store's list */
+  readonly peerUrl: string;
+  /** rejects with a GrpcError */
+  call<T>(call: (client: GrpcClient) => Promise<T>): Promise<T>;
+}
+
+/** How a command reaches the members of a store. */
+export interface StoreReach {
+  /** returns the members that may answer now */
+  members(): readonly ReachedMember[];
+  /** returns why calls cannot succeed until the user acts; undefined if waiting may help */
+  obstacle(): string | undefined;
+}
+
+/** Reaches the replicas that run on this machine. */
+export const localReach = (layout: Layout): StoreReach => ({
+  members: () =>
+    layout.replicas
+      .filter(({ name }) => stateOf(layout, name).state === 'running')
+      .map((replica) => ({ peerUrl: replica.peerUrl, call: (call) => callMember(layout, replica, call) })),
+  obstacle() {
+    const missing = missingMajority(layout);
+    return missing && `${missing}; or, if their data is permanently lost, run \`kuorum down\` and \`kuorum recover\``;
+  },
+});

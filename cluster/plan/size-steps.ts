@@ -1,0 +1,59 @@
+import { UserError } from '../../base/user-error.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { fleetName, layoutOf } from '../layout/layout.ts';
+import type { Layout } from '../layout/layout.ts';
+import type { Observed } from './observe.ts';
+import type { Step } from './steps.ts';
+
+/** How the replicas change. All lists have names. */
+export interface Resize {
+  /** get a new, empty member */
+  readonly added: readonly string[];
+  /** the last one first */
+  readonly leaving: readonly string[];
+}
+
+/** Compares the replicas that have a place with those that `layout.config` wants. */
+export function resizeOf({ config, replicas }: Layout, { stored, places, members }: Observed): Resize {
+  const names = replicas.map(({ name }) => name);
+  const kept = names.slice(0, config.replicas);
+  const leaving = names.slice(config.replicas).reverse();
+  const absent = kept.filter((name) => members[name] === 'removed');
+  if (leaving.length > 0 && absent.length > 0) {
+    throw new UserError(
+      `${kept.join(', ')} would stay, but ${absent.join(', ')} was removed. First run \`kuorum member add ${absent[0]}\``,
+    );
+  }
+  const isAdded = (name: string, at: number): boolean => at >= places || members[name] === 'left';
+  return { added: stored === undefined ? [] : kept.filter(isAdded), leaving };
+}
+
+/** Returns the steps that change the store's members. New ones come first, so that the store never has fewer copies than wanted. */
+export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
+  const kept = layout.replicas.slice(0, layout.config.replicas).map(({ name }) => name);
+  // the member of an interrupted removal may be gone, so the removal must finish before the replica joins again
+  const again = kept.filter((name) => members[name] === 'leaves');
+  const joining = kept.filter((name) => members[name] === 'joins' || again.includes(name));
+  const adding: Step[] = [
+    ...again.map((replica): Step => ({ do: 'remove', replica, joinsAgain: true })),
+    ...joining.map((replica): Step => ({ do: 'add-learner', replica })),
+    { do: 'promote', replicas: joining },
+  ];
+  const removing: Step[] = [
+    { do: 'hand-over', from: leaving, to: kept },
+    ...leaving.map((replica): Step => ({ do: 'remove', replica, joinsAgain: false })),
+    { do: 'forget', replicas: leaving },
+  ];
+  return [...(joining.length > 0 ? adding : []), ...(leaving.length > 0 ? removing : [])];
+}
+
+/** Returns the nodes that run, and that `config` no longer has. */
+export function nodesToDrain(config: ClusterConfig, { stored, processes }: Observed): string[] {
+  if (stored === undefined) return [];
+  const { nodes, fleet } = layoutOf(stored);
+  const runs = (name: string): boolean => processes[fleet.length > 0 ? fleetName : name] === 'running';
+  return [...nodes, ...fleet]
+    .slice(config.nodes.count)
+    .map(({ name }) => name)
+    .filter(runs);
+}
