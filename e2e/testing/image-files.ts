@@ -39,7 +39,8 @@ export async function shellLayer(root: string): Promise<void> {
   for (const folder of ['bin', 'sbin', 'usr/bin', 'usr/sbin', 'usr/local/bin', 'etc', 'root', 'home', 'var', 'tmp']) {
     await mkdir(join(root, folder), { recursive: true });
   }
-  await chmod(join(root, 'tmp'), 0o1777);
+  await mkdir(join(root, 'var', 'tmp'));
+  for (const folder of ['tmp', 'var/tmp']) await chmod(join(root, folder), 0o1777);
   await copyFile(busybox, join(root, 'bin', 'busybox'));
   const { stdout } = await run(busybox, ['--list-full']);
   const applets = stdout.split('\n').filter((path) => path !== '' && basename(path) !== 'busybox');
