@@ -1,4 +1,3 @@
-import { containerFieldPath } from '../../api/pods/pod-references.ts';
 import { join } from 'node:path';
 import { amountsOf } from '../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
@@ -27,6 +26,7 @@ import { PodLifecycleEvents } from './pods/pod-lifecycle-events.ts';
 import { apiPodSources } from './sources/pod-sources.ts';
 import type { PodSources } from './sources/pod-sources.ts';
 import { PodWorkers } from './pods/pod-workers.ts';
+import { probeEvents } from './probes/probe-events.ts';
 import { ProbeManager } from './probes/probe-manager.ts';
 import { probeRunnerFor } from './probes/probe-runner.ts';
 import { resizePending } from './plan/resize.ts';
@@ -106,7 +106,7 @@ class NodeKubelet implements Kubelet {
     this.#cgroups = podCgroupsOf(surroundings, () => this.#podList());
     const node = (): Node | undefined => this.#agent.node;
     const { isSimulated } = surroundings;
-    const csi = { client, clock, log, nodeName, dataDir, node };
+    const csi = { client, clock, log, nodeName, dataDir, node, reportInUse: () => this.#agent.updateStatus() };
     this.#csi = isSimulated ? undefined : csiStorage(csi, sources, this.#recorder);
     this.#actions = this.#makeActions(sources);
     this.#workers = this.#makeWorkers();
@@ -151,6 +151,7 @@ class NodeKubelet implements Kubelet {
       },
       deleted: (pod) => this.#gone(pod),
     });
+    await this.#csi?.volumes.start();
     await this.#lifecycle.relist().catch(() => {});
     this.#lifecycle.start();
     this.#background(this.#register(), 'cannot register the node');
@@ -282,6 +283,7 @@ class NodeKubelet implements Kubelet {
       taints: settings.registerWithTaints,
       volumesFolder: volumes.folder,
       volumesId: volumes.id,
+      volumesInUse: this.#csi?.volumes.inUse,
       ...resources,
       pressures: this.#services.housekeeping?.pressures ?? new Set(),
       machine,
@@ -321,19 +323,14 @@ class NodeKubelet implements Kubelet {
       clock,
       run: activity.watchProbes(probeRunnerFor(runtime)),
       changed: (uid) => this.#workers.wake(uid),
-      failed: ({ pod, container }, kind, { success, output, isError }) => {
-        const name = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
-        const failure = isError ? 'errored and resulted in unknown state' : 'failed';
-        const [reason, how] = success ? ['ProbeWarning', 'warning'] : ['Unhealthy', failure];
-        const fieldPath = containerFieldPath(pod, container.name);
-        this.#recorder.event(pods, pod, 'Warning', reason, `${name} probe ${how}: ${output}`, fieldPath);
-      },
+      failed: probeEvents(this.#recorder),
     });
   }
 
   #makeActions(sources: PodSources): PodActions {
     const { nodeName, nodeIp, clusterDns = [], clusterDomain = clusterDomainDefault } = this.#options;
     const { clock, log, dataDir, machine, runtime, resources, settings } = this.#surroundings;
+    const { roots } = this.#surroundings.cgroups;
     return new PodActions({
       cgroups: this.#cgroups,
       csi: this.#csi?.volumes,
@@ -349,6 +346,7 @@ class NodeKubelet implements Kubelet {
       untilUnused: this.#options.untilUnused,
       hostIps: familyItems(nodeIp),
       machineMemory: machine.memoryBytes,
+      killsWholeContainer: roots.isUnified && roots.folders.has('memory') && !settings.singleProcessOOMKill,
       simulates: runtime.simulates,
       isSimulated: runtime.isSimulated,
       resume: runtime.resume,

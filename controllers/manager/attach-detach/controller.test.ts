@@ -2,6 +2,7 @@ import t from 'tap';
 import type { VolumeAttachment } from '../../../api/types/storage-v1.ts';
 import {
   csiDrivers,
+  nodes,
   persistentVolumeClaims,
   persistentVolumes,
   pods,
@@ -36,4 +37,16 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
   t.equal(attachments().length, 1);
   await client.resource(pods).delete('p', 'default', { gracePeriodSeconds: 0 });
   await eventually('it is detached', () => attachments().length === 0);
+
+  create(nodes, { metadata: { name: 'n2' }, status: { volumesInUse: ['kubernetes.io/csi/disks^v'] } });
+  for (const nodeName of ['n1', 'n2']) {
+    create(pods, { metadata: { name: nodeName }, spec: { volumes, nodeName }, status: { phase: 'Succeeded' } });
+  }
+  await eventually('an ended pod keeps a volume that is still mounted', () => attachments().length > 0);
+  t.strictSame(
+    attachments().map(({ spec }) => spec.nodeName),
+    ['n2'],
+  );
+  await client.resource(nodes).patch('n2', 'merge', { status: { volumesInUse: [] } }, '', 'status');
+  await eventually('and loses it afterwards', () => attachments().length === 0);
 });

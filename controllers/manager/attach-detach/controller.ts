@@ -9,14 +9,16 @@ import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import { ifFound, isAlreadyExists } from '../../../client/api-errors.ts';
 import {
   csiDrivers,
+  nodes,
   persistentVolumeClaims,
   persistentVolumes,
   pods,
   volumeAttachments,
 } from '../../../client/resources.ts';
-import { attachmentName } from '../../../client/volume-attachment.ts';
+import { attachmentName, uniqueVolumeName } from '../../../client/volume-attachment.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
+import { isPodFinished } from '../pod-state.ts';
 import { changed, watch } from '../watch.ts';
 
 export interface AttachmentInput {
@@ -24,6 +26,7 @@ export interface AttachmentInput {
   readonly claimNamed: (namespace: string, name: string) => PersistentVolumeClaim | undefined;
   readonly volumeNamed: (name: string) => PersistentVolume | undefined;
   readonly driverNamed: (name: string) => CSIDriver | undefined;
+  readonly volumesInUseOn: (nodeName: string) => readonly string[];
 }
 
 const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeName: string): VolumeAttachment => ({
@@ -31,7 +34,10 @@ const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeNa
   spec: { attacher: source.driver, nodeName, source: { persistentVolumeName: volume } },
 });
 
-/** The wanted attachments by name, one for each volume of a pod on a node. A pod disappears only after its node has unmounted its volumes. */
+/**
+ * The wanted attachments by name, one for each volume of a pod on a node. A pod disappears only after its node has unmounted its
+ * volumes. It may end before that, so then the node's status decides.
+ */
 function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment> {
   const wanted = new Map<string, VolumeAttachment>();
   for (const pod of input.pods) {
@@ -41,6 +47,8 @@ function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment
       const volumeName = input.claimNamed(pod.metadata?.namespace ?? '', name)?.spec?.volumeName ?? '';
       const csi = input.volumeNamed(volumeName)?.spec?.csi;
       if (!csi || input.driverNamed(csi.driver)?.spec.attachRequired === false) continue;
+      const uniqueName = uniqueVolumeName(csi.driver, csi.volumeHandle);
+      if (isPodFinished(pod) && !input.volumesInUseOn(nodeName).includes(uniqueName)) continue;
       const attachment = attachmentFor(csi, volumeName, nodeName);
       wanted.set(attachment.metadata?.name ?? '', attachment);
     }
@@ -57,17 +65,19 @@ export function attachDetachController(context: ControllerContext): Controller {
   const claims = informers.informer(persistentVolumeClaims).lister;
   const volumes = informers.informer(persistentVolumes).lister;
   const drivers = informers.informer(csiDrivers).lister;
+  const hosts = informers.informer(nodes).lister;
   const attachments = informers.informer(volumeAttachments).lister;
   const wakes = (): string => everything;
   return keyReconciler(context, {
     name: 'attachdetach',
     watches: [
       watch(pods, {
-        when: changed(({ spec }) => spec?.nodeName),
+        when: changed((pod) => [pod.spec?.nodeName, isPodFinished(pod)]),
         wakes: (pod) => (claimNamesOf(pod).length > 0 ? everything : undefined),
       }),
       watch(persistentVolumeClaims, { on: ['updated'], when: changed(({ spec }) => spec?.volumeName), wakes }),
       watch(persistentVolumes, { on: ['added'], when: ({ spec }) => spec?.csi !== undefined, wakes }),
+      watch(nodes, { when: changed(({ status }) => status?.volumesInUse), wakes }),
       watch(csiDrivers, { wakes }),
       watch(volumeAttachments, { on: ['added', 'deleted'], wakes }),
     ],
@@ -77,6 +87,7 @@ export function attachDetachController(context: ControllerContext): Controller {
         claimNamed: (namespace, name) => claims.get(name, namespace),
         volumeNamed: (name) => volumes.get(name),
         driverNamed: (name) => drivers.get(name),
+        volumesInUseOn: (name) => hosts.get(name)?.status?.volumesInUse ?? [],
       });
       const resource = client.resource(volumeAttachments);
       for (const { metadata } of attachments.list()) {

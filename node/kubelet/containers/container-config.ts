@@ -30,6 +30,8 @@ export interface ContainerConfigInput {
   /** mounts that every container of this node's runtime gets, e.g. /etc/hosts */
   readonly extraMounts: readonly Mount[];
   readonly machineMemory: number;
+  /** true if a lack of memory ends all processes of the container, which needs cgroups of version 2 */
+  readonly killsWholeContainer?: boolean;
   readonly round: number;
   /** the container whose processes this one can see */
   readonly targetId?: string;
@@ -118,7 +120,10 @@ export function containerConfigOf(input: ContainerConfigInput): ContainerConfig 
     stdinOnce: container.stdinOnce === true,
     tty: container.tty === true,
     linux: {
-      resources: resourcesOf(pod, container, input.machineMemory),
+      resources: {
+        ...resourcesOf(pod, container, input.machineMemory),
+        ...(input.killsWholeContainer && { unified: { 'memory.oom.group': '1' } }),
+      },
       securityContext: securityContextOf(pod, container, input),
     },
   };

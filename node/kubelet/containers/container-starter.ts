@@ -28,6 +28,7 @@ export interface StarterOptions {
   readonly sources: PodSources;
   readonly node: () => NodeFacts;
   readonly machineMemory: number;
+  readonly killsWholeContainer: boolean;
   /** Returns true if this sandbox or container is simulated, so that it has no processes. */
   readonly isSimulated: (id: string) => boolean;
   readonly features: () => RuntimeFeatures;
@@ -172,6 +173,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
       volumeGroups: input.volumeGroups,
       extraMounts,
       machineMemory,
+      killsWholeContainer: options.killsWholeContainer,
       round,
       targetId,
       userNamespace: sandboxConfig.linux?.securityContext?.namespaceOptions?.usernsOptions,

@@ -88,3 +88,10 @@ void t.test('containers get the groups of their persistent volumes once', (t) =>
   t.strictSame(linux?.securityContext?.supplementalGroups, [7, 8, 9]);
   t.end();
 });
+
+void t.test('the kernel is asked to kill all processes of a container that has used up its memory', (t) => {
+  const unifiedOf = (killsWholeContainer: boolean) =>
+    containerConfigOf({ ...input(podWith({}), { name: 'c' }), killsWholeContainer }).linux?.resources?.unified;
+  t.strictSame([unifiedOf(true), unifiedOf(false)], [{ 'memory.oom.group': '1' }, undefined]);
+  t.end();
+});

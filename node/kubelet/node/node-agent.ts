@@ -47,6 +47,7 @@ const substanceOf = (status: NodeStatus | undefined): string =>
     status?.daemonEndpoints,
     status?.nodeInfo,
     status?.images ?? [],
+    status?.volumesInUse ?? [],
     status?.conditions?.map(({ type, status: value, reason, message }) => [type, value, reason, message]),
   ]);
 

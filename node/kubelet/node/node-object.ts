@@ -35,6 +35,8 @@ export interface NodeInput {
   /** the folder for persistent volumes */
   readonly volumesFolder: string;
   readonly volumesId?: string;
+  /** the unique names of the CSI volumes that are mounted, or about to be */
+  readonly volumesInUse?: readonly string[];
   readonly capacity: Readonly<Record<string, string>>;
   /** the resources that pods may request */
   readonly allocatable: Readonly<Record<string, string>>;
@@ -137,6 +139,7 @@ export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatu
     addresses: [...addresses, ...given],
     ...(port > 0 && { daemonEndpoints: { kubeletEndpoint: { Port: port } } }),
     images: [...input.images],
+    volumesInUse: [...(input.volumesInUse ?? [])],
     declaredFeatures: [...declaredFeatures],
     nodeInfo: {
       machineID: machine.machineId,

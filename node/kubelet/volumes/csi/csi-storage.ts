@@ -2,10 +2,15 @@ import type { EventRecorder } from '../../../../client/events.ts';
 import { CsiDrivers } from './csi-drivers.ts';
 import type { CsiDriversOptions } from './csi-drivers.ts';
 import { CsiVolumes } from './csi-volumes.ts';
+import type { CsiVolumesOptions } from './csi-volumes.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
 
 /** Manages the CSI drivers of a node and their volumes. */
-export function csiStorage(options: CsiDriversOptions, sources: PodSources, recorder: EventRecorder) {
+export function csiStorage(
+  options: CsiDriversOptions & Pick<CsiVolumesOptions, 'reportInUse'>,
+  sources: PodSources,
+  recorder: EventRecorder,
+) {
   const drivers = new CsiDrivers(options);
   const socketOf = (name: string): string | undefined => drivers.socketOf(name);
   return { drivers, volumes: new CsiVolumes({ ...options, sources, recorder, socketOf }) };

@@ -9,7 +9,7 @@ import { ifFound, messageOf } from '../../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../../client/events.ts';
 import { csiDrivers, pods, volumeAttachments } from '../../../../client/resources.ts';
 import type { KubeClient } from '../../../../client/types.ts';
-import { attachmentName } from '../../../../client/volume-attachment.ts';
+import { attachmentName, uniqueVolumeName } from '../../../../client/volume-attachment.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
 import { giveToPod } from '../volume-ownership.ts';
@@ -26,6 +26,8 @@ export interface CsiVolumesOptions {
   readonly nodeName: string;
   readonly dataDir: string;
   readonly socketOf: (driver: string) => string | undefined;
+  /** Writes `inUse` into the node's status. */
+  readonly reportInUse: () => Promise<void>;
 }
 
 /** A pod's claim with its bound volume. */
@@ -59,6 +61,8 @@ interface Mounting {
 const dataFile = 'vol_data.json';
 const podVolumes = (podDir: string): string => join(podDir, 'volumes', 'kubernetes.io~csi');
 const hash = (text: string): string => createHash('sha256').update(text).digest('hex');
+const isAttached = ({ wanted, driver }: Mounting): boolean =>
+  wanted.claim !== undefined && driver?.spec.attachRequired !== false;
 
 function wantedOf({ volume: { metadata, spec }, claim, readonly }: ClaimedVolume): WantedVolume {
   if (!spec?.csi) throw new MissingSourceError(`persistent volume "${metadata?.name}" has no CSI source`);
@@ -81,9 +85,20 @@ function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
 /** Stages and publishes volumes of CSI drivers for pods, and unmounts them. */
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
+  #inUse = new Set<string>();
 
   constructor(options: CsiVolumesOptions) {
     this.#options = options;
+  }
+
+  /** Finds the volumes that an earlier kubelet has mounted. */
+  async start(): Promise<void> {
+    this.#inUse = await this.#recorded();
+  }
+
+  /** The unique names of the volumes that must stay attached to the node. */
+  get inUse(): string[] {
+    return [...this.#inUse].toSorted();
   }
 
   /** Resolves with the volume's path on the host. */
@@ -178,6 +193,8 @@ export class CsiVolumes {
     const { driver: driverName, volumeHandle } = source;
     const data: VolumeData = { driverName, volumeHandle, stagingPath, targetPath };
     await writeWhole(join(folder, dataFile), JSON.stringify(data));
+    this.#inUse.add(uniqueVolumeName(driverName, volumeHandle));
+    if (isAttached(mounting)) await this.#options.reportInUse();
     if (stagingPath === '') return;
     await mkdir(stagingPath, { recursive: true, mode: 0o750 });
     const secrets = await secretsOf(this.#options.sources, source.nodeStageSecretRef);
@@ -227,8 +244,9 @@ export class CsiVolumes {
   }
 
   /** Returns the data from the driver's controller after the attachment. Empty if the volume needs no attachment. */
-  async #publishContext({ wanted: { source, claim }, driver }: Mounting): Promise<Record<string, string>> {
-    if (claim === undefined || driver?.spec.attachRequired === false) return {};
+  async #publishContext(mounting: Mounting): Promise<Record<string, string>> {
+    if (!isAttached(mounting)) return {};
+    const { source } = mounting.wanted;
     const { client, nodeName } = this.#options;
     const name = attachmentName(source, nodeName);
     const found = await ifFound(client.resource<VolumeAttachment>(volumeAttachments).get(name));
@@ -258,22 +276,33 @@ export class CsiVolumes {
     await csiCall(socket, '/csi.v1.Node/NodeUnpublishVolume', { volumeId, targetPath });
     await rm(join(folder, dataFile));
     if (dirname(targetPath) !== folder) await rmdir(dirname(targetPath)).catch(() => {}); // other pods may use the device's folder
-    if (stagingTargetPath === '' || (await this.#isUsed(data))) return;
-    await csiCall(socket, '/csi.v1.Node/NodeUnstageVolume', { volumeId, stagingTargetPath });
-    for (const path of [stagingTargetPath, dirname(stagingTargetPath)]) await rmdir(path).catch(() => {}); // drivers may have removed it
+    const name = uniqueVolumeName(driverName, volumeId);
+    if ((await this.#recorded()).has(name)) return;
+    if (stagingTargetPath !== '') {
+      await csiCall(socket, '/csi.v1.Node/NodeUnstageVolume', { volumeId, stagingTargetPath }).catch(
+        async (error: unknown) => {
+          await writeWhole(join(folder, dataFile), JSON.stringify(data)); // for the next try
+          throw error;
+        },
+      );
+      for (const path of [stagingTargetPath, dirname(stagingTargetPath)]) await rmdir(path).catch(() => {}); // drivers may have removed it
+    }
+    // a new pod may have come meanwhile. The next heartbeat reports the change
+    if (!(await this.#recorded()).has(name)) this.#inUse.delete(name);
   }
 
-  /** Returns true if another pod of this node uses the volume. */
-  async #isUsed({ driverName, volumeHandle }: VolumeData): Promise<boolean> {
+  /** Returns the unique names of the volumes of all pods of this node. */
+  async #recorded(): Promise<Set<string>> {
     const all = join(this.#options.dataDir, 'pods');
+    const names = new Set<string>();
     for (const uid of await readdir(all).catch(() => [])) {
       const folder = podVolumes(join(all, uid));
       for (const name of await readdir(folder).catch(() => [])) {
         const data = await readData(join(folder, name));
-        if (data?.driverName === driverName && data.volumeHandle === volumeHandle) return true;
+        if (data !== undefined) names.add(uniqueVolumeName(data.driverName, data.volumeHandle));
       }
     }
-    return false;
+    return names;
   }
 }
 

@@ -56,6 +56,7 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
       runtimeEndpoint: endpoint,
       dataDir,
       relistMs: 200,
+      statusUpdateMs: 500,
       volumeRefreshMs: 500,
     });
   let kubelet = await start();
@@ -148,14 +149,16 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
   attach('vol-2', 'pv-2');
   run('raw', 'disk', 'test -b /dev/xvda', { volumeDevices: [{ name: 'v', devicePath: '/dev/xvda' }] });
   await eventually('a container gets a block volume as a device', () => phase('raw') === 'Succeeded');
-  await client.resource(pods).delete('raw', 'default', { gracePeriodSeconds: 0 });
-  await eventually('and the node gives it back', () => driver.calls.includes('unstage vol-2'));
+  const inUse = async () => (await client.resource(nodes).get('n1')).status?.volumesInUse ?? [];
+  await eventually('the node gives it back when the pod has ended', async () => (await inUse()).length === 1);
+  t.ok(driver.calls.includes('unstage vol-2'));
 
   await client.resource(pods).delete('one', 'default', { gracePeriodSeconds: 0 });
   await eventually('its volume is taken down', () => driver.calls.includes('unpublish vol-1'));
   t.notOk(driver.calls.includes('unstage vol-1'), 'the other pod uses it');
   await kubelet.stop();
   kubelet = await start();
+  t.strictSame(await inUse(), [`kubernetes.io/csi/${driver.name}^vol-1`]);
   await client.resource(pods).delete('two', 'default', { gracePeriodSeconds: 0 });
   await eventually('the last pod gives it back, also to a new kubelet', () => driver.calls.includes('unstage vol-1'));
   await eventually('the pod is gone', () => phase('two') === undefined);
