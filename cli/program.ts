@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { registerBackupCommands } from './commands/backup-commands.ts';
 import { registerChangeCommands } from './commands/change-commands.ts';
+import { registerBenchCommand } from './commands/bench-command.ts';
 import { registerChaosCommand } from './commands/chaos-command.ts';
 import { registerClusterCommands } from './commands/cluster-commands.ts';
 import { registerDashboardCommand } from './commands/dashboard-command.ts';
@@ -47,6 +48,7 @@ export function createProgram(): Command {
   registerComponentCommands(program);
   registerTestCommands(program);
   registerChaosCommand(program);
+  registerBenchCommand(program);
   registerHabitCommands(program);
   suggestFlags(program);
   return program;

@@ -49,6 +49,7 @@ const sourceFolders = [
   'cli',
   'sim/check',
   'chaos',
+  'bench',
 ];
 // modules with native code find it beside themselves
 const optional = ['msgpackr-extract', 'node-unix-socket'];

@@ -1,3 +1,4 @@
+import { escapeText } from '../../base/html-page.ts';
 import type { Role, Span } from '../cluster/sampler.ts';
 import type { Throughput } from './availability.ts';
 import type { RunResult } from './run-result.ts';
@@ -20,9 +21,6 @@ const legendHeight = 26;
 const plotWidthMin = 1088;
 const plotWidthMax = 6000;
 const pixelsPerSecond = 8;
-
-export const escapeText = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 
 const style = `
 .chaos{font:11px system-ui,sans-serif;--bg:#fff;--ink:#1f2430;--dim:#6b7280;--grid:#e5e7eb;--etcd:#2563eb;--kube:#d97706;

@@ -80,7 +80,7 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
 }
 
 /** Adds the scheme that an endpoint lacks: `h:1`, or a socket's without TLS although there are certificates. */
-function urlOf(endpoint: string, { ca, cert }: StoreAddress['tls']): string {
+export function urlOf(endpoint: string, { ca, cert }: StoreAddress['tls']): string {
   const isSecure = (ca ?? cert) !== undefined;
   if (/^https?:/.test(endpoint)) return endpoint;
   if (/^unixs?:/.test(endpoint)) return isSecure ? endpoint.replace(/^unix:/, 'unixs:') : endpoint;

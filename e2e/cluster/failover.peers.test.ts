@@ -3,9 +3,9 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { eventually } from '../../client/testing/eventually.ts';
-import { SteadyWriter } from '../../bench/steady-writer.ts';
-import { StoreProcesses } from '../../bench/store-processes.ts';
-import type { StoreMember } from '../../bench/store-processes.ts';
+import { SteadyWriter } from '../../bench/store/steady-writer.ts';
+import { StoreProcesses } from '../../bench/targets/store-processes.ts';
+import type { StoreMember } from '../../bench/targets/store-processes.ts';
 
 /**
  * Bounds that a busy machine keeps and that tell nevertheless: without the early election, or the handover, it would take

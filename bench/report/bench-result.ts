@@ -1,0 +1,49 @@
+import { cpus, totalmem } from 'node:os';
+import type { Measured } from '../load/measure.ts';
+import type { Failover } from '../workloads/kill-leader.ts';
+
+/** What was measured. */
+export interface Side {
+  readonly api: 'etcd' | 'kubernetes';
+  /** `kuorum`, `etcd`, or the addresses of a cluster that somebody else runs */
+  readonly target: string;
+  /** absent for such a cluster */
+  readonly replicas?: number;
+  readonly hasTls?: boolean;
+}
+
+/** One workload on one side: its figures, or why there are none. */
+export interface Measurement extends Side, Partial<Measured> {
+  readonly workload: string;
+  readonly inFlight: number;
+  readonly isCold: boolean;
+  readonly error?: string;
+}
+
+/** `kuorum bench -o json` prints it. */
+export interface BenchResult {
+  readonly command: string;
+  readonly version: string;
+  readonly startedAt: string;
+  readonly machine: string;
+  /** the length of each phase */
+  readonly durationMs: number;
+  readonly measurements: readonly Measurement[];
+  readonly failovers: readonly (Side & Failover)[];
+  readonly notes: readonly string[];
+}
+
+export const thisMachine = (): string =>
+  `${cpus().length} x ${cpus()[0]?.model ?? ''}, ${Math.round(totalmem() / 2 ** 30)} GiB, Node.js ${process.version}`;
+
+export const sideName = ({ target, replicas }: Side): string =>
+  replicas === undefined ? target : `${target}, ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`;
+
+export const workloadName = ({ workload, inFlight }: Pick<Measurement, 'workload' | 'inFlight'>): string =>
+  `${workload}, ${inFlight.toLocaleString('en')} in flight`;
+
+/** Writes a figure with three significant digits, or more before the point. */
+export const numberText = (value: number | undefined): string =>
+  value === undefined
+    ? '-'
+    : value.toLocaleString('en', value >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 });

@@ -1,0 +1,60 @@
+import { rounded } from '../load/measure.ts';
+import { median } from './summary.ts';
+import { higherIsBetter, verdict } from './goals.ts';
+
+/** The results of one run of a workload, by name. The names of rates end with `/s`: see goals.ts. */
+export type Figures = Readonly<Record<string, number>>;
+
+/** One figure of both programs, as medians over the rounds. */
+export interface Row {
+  readonly workload: string;
+  readonly figure: string;
+  readonly kuorum: number;
+  /** the real program's figure */
+  readonly real: number;
+  /** ours divided by the real program's */
+  readonly ratio: number;
+  readonly goal: '' | 'met' | 'missed';
+}
+
+/** Collects the figures of all rounds. */
+export class Results {
+  readonly rounds: Record<string, Record<string, { kuorum: number[]; real: number[] }>> = {};
+
+  add(workload: string, target: 'kuorum' | 'real', figures: Figures): void {
+    const of = (this.rounds[workload] ??= {});
+    for (const [figure, value] of Object.entries(figures)) {
+      (of[figure] ??= { kuorum: [], real: [] })[target].push(rounded(value));
+    }
+  }
+
+  rows(): Row[] {
+    return Object.entries(this.rounds).flatMap(([workload, figures]) =>
+      // skip a figure if all its measurements failed for one program
+      Object.entries(figures).flatMap(([figure, values]): Row[] => {
+        if (values.kuorum.length === 0 || values.real.length === 0) return [];
+        const [kuorum, real] = [median(values.kuorum), median(values.real)];
+        const ratio = rounded(kuorum / real);
+        return [{ workload, figure, kuorum, real, ratio, goal: verdict(workload, figure, ratio, kuorum) }];
+      }),
+    );
+  }
+}
+
+export const describe = (figures: Figures): string =>
+  Object.entries(figures)
+    .map(([name, value]) => `${Number(value.toPrecision(4))} ${name}`)
+    .join(', ');
+
+/** Prints one line for each figure. `better` names the faster program and its advantage. `name` is the real program's name. */
+export function printTable(rows: readonly Row[], name: string): void {
+  console.table(
+    rows.map(({ workload, figure, kuorum, real, ratio, goal }) => {
+      const ahead = higherIsBetter(figure) ? ratio : 1 / ratio;
+      const who = ahead >= 1 ? `kuorum ${ahead.toFixed(2)} x` : `${name} ${(1 / ahead).toFixed(2)} x`;
+      // there is no ratio if both figures are 0
+      const better = Number.isFinite(ahead) ? who : '';
+      return { workload, figure, kuorum, [name]: real, ratio, better, goal };
+    }),
+  );
+}

@@ -1,0 +1,85 @@
+import { grouped } from '../../base/grouped.ts';
+import { escapeText, htmlPage, table } from '../../base/html-page.ts';
+import type { BenchResult, Measurement } from './bench-result.ts';
+import { numberText, sideName, workloadName } from './bench-result.ts';
+import { apiName, failoverText, failoverTitle, notesOf, tablesOf } from './tables.ts';
+
+const style = `
+svg{font:12px system-ui,sans-serif;fill:var(--ink);display:block}svg .dim{fill:var(--dim)}h3{margin-bottom:.3rem}
+.kuorum{fill:#3b82f6}.etcd{fill:#d97706}.kill{stroke:var(--bad)}th+th,td+td{text-align:right}`;
+
+const [width, left, barWidthMax, rowHeight] = [900, 290, 400, 18];
+
+const svg = (label: string, height: number, parts: readonly string[]): string =>
+  `<div class="picture"><svg role="img" aria-label="${escapeText(label)}" width="${width}" height="${height}">${parts.join('')}</svg></div>`;
+
+const colorOf = ({ target }: { readonly target: string }): string => (target === 'etcd' ? 'etcd' : 'kuorum');
+
+const charts: readonly (readonly [title: string, valueOf: (one: Measurement) => number | undefined])[] = [
+  ['Calls a second: more is better', ({ perSecond }) => perSecond],
+  ['p99 in milliseconds: less is better', ({ p99Ms }) => p99Ms],
+  ['CPU time of a call in microseconds: less is better', ({ cpuUs }) => cpuUs],
+];
+
+/** Draws a bar for each measurement. With several sides, each workload has a scale of its own. */
+function barChart(all: readonly Measurement[], [title, valueOf]: (typeof charts)[number]): string {
+  const shown = all.filter((one) => valueOf(one) !== undefined);
+  if (shown.length === 0) return '';
+  const hasSides = grouped(all, sideName).size > 1;
+  const parts: string[] = [];
+  let y = 8;
+  for (const [name, group] of grouped(shown, workloadName)) {
+    const most = Math.max(...(hasSides ? group : shown).map((one) => valueOf(one)!));
+    parts.push(`<text x="${left - 8}" y="${y + 12}" text-anchor="end">${escapeText(name)}</text>`);
+    for (const one of group) {
+      const length = Math.max(1, Math.round((valueOf(one)! / most || 0) * barWidthMax));
+      const side = hasSides ? ` <tspan class="dim">${escapeText(sideName(one))}</tspan>` : '';
+      parts.push(
+        `<rect class="${colorOf(one)}" x="${left}" y="${y + 2}" width="${length}" height="${rowHeight - 4}"/>`,
+      );
+      parts.push(`<text x="${left + length + 6}" y="${y + 13}">${numberText(valueOf(one))}${side}</text>`);
+      y += rowHeight;
+    }
+    y += 8;
+  }
+  return `<h3>${title}</h3>${svg(title, y, parts)}`;
+}
+
+function failoverChart(failover: BenchResult['failovers'][number]): string {
+  const { rates, bucketMs, killedAtMs } = failover;
+  const [from, top, base] = [70, 24, 144];
+  const x = (ms: number): number => Math.round(from + (ms / bucketMs / rates.length) * (width - from - 30));
+  const most = Math.max(1, ...rates);
+  const bars = rates.map((rate, i) => {
+    const height = Math.round((rate / most) * (base - top));
+    return `<rect class="${colorOf(failover)}" x="${x(i * bucketMs)}" y="${base - height}" width="${x(bucketMs) - from - 1}" height="${height}"/>`;
+  });
+  const seconds = Array.from({ length: (rates.length * bucketMs) / 1000 + 1 }, (_, s) => s);
+  return svg('acknowledged puts a second', base + 24, [
+    ...bars,
+    ...seconds.map((s) => `<text class="dim" x="${x(s * 1000)}" y="${base + 16}" text-anchor="middle">${s} s</text>`),
+    `<text x="${from - 8}" y="${top + 10}" text-anchor="end">${numberText(most)}/s</text>`,
+    `<line class="kill" x1="${x(killedAtMs)}" x2="${x(killedAtMs)}" y1="6" y2="${base}"/>`,
+    `<text x="${x(killedAtMs) + 6}" y="16">kill -9</text>`,
+  ]);
+}
+
+/** Returns a self-contained page with charts and all figures. */
+export function htmlReport(result: BenchResult): string {
+  const body = [
+    '<h1>kuorum bench</h1>',
+    `<p class="dim">${escapeText(`${result.startedAt}, ${result.machine}, kuorum ${result.version}: ${result.command}`)}</p>`,
+    ...[...grouped(result.measurements, apiName)].flatMap(([api, all]) => [
+      `<h2>${api}</h2>`,
+      ...charts.map((chart) => barChart(all, chart)),
+    ]),
+    ...result.failovers.map(
+      (one) =>
+        `<h2>${escapeText(failoverTitle(one))}</h2><p class="${one.lost === 0 ? 'good' : 'bad'}">${failoverText(one)}</p>${failoverChart(one)}`,
+    ),
+    '<h2>All figures</h2>',
+    ...tablesOf(result).map(({ title, head, rows }) => `<h3>${escapeText(title)}</h3>${table(head, rows)}`),
+    ...notesOf(result).map((note) => `<p class="dim">${escapeText(note)}</p>`),
+  ];
+  return htmlPage('kuorum bench', body.join('\n'), style);
+}

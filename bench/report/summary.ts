@@ -1,0 +1,33 @@
+import { readFileSync } from 'node:fs';
+import { getPriority } from 'node:os';
+
+export interface Summary {
+  readonly min: number;
+  readonly median: number;
+  readonly p90: number;
+  readonly worst: number;
+}
+
+/** `values` must ascend. */
+export const percentile = (values: readonly number[], share: number): number =>
+  values[Math.min(values.length - 1, Math.floor(values.length * share))] ?? NaN;
+
+/** Summarizes times in rounded milliseconds. */
+export function summaryOf(values: readonly number[]): Summary {
+  const sorted = [...values].sort((a, b) => a - b);
+  const at = (share: number): number => Math.round(percentile(sorted, share));
+  return { min: at(0), median: at(0.5), p90: at(0.9), worst: at(1) };
+}
+
+/** Returns NaN without values. */
+export const median = (values: readonly number[]): number =>
+  [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
+
+/**
+ * Returns the scheduling class of this run. On a busy machine, `chrt -r 1` before the command gives
+ * its processes priority, so that other work does not change the figures.
+ */
+export function scheduling(): string {
+  const policy = /^policy\s*:\s*(\d+)/m.exec(readFileSync('/proc/self/sched', 'utf8'))?.[1];
+  return policy === '0' ? `nice ${getPriority()}` : 'real-time (chrt -r 1)';
+}

@@ -1,0 +1,85 @@
+import { setMaxListeners } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { sharedContext } from '../../base/client-pem.ts';
+import { systemClock } from '../../base/clock.ts';
+import { UserError } from '../../base/user-error.ts';
+import { ServerConnection } from '../../client/http/server-connection.ts';
+import { identityHeaders } from '../../client/identity-headers.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import type { ClientConfig } from '../../client/types.ts';
+import { Cluster, onReservedPorts, withChoices } from '../../cluster/cluster.ts';
+import { componentsOf, layoutOf, parseClusterConfig } from '../../cluster/files.ts';
+import type { Usage } from '../load/measure.ts';
+import { cpuSeconds } from '../load/process-usage.ts';
+
+/** A Kubernetes cluster as the workloads see it. */
+export interface ApiTarget {
+  readonly config: ClientConfig;
+  /** all objects go there */
+  readonly namespace: string;
+  /** for pods */
+  readonly image: string;
+  usage(): Promise<Usage>;
+}
+
+/** One connection to an API server. Unlike a KubeClient, it neither parses answers nor repeats requests. */
+export class ApiCaller {
+  readonly #config: ClientConfig;
+  readonly #server: ServerConnection;
+  readonly #identity: ReturnType<typeof identityHeaders>;
+  readonly #closing = new AbortController();
+
+  constructor(config: ClientConfig) {
+    this.#config = config;
+    this.#server = new ServerConnection(config.servers[0]!, config, sharedContext(config), systemClock);
+    this.#identity = identityHeaders(config, systemClock);
+    setMaxListeners(0, this.#closing.signal);
+  }
+
+  /** Sends a GET, or with a body a POST, and reads the whole answer. Rejects with the server's message if it refuses. */
+  async send(path: string, body?: string): Promise<void> {
+    const headers = { ...this.#identity(), accept: 'application/json', 'user-agent': 'kuorum-bench' };
+    const { credentials } = this.#config;
+    if (credentials !== undefined) Object.assign(headers, { authorization: `Bearer ${await credentials.token()}` });
+    if (body !== undefined) Object.assign(headers, { 'content-type': 'application/json' });
+    const method = body === undefined ? 'GET' : 'POST';
+    const request = { method, path: this.#server.basePath + path, headers, body, signal: this.#closing.signal };
+    const { statusCode, body: parts } = await this.#server.send(request, false);
+    let refusal = '';
+    for await (const part of parts) if (statusCode >= 300) refusal ||= Buffer.from(part).toString();
+    if (statusCode < 300) return;
+    const message = /"message": ?"((?:[^"\\]|\\.)*)"/.exec(refusal)?.[1]?.replaceAll('\\"', '"');
+    throw new Error(`${statusCode} ${message ?? refusal.trim().slice(0, 200)}`);
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort();
+    return this.#server.close();
+  }
+}
+
+/** Runs `use` on a new cluster like that of `kuorum up` with simulated containers, and deletes the cluster. */
+export async function withTemporaryCluster<T>(
+  replicas: number,
+  use: (cluster: Pick<ApiTarget, 'config' | 'usage'>) => Promise<T>,
+): Promise<T> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-bench-'));
+  let cluster: Cluster | undefined;
+  try {
+    const defaults = { ...parseClusterConfig('', 'bench'), dataDir };
+    const config = withChoices(defaults, { name: 'bench', replicas, runtime: 'simulated' }, 'flags', true);
+    const plan = await Cluster.plan({ config: await onReservedPorts(config) });
+    const layout = layoutOf(plan.wanted.config);
+    cluster = new Cluster(layout);
+    const faults = await cluster.run(plan);
+    if (faults.length > 0) throw new UserError(faults.join('\n'));
+    const pids = componentsOf(layout).flatMap((name) => cluster?.stateOf(name).pid ?? []);
+    const usage = (): Promise<Usage> => Promise.resolve({ all: pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0) });
+    return await use({ config: loadKubeconfig(layout.kubeconfig), usage });
+  } finally {
+    await cluster?.stop(undefined, 0); // the data is deleted next, so a clean shutdown is not needed
+    rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
+  }
+}

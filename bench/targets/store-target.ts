@@ -1,0 +1,75 @@
+import { get as getHttp } from 'node:http';
+import { get as getHttps } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { sharedContext } from '../../base/client-pem.ts';
+import { timeoutSignal } from '../../base/timeout.ts';
+import type { Usage } from '../load/measure.ts';
+import { cpuSeconds, threadSeconds } from '../load/process-usage.ts';
+import { StoreClient } from './store-client.ts';
+import type { StoreAccess } from './store-client.ts';
+import type { StoreProcesses } from './store-processes.ts';
+
+const metricsTimeoutMs = 2000;
+
+/** A store as the workloads see it. */
+export interface StoreTarget {
+  /** the connections go to these members in turn */
+  readonly urls: readonly string[];
+  readonly access: StoreAccess;
+  /** all keys begin with it, and it ends with `/` */
+  readonly prefix: string;
+  usage(): Promise<Usage>;
+}
+
+/** Returns the keys that begin with a prefix that ends with `/`. */
+export const keysBelow = (prefix: string): { key: Uint8Array; rangeEnd: Uint8Array } => ({
+  key: Buffer.from(prefix),
+  rangeEnd: Buffer.from(`${prefix.slice(0, -1)}0`),
+});
+
+/** Opens connections. The caller must close them. */
+export async function connect({ urls, access }: StoreTarget, count: number): Promise<StoreClient[]> {
+  const clients = Array.from({ length: count }, (_, i) => new StoreClient(urls[i % urls.length]!, access));
+  try {
+    return await Promise.all(clients.map((client) => client.connect()));
+  } catch (error) {
+    for (const client of clients) client.close();
+    throw error;
+  }
+}
+
+/** The calls go to the current leader. */
+export async function targetOf(group: StoreProcesses): Promise<StoreTarget> {
+  const { clientUrl, process } = await group.healthy();
+  const usage = (): Usage => ({
+    all: group.members.reduce((sum, member) => sum + cpuSeconds(member.process.pid!), 0),
+    leader: cpuSeconds(process.pid!),
+    leaderThreads: threadSeconds(process.pid!),
+  });
+  return { urls: [clientUrl], access: group.access, prefix: '/kuorum-bench/', usage: () => Promise.resolve(usage()) };
+}
+
+/** Returns the CPU seconds from a member's /metrics; NaN if it does not tell them. */
+function reportedSeconds(url: string, { tls = {}, trustsAnybody }: StoreAccess): Promise<number> {
+  return new Promise<string>((resolve, reject) => {
+    const secure = { secureContext: sharedContext(tls)(), rejectUnauthorized: trustsAnybody !== true };
+    const options = { ...secure, agent: false, signal: timeoutSignal(metricsTimeoutMs) };
+    const get = url.startsWith('https:') ? getHttps : getHttp;
+    get(new URL('/metrics', url), options, (answer) => resolve(text(answer))).on('error', reject);
+  }).then(
+    (metrics) => Number(/^process_cpu_seconds_total (\S+)/m.exec(metrics)?.[1]),
+    () => NaN,
+  );
+}
+
+/** A store that somebody else runs. Its CPU time is that of the named members. */
+export const foreignTarget = (urls: readonly string[], access: StoreAccess, prefix: string): StoreTarget => ({
+  urls,
+  access,
+  prefix,
+  async usage() {
+    const each = await Promise.all([...new Set(urls)].map((url) => reportedSeconds(url, access)));
+    const all = each.reduce((sum, seconds) => sum + seconds, 0);
+    return Number.isNaN(all) ? {} : { all };
+  },
+});

@@ -1,0 +1,78 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { repeat } from '../load/generate.ts';
+import type { Workload } from '../load/measure.ts';
+import { StoreClient } from '../targets/store-client.ts';
+import { connect } from '../targets/store-target.ts';
+import type { StoreTarget } from '../targets/store-target.ts';
+import { gets, keepAlives, leaseGrants, puts, ranges, transactions, watches } from './store-calls.ts';
+import type { StoreCalls } from './store-calls.ts';
+
+export type StoreWorkload = Workload<StoreTarget>;
+
+const connectionsMax = 8;
+/** A store keeps each revision until a compaction, so a phase writes at most about 70 MB. */
+const writesMax = 200_000;
+const watchers = 1000;
+const coldCalls = 3000;
+
+function workload(name: string, calls: StoreCalls, settings: Omit<StoreWorkload, 'name' | 'open'>): StoreWorkload {
+  return {
+    name,
+    ...settings,
+    async open(target) {
+      const clients = await connect(target, Math.min(connectionsMax, settings.inFlight));
+      const close = (): void => clients.forEach((client) => client.close());
+      try {
+        return { call: await calls(clients, target.prefix), close };
+      } catch (error) {
+        close();
+        throw error;
+      }
+    },
+  };
+}
+
+const cold = { callsMax: coldCalls, isCold: true } as const;
+const writing = { callsMax: writesMax };
+
+/** The workloads of `kuorum bench`. Many puts come before single ones, because they warm a store up sooner. */
+export const storeWorkloads: readonly StoreWorkload[] = [
+  workload('first 3,000 puts', puts(), { ...cold, inFlight: 16 }),
+  workload('puts', puts(), { ...writing, inFlight: 128, rate: 2000 }),
+  workload('puts', puts(), { ...writing, inFlight: 1 }),
+  workload('linearizable gets', gets(false), { inFlight: 128, rate: 4000 }),
+  workload('serializable gets', gets(true), { inFlight: 128, rate: 4000 }),
+  workload('transactions', transactions, { ...writing, inFlight: 64, rate: 1000 }),
+  workload('ranges of 100 keys', ranges, { inFlight: 32, rate: 500 }),
+  workload('watch events of 1,000 keys', watches(watchers, watchers), { ...writing, inFlight: 64, rate: 1000 }),
+];
+
+/** `npm run bench` adds these. */
+export const singleColdPuts = workload('first 3,000 puts', puts(), { ...cold, inFlight: 1 });
+export const furtherWorkloads: readonly StoreWorkload[] = [
+  workload('first 3,000 transactions', transactions, { ...cold, inFlight: 16 }),
+  workload('puts', puts(), { ...writing, inFlight: 1000 }),
+  workload('puts of 100,000 keys', puts(100_000), { ...writing, inFlight: 100 }),
+  workload('watch events of one key', watches(watchers, 1), { inFlight: 8, eventsPerCall: watchers }),
+  workload('lease keep-alives', keepAlives, { inFlight: 100 }),
+  workload('lease grants', leaseGrants, { callsMax: 10_000, inFlight: 64 }),
+];
+
+/** Lets V8 compile the generator, with a server in this process. Otherwise its own slow start would count as that of the first store. */
+export async function warmGenerator(): Promise<void> {
+  const server = createServer().on('stream', (stream) => {
+    stream.on('error', () => {}).resume();
+    stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
+    stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 })).end(Buffer.alloc(5));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const client = new StoreClient(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  try {
+    await repeat(await puts()([client], '/'), coldCalls, 16);
+  } finally {
+    client.close();
+    server.close();
+  }
+}

@@ -1,0 +1,150 @@
+import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { print } from '../../base/print.ts';
+import { programPaths } from '../../base/programs.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { htmlReport } from '../../bench/report/html-report.ts';
+import { textReport } from '../../bench/report/text-report.ts';
+import { runBench, versionOf } from '../../bench/run/run-bench.ts';
+import type { BenchOptions } from '../../bench/run/run-bench.ts';
+import { storeAddress, urlOf } from '../backup/store-connection.ts';
+import type { StoreOptions } from '../backup/store-connection.ts';
+import { clusterOf } from '../choice/kube-access.ts';
+import { readDuration } from '../flags/flags.ts';
+
+export interface BenchFlags extends StoreOptions {
+  readonly replicas?: string;
+  readonly only?: 'store' | 'api';
+  readonly against?: string;
+  readonly killLeader?: boolean;
+  readonly duration: string;
+  readonly insecureSkipTlsVerify?: boolean;
+  readonly kubeconfig?: string;
+  readonly context?: string;
+  readonly image?: string;
+  readonly report?: string;
+  readonly output?: 'json';
+}
+
+const [durationMsMin, durationMsMax] = [100, 60_000];
+const interrupted = 130;
+
+const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+
+/** Throws if a flag would have no effect. */
+function checkCombination(flags: BenchFlags, isForeign: boolean): void {
+  const refuse = (isWrong: boolean, names: readonly (keyof BenchFlags)[], why: string): void => {
+    const given = names.find((name) => flags[name] !== undefined);
+    if (isWrong && given !== undefined) throw new UserError(`${flagOf(given)} ${why}`);
+  };
+  const forTemporary = 'is for temporary clusters, not for --endpoints or --kubeconfig';
+  refuse(isForeign, ['replicas', 'only', 'against', 'killLeader'], forTemporary);
+  refuse(flags.only === 'api', ['against', 'killLeader'], 'is for the store, which --only api leaves out');
+  const ofStore = ['cacert', 'cert', 'key', 'insecureSkipTlsVerify', 'user', 'password'] as const;
+  refuse(flags.endpoints === undefined, ofStore, 'needs --endpoints');
+  refuse(flags.user === undefined, ['password'], 'needs --user');
+  refuse((flags.kubeconfig ?? flags.context) === undefined, ['image'], 'needs --kubeconfig');
+}
+
+function sizesOf({ replicas = '3', killLeader }: BenchFlags): number[] {
+  if (!/^ *[1357] *(, *[1357] *)*$/.test(replicas)) {
+    throw new UserError(`--replicas must be 1, 3, 5 or 7, or several of them such as 1,3,5, not "${replicas}"`);
+  }
+  const sizes = [...new Set(replicas.split(',').map(Number))];
+  if (killLeader === true && sizes.every((size) => size === 1))
+    throw new UserError('--kill-leader needs 3 replicas or more');
+  return sizes;
+}
+
+function etcdProgram(name: string): string {
+  const program = name.includes('/') ? resolve(name) : programPaths(name)[0];
+  if (program === undefined)
+    throw new UserError(`--against: ${name} is not in PATH. Install etcd, or name its program's path`);
+  try {
+    if (versionOf(program).startsWith('etcd Version')) return program;
+  } catch (error) {
+    throw new UserError(`--against: ${program} does not run: ${messageOf(error).split('\n')[0]}`);
+  }
+  throw new UserError(`--against: ${program} is not etcd's server`);
+}
+
+function storeOf(flags: BenchFlags): BenchOptions['store'] {
+  if (flags.endpoints === undefined) return undefined;
+  const { endpoints, tls, user } = storeAddress(flags, '');
+  const urls = endpoints.map((endpoint) => urlOf(endpoint.trim(), tls));
+  const invalid = urls.find((url) => !URL.canParse(url));
+  if (invalid !== undefined) throw new UserError(`--endpoints: "${invalid}" is not a URL`);
+  return { urls, access: { tls, user, trustsAnybody: flags.insecureSkipTlsVerify } };
+}
+
+/** Returns the command without the password, because people pass reports on. */
+function commandOf(flags: BenchFlags): string {
+  const shown = { ...flags, user: flags.user?.split(':')[0], password: undefined };
+  const words = Object.entries(shown).flatMap(([name, value]) =>
+    value === undefined ? [] : [flagOf(name), ...(typeof value === 'string' ? [shellQuote(value)] : [])],
+  );
+  return ['kuorum bench', ...words].join(' ');
+}
+
+export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' | 'progress'> {
+  const { kubeconfig, context, only, against, image = 'registry.k8s.io/pause:3.10' } = flags;
+  const hasCluster = (kubeconfig ?? context) !== undefined;
+  const isForeign = hasCluster || flags.endpoints !== undefined;
+  checkCombination(flags, isForeign);
+  const sizes = isForeign ? [] : sizesOf(flags);
+  const durationMs = readDuration('duration', flags.duration);
+  if (durationMs < durationMsMin || durationMs > durationMsMax) {
+    throw new UserError(
+      `--duration must be from ${durationMsMin}ms to ${durationMsMax / 1000}s, not "${flags.duration}"`,
+    );
+  }
+  return {
+    command: commandOf(flags),
+    durationMs,
+    storeSizes: only === 'api' ? [] : sizes,
+    clusterSizes: only === 'store' ? [] : sizes,
+    etcd: against === undefined ? undefined : etcdProgram(against),
+    killsLeader: flags.killLeader === true,
+    store: storeOf(flags),
+    cluster: hasCluster ? clusterOf({ kubeconfig, context }).config : undefined,
+    image,
+  };
+}
+
+/** Creates the folder before the run, so that a mistake costs no minute. */
+function reportFolder(path: string): string {
+  try {
+    mkdirSync(path, { recursive: true });
+    accessSync(path, constants.W_OK);
+    return resolve(path);
+  } catch (error) {
+    throw new UserError(`--report: ${messageOf(error)}`);
+  }
+}
+
+export async function bench(flags: BenchFlags): Promise<void> {
+  const options = benchOptionsOf(flags);
+  const folder = flags.report === undefined ? undefined : reportFolder(flags.report);
+  const progress = (line: string): void => void process.stderr.write(`${line}\n`);
+  const abort = new AbortController();
+  // output to a closed terminal fails, but the clusters must still stop
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.on(name, () => abort.abort(new UserError(`interrupted by ${name}`, interrupted)));
+  }
+  const result = await runBench({ ...options, signal: abort.signal, progress }).catch((error: unknown) => {
+    throw abort.signal.aborted ? abort.signal.reason : error;
+  });
+  const json = JSON.stringify(result, null, 2);
+  print(flags.output === 'json' ? json : `\n${textReport(result)}`);
+  if (folder !== undefined) {
+    writeFileSync(join(folder, 'report.html'), htmlReport(result));
+    writeFileSync(join(folder, 'report.json'), `${json}\n`);
+    progress(`Report: ${join(folder, 'report.html')}`);
+  }
+  const hasFailed =
+    result.measurements.some(({ error }) => error !== undefined) ||
+    result.failovers.some(({ lost, outageMs }) => lost > 0 || outageMs === undefined);
+  process.exitCode = hasFailed ? 1 : 0;
+}
