@@ -12,6 +12,8 @@ const restingRoundsPerReadiness = 5;
 const readyTimeoutMs = 1000;
 /** /version does not need the store, so an API server that does not answer in time is busy, paused or dead. */
 const pingTimeoutMs = 350;
+/** A request that is late keeps its connection this long. */
+const lateMsMax = 10_000;
 
 export interface ProberOptions {
   readonly host: string;
@@ -28,6 +30,8 @@ export class Prober {
   /** keeps connections, because a handshake for each probe would cost idle servers too much */
   readonly #agent = new Agent({ keepAlive: true });
   readonly #underWay = new Set<string>();
+  /** the requests that the servers have not answered, including late ones */
+  readonly #unanswered = new Set<string>();
   readonly #cancel: () => void;
   #cancelRounds: (() => void) | undefined;
   #rounds = 0;
@@ -87,18 +91,29 @@ export class Prober {
     const question = `${backend.port}${path}`;
     if (this.#underWay.has(question)) return;
     this.#underWay.add(question);
-    const { host, ca } = this.#options;
+    let isOver = false;
     const done = (status: number | undefined): void => {
-      if (!this.#underWay.delete(question)) return;
+      if (isOver) return;
+      isOver = true;
+      this.#underWay.delete(question);
       cancelTimeout();
       settle(status);
     };
+    const cancelTimeout = systemClock.after(timeoutMs, () => done(undefined));
+    // A server accepts one connection per turn of its event loop. New ones for each probe would crowd out its clients.
+    if (this.#unanswered.has(question)) return;
+    this.#unanswered.add(question);
+    const { host, ca } = this.#options;
     const probe = request({ host, port: backend.port, path, ca, agent: this.#agent }, (answer) => {
       answer.resume();
       done(answer.statusCode);
     });
-    const cancelTimeout = systemClock.after(timeoutMs, () => probe.destroy(new Error('no answer in time')));
+    const cancelLate = systemClock.after(lateMsMax, () => probe.destroy(new Error('no answer in time')));
     probe.on('error', () => done(undefined));
+    probe.on('close', () => {
+      cancelLate();
+      this.#unanswered.delete(question);
+    });
     probe.end();
   }
 }
