@@ -1,4 +1,4 @@
-import { cp, mkdir, mkdtemp, rm, stat } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -36,11 +36,15 @@ void t.test('a claim is mounted from its volume’s place', async (t) => {
   const volumes = [
     volume('new', { hostPath: { path: made, type: 'DirectoryOrCreate' } }, ours),
     volume('local', { local: { path: folder } }, { 'pv.beta.kubernetes.io/gid': '1234' }),
+    volume('link', { local: { path: join(folder, 'link') } }),
     volume('gone', { local: { path: join(folder, 'none') } }),
     volume('csi', { csi: { driver: 'x', volumeHandle: 'y' } }),
     { ...volume('stolen', {}), spec: { claimRef: { namespace: 'ns', name: 'other', uid: 'other' } } },
   ];
-  const claims = [...['new', 'local', 'gone', 'csi', 'stolen'].map((name) => claim(name)), claim('waits', {} as never)];
+  const claims = [
+    ...['new', 'local', 'link', 'gone', 'csi', 'stolen'].map((name) => claim(name)),
+    claim('waits', {} as never),
+  ];
   const sources = {
     claim: (_, name) => Promise.resolve(claims.find(({ metadata }) => metadata?.name === name)),
     volume: (name) => Promise.resolve(volumes.find(({ metadata }) => metadata?.name === name)),
@@ -61,6 +65,10 @@ void t.test('a claim is mounted from its volume’s place', async (t) => {
     const grouped = { ...pod, spec: { containers: [], securityContext: { fsGroup: 2000 } } };
     await claimedPath(sources, grouped, 'v', 'new', place);
     t.equal((await stat(made)).gid, 2000, "it belongs to the pod's group");
+    await mkdir(join(folder, 'target'));
+    await symlink('target', join(folder, 'link'));
+    await claimedPath(sources, grouped, 'v', 'link', place);
+    t.equal((await stat(join(folder, 'target'))).gid, 2000, 'also if its path is a link');
   }
   const refused: [string, RegExp][] = [
     ['none', /"none" not found/],

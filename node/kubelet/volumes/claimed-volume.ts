@@ -1,4 +1,4 @@
-import { stat } from 'node:fs/promises';
+import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec, Pod } from '../../../api/types/core-v1.ts';
@@ -48,7 +48,7 @@ async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace
   const found = isDevice
     ? await mountDevice(path, place.folder, fsType || undefined, spec?.mountOptions)
     : await hostPathOf({ path, type: 'Directory' }, place);
-  if (!place.isReadOnly) await giveToPod(found, pod, 'OnRootMismatch');
+  if (!place.isReadOnly) await giveToPod(await realpath(found), pod, 'OnRootMismatch');
   return found;
 }
 
