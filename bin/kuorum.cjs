@@ -1,12 +1,13 @@
 #!/usr/bin/env node
-// Builds what needs building, then runs the bundled command. In an installed package dist/ is there already. This is no ES module,
+// Rebuilds if a source has changed, then runs the bundled command. In an installed package dist/ is there already. This is no ES module,
 // because their loader would cost each command 10 ms.
 const { accessSync, constants, existsSync } = require('node:fs');
 const { dirname, join } = require('node:path');
 const { pathToFileURL } = require('node:url');
 
-const oldestNode = 20;
-if (Number.parseInt(process.versions.node, 10) < oldestNode) {
+const oldestNode = '20.18.1';
+const rankOf = (version) => version.split('.').reduce((rank, part) => rank * 1000 + Number.parseInt(part, 10), 0);
+if (rankOf(process.versions.node) < rankOf(oldestNode)) {
   const found = `this is ${process.version} (${process.execPath})`;
   process.stderr.write(
     `kuorum: Node.js ${oldestNode} or later is needed, and ${found}. Install one from https://nodejs.org\n`,
@@ -59,7 +60,7 @@ const whyNotBuilt = () =>
       '`prepack`. Run `npm ci && npm pack` in a clone of Kuorum, and install the file that this writes';
 
 async function main() {
-  // who starts many commands from one build says so: to look for changes takes as long as the command
+  // callers that start many commands from one build set this: the check for changes takes as long as the command
   if (process.env.KUORUM_NO_BUILD === undefined && existsSync(builder)) await buildCheckout();
   if (!existsSync(wholeProgram)) refuse(`${wholeProgram} is missing. ${whyNotBuilt()}`);
   await run();

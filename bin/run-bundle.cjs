@@ -32,7 +32,8 @@ const ownPrograms = {
   scheduler: controllersProgram,
   dashboard: dashboardProgram,
 };
-const programFor = ([, , command]) => ownPrograms[command] ?? wholeProgram;
+/** Only the whole program can serve fault points. */
+const programFor = ([, , command]) => (!process.env.GOFAIL_HTTP && ownPrograms[command]) || wholeProgram;
 
 const helpWords = ['--help', '-h', 'help', '--version', '-V', 'envtest'];
 /** True if the command may only want a text. If not, the small program says so before anything has happened. */

@@ -153,6 +153,12 @@ const onlyCommand = (wanted) => ({
   },
 });
 
+/** Leaves out a library that the command does not load, because a process keeps the text of its bundle in memory. */
+const withoutLibrary = (filter) => ({
+  name: 'without-library',
+  setup: (build) => build.onResolve({ filter }, () => ({ path: './not-in-this-bundle.cjs', external: true })),
+});
+
 /** Left in comments and regular expressions. A file of one byte a character loads faster and takes half the memory. */
 const asAscii = (text) =>
   text.replace(/[^\t\n\r -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
@@ -212,7 +218,7 @@ async function bundleAll(wanted) {
   files.push({ path: libraryTypes.to, contents: types.join('\n') });
   for (const [program, ...plugins] of [
     [wholeProgram],
-    [etcdProgram, onlyCommand('../components/etcd.ts')],
+    [etcdProgram, onlyCommand('../components/etcd.ts'), withoutLibrary(/^fastify$/)],
     [apiserverProgram, onlyCommand('../components/apiserver.ts')],
     [controllersProgram, onlyCommand('../components/controllers.ts')],
     [dashboardProgram, onlyCommand('./dashboard.ts')],

@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/host-port.ts';
 import type { GrpcServerName } from '../../store/etcd/options/grpc-server-choice.ts';
 import { isIP } from 'node:net';
 import type { EtcdMemberOptions } from '../../store/etcd/member/member.ts';
@@ -55,7 +56,7 @@ function checkTimes(values: FlagValues): void {
   }
 }
 
-const hostOf = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g, '');
+const hostOf = (url: string): string => addressOf(url).host;
 
 /** Returns the URLs to listen on. They need addresses, because a name may have several. */
 function listened(values: FlagValues, flag: string): string[] {

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { addressOf } from '../../base/host-port.ts';
 import type { Log } from '../../base/log.ts';
 import { tlsFromFiles } from '../../wire/grpc/tls-files.ts';
 import type { TlsAllowed, TlsPaths } from '../../wire/grpc/tls-files.ts';
@@ -47,7 +48,7 @@ function pair(values: FlagValues, certFlag: string, keyFlag: string): { cert: st
 }
 
 const hostsOf = (urls: readonly string[]): string[] =>
-  urls.filter((url) => url.startsWith('https:')).map((url) => new URL(url).hostname.replace(/^\[|\]$/g, ''));
+  urls.filter((url) => url.startsWith('https:')).map((url) => addressOf(url).host);
 
 async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { ownMaking: boolean }) | undefined> {
   const { prefix, urls, dataDir } = port;

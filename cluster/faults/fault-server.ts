@@ -1,8 +1,9 @@
-import { createServer } from 'node:http';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { FastifyInstance } from 'fastify';
+import { withoutBrackets } from '../../base/host-port.ts';
 import type { Log } from '../../base/log.ts';
 import { type MemberPlatform, systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { openRaftNode, type RaftNodeHooks } from '../../raft/runtime/node.ts';
@@ -10,54 +11,47 @@ import type { RaftNode, RaftNodeOptions } from '../../raft/runtime/types.ts';
 import { exportAsEtcdLog } from '../../store/etcd/backup/etcd-log-export.ts';
 import type { StoreMachine } from '../../store/etcd/machine/store-machine.ts';
 import { UserError } from '../../base/user-error.ts';
-import { faultPointNames, FaultPoints } from './fault-points.ts';
+import { type FaultPoint, faultPointNames, FaultPoints } from './fault-points.ts';
 import { faultyBackend } from './faulty-backend.ts';
 import { withHeldWatches } from './held-watches.ts';
 
 const bodyBytesMax = 4096;
 
-async function bodyOf(request: IncomingMessage): Promise<string> {
-  let text = '';
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    text += chunk.toString();
-    if (text.length > bodyBytesMax) throw new SyntaxError(`a term has at most ${bodyBytesMax} characters`);
-  }
-  return text;
-}
+type Point = { Params: { name: FaultPoint }; Body: string | undefined };
 
-/** Answers a request of gofail's HTTP interface: `GET /`, `GET`, `PUT` and `DELETE /name`, and `GET /name/count`. */
-async function answer(points: FaultPoints, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const end = (status: number, text = ''): void => void response.writeHead(status).end(text);
-  const [name = '', detail] = (request.url ?? '/').slice(1).split('/');
-  if (name === '') {
-    if (request.method !== 'GET') return end(405, 'only GET lists the fault points\n');
-    return end(200, faultPointNames.map((point) => `${point}=${points.termOf(point)}\n`).join(''));
-  }
-  if (!FaultPoints.isPoint(name)) return end(404, `no fault point ${name}; GET / lists them\n`);
-  if (request.method === 'GET') return end(200, detail === 'count' ? `${points.hitsOf(name)}` : points.termOf(name));
-  if (request.method === 'DELETE') points.disarm(name);
-  else if (request.method === 'PUT') points.arm(name, await bodyOf(request));
-  else return end(405, 'GET, PUT or DELETE\n');
-  return end(204);
+/** Adds the routes of gofail's HTTP interface. */
+function route(app: FastifyInstance, points: FaultPoints): void {
+  app.removeAllContentTypeParsers();
+  app.addContentTypeParser('*', { parseAs: 'string' }, (_request, text, done) => done(null, text));
+  app.setErrorHandler((error: Error, _request, reply) => reply.code(400).send(`${error.message}\n`));
+  app.setNotFoundHandler((_request, reply) => reply.code(405).send('GET /, or GET, PUT or DELETE /NAME\n'));
+  app.addHook<{ Params: { name?: string } }>('onRequest', async ({ params: { name } }, reply) => {
+    if (name && !FaultPoints.isPoint(name)) await reply.code(404).send(`no fault point ${name}; GET / lists them\n`);
+  });
+  app.get('/', () => faultPointNames.map((name) => `${name}=${points.termOf(name)}\n`).join(''));
+  app.get<Point>('/:name', ({ params }) => points.termOf(params.name));
+  app.get<Point>('/:name/count', ({ params }) => String(points.hitsOf(params.name)));
+  app.put<Point>('/:name', ({ params, body = '' }, reply) => {
+    points.arm(params.name, body);
+    return reply.code(204).send();
+  });
+  app.delete<Point>('/:name', ({ params }, reply) => {
+    points.disarm(params.name);
+    return reply.code(204).send();
+  });
 }
 
 /** Listens on `address` (`host:port`). Port 0 means any free port. */
 export async function serveFaultPoints(points: FaultPoints, address: string): Promise<Server> {
   const [, host = '', port] = /^(.+):(\d+)$/.exec(address) ?? [];
   if (port === undefined) throw new UserError(`GOFAIL_HTTP: "${address}" is not host:port`);
-  const server = createServer((request, response) => {
-    answer(points, request, response).catch((error: unknown) => {
-      response.writeHead(400).end(`${error instanceof Error ? error.message : String(error)}\n`);
-    });
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(Number(port), host.replace(/^\[|\]$/g, ''), resolve);
-  }).catch((error: Error) => {
+  const { default: fastify } = await import('fastify');
+  const app = fastify({ bodyLimit: bodyBytesMax, keepAliveTimeout: 5000 });
+  route(app, points);
+  await app.listen({ host: withoutBrackets(host), port: Number(port) }).catch((error: Error) => {
     throw new UserError(`GOFAIL_HTTP: ${error.message}`);
   });
-  server.unref();
-  return server;
+  return app.server.unref();
 }
 
 export const addressFile = 'fault-points.addr';

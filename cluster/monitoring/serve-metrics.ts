@@ -1,8 +1,8 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { Server } from 'node:https';
 import { connect, createServer } from 'node:net';
 import type { Server as NetServer } from 'node:net';
+import type { FastifyInstance } from 'fastify';
 import { systemClock } from '../../base/clock.ts';
 import { joinSockets } from '../../base/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
@@ -24,23 +24,29 @@ const renewalLookMs = 60_000;
 
 export type LoopMonitors = Readonly<Record<ControlLoopTask['loop'], LoopMonitor>>;
 
-async function answer(
-  request: IncomingMessage,
-  response: ServerResponse,
-  access: MetricsAccess,
-  text: () => Promise<string>,
-): Promise<void> {
-  const send = (code: number, body: string): void => {
-    response.writeHead(code, { 'content-type': metricsContentType }).end(body);
-  };
-  const path = request.url?.split('?')[0];
-  if (path === '/healthz') return send(200, 'ok');
-  if (path !== '/metrics') return send(404, '404 page not found\n');
-  const code = await access.codeFor(request.headers.authorization);
-  return code === 200 ? send(200, await text()) : send(code, code === 401 ? 'Unauthorized\n' : 'Forbidden\n');
+export async function routesOf(
+  monitor: Pick<LoopMonitor, 'text'>,
+  access: Pick<MetricsAccess, 'codeFor'>,
+  log: Log,
+): Promise<FastifyInstance> {
+  const { default: fastify } = await import('fastify');
+  const app = fastify();
+  app.get('/healthz', () => 'ok');
+  app.get('/metrics', async ({ headers }, reply) => {
+    const code = await access.codeFor(headers.authorization);
+    if (code !== 200) return reply.code(code).send(code === 401 ? 'Unauthorized\n' : 'Forbidden\n');
+    return reply.type(metricsContentType).send((await monitor.text()) + processMetrics(systemClock));
+  });
+  app.setNotFoundHandler((_request, reply) => reply.code(404).send('404 page not found\n'));
+  app.setErrorHandler((error, _request, reply) => {
+    log.warn({ error: messageOf(error) }, 'could not answer a request for metrics');
+    return reply.code(500).send(`${messageOf(error)}\n`);
+  });
+  await app.ready();
+  return app;
 }
 
-/** Serves the metrics of a replica's parts at unix sockets, to which the nodes' network leads. */
+/** Serves the metrics of a replica's parts at unix sockets, which the nodes' network routes to. */
 export async function serveMetrics(
   layout: Layout,
   replica: ReplicaPlace,
@@ -53,12 +59,10 @@ export async function serveMetrics(
   ];
   const access = new MetricsAccess({ servers: [replica.apiUrl], ca }, systemClock);
   const secure = (monitor: LoopMonitor): Server => {
+    // most clusters are never asked for metrics
+    let routes: Promise<FastifyInstance> | undefined;
     const server = createHttpsServer(pair, (request, response) => {
-      const text = async (): Promise<string> => (await monitor.text()) + processMetrics(systemClock);
-      answer(request, response, access, text).catch((error: unknown) => {
-        log.warn({ error: messageOf(error) }, 'could not answer a request for metrics');
-        response.writeHead(500).end(`${messageOf(error)}\n`);
-      });
+      void (routes ??= routesOf(monitor, access, log)).then((app) => app.routing(request, response));
     });
     setTrustingContext(server, pair);
     return server;

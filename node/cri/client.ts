@@ -1,3 +1,4 @@
+import { GrpcJsClient } from '../../wire/grpc/grpc-js-client.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { criMethods } from './codec.ts';
 import type { CriMethod } from './codec.ts';
@@ -24,9 +25,15 @@ function methodNamed(name: string): CriMethod {
   return method;
 }
 
-/** `endpoint` is `unix:///run/containerd/containerd.sock`. The client connects on first use, and again after a loss. */
-export function createCriClient(endpoint: string, options: { timeoutMs?: number } = {}): CriClient {
-  const client = new GrpcClient(endpoint);
+/**
+ * `endpoint` is `unix:///run/containerd/containerd.sock`. The client connects on first use, and again after a loss.
+ * A runtime that `isInProcess` gets our own gRPC client, so that a node need not load the library.
+ */
+export function createCriClient(
+  endpoint: string,
+  options: { timeoutMs?: number; isInProcess?: boolean } = {},
+): CriClient {
+  const client = options.isInProcess ? new GrpcClient(endpoint) : new GrpcJsClient(endpoint);
   return {
     endpoint,
     async call(name, request, callOptions) {

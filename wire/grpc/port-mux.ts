@@ -2,6 +2,7 @@ import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
+import { addressOf } from '../../base/host-port.ts';
 import { systemClock } from '../../base/clock.ts';
 import { setTrustingContext } from '../../base/trusted-certificates.ts';
 import { Http1 } from './http1.ts';
@@ -85,9 +86,7 @@ export class PortMux {
       server.once('error', (error) => {
         reject(new Error(`cannot listen on ${url}: ${error.message}`, { cause: error }));
       });
-      const { hostname, port } = path === undefined ? new URL(url) : { hostname: '', port: '' };
-      if (path !== undefined) server.listen(path, resolve);
-      else server.listen(Number(port || (secure ? 443 : 80)), hostname.replace(/^\[|\]$/g, ''), resolve);
+      server.listen(path === undefined ? addressOf(url) : { path }, resolve);
     });
     this.#servers.push(server);
     const address = server.address();

@@ -89,8 +89,11 @@ async function serveRuntime(options: RuntimeConnectionOptions): Promise<ServedRu
   });
 }
 
-async function connect(served: ServedRuntime): Promise<{ cri: CriClient; name: string; version: string }> {
-  const cri = createCriClient(served.endpoint);
+async function connect(
+  served: ServedRuntime,
+  isInProcess: boolean,
+): Promise<{ cri: CriClient; name: string; version: string }> {
+  const cri = createCriClient(served.endpoint, { isInProcess });
   try {
     const { runtimeName, runtimeVersion } = await cri.call('Version', {}, { timeoutMs: versionTimeoutMs });
     return { cri, name: runtimeName, version: `${runtimeName}://${runtimeVersion.replace(/^v/, '')}` };
@@ -115,7 +118,7 @@ async function removeFormerPods(cri: CriClient): Promise<void> {
 export async function connectRuntime(options: RuntimeConnectionOptions): Promise<RuntimeConnection> {
   const { runtimeEndpoint, podCidr, clock, log } = options;
   const served = await serveRuntime(options);
-  const { cri, name, version } = await connect(served);
+  const { cri, name, version } = await connect(served, served.endpoint !== runtimeEndpoint);
   if (name === simulatedRuntimeName) {
     const close = async (): Promise<void> => {
       cri.close();
@@ -129,7 +132,10 @@ export async function connectRuntime(options: RuntimeConnectionOptions): Promise
   const dataDir = join(resolve(options.dataDir), 'runtime');
   const simulatedRange = podCidr === undefined ? undefined : rangesOf(podCidr)[1];
   const simulator = await startEmbeddedRuntime({ dataDir, podCidr: simulatedRange, clock, log });
-  const part = { cri: createCriClient(simulator.endpoint), has: (id: string) => simulator.has(id) };
+  const part = {
+    cri: createCriClient(simulator.endpoint, { isInProcess: true }),
+    has: (id: string) => simulator.has(id),
+  };
   const joined = joinRuntimes(cri, part, rangesOf);
   await removeFormerPods(part.cri);
   return {

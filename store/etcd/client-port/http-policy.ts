@@ -1,3 +1,4 @@
+import { withoutBrackets } from '../../../base/host-port.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../wire/grpc/server.ts';
 import type { HttpPolicy } from '../options/member-options.ts';
 
@@ -7,7 +8,7 @@ const anybody = (list: readonly string[]): boolean => list.length === 0 || list.
 /** the host without its port */
 function hostOf(request: HttpRequest): string {
   const host = request.header('host') ?? request.header(':authority') ?? '';
-  return host.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+  return withoutBrackets(host.replace(/:\d+$/, ''));
 }
 
 const originHeaders = (origin: string): Record<string, string> => ({

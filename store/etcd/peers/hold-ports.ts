@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { addressOf } from '../../../base/host-port.ts';
 
 /** Listens on the URLs and closes every connection at once. Resolves with a function that frees the ports. */
 export type HoldPorts = (urls: readonly string[]) => Promise<() => void>;
@@ -11,10 +12,7 @@ export type HoldPorts = (urls: readonly string[]) => Promise<() => void>;
 export const holdPorts: HoldPorts = async (urls) => {
   const servers = urls
     .filter((url) => url.startsWith('http'))
-    .map((url) => new URL(url))
-    .map(({ hostname, port }) =>
-      createServer((socket) => socket.destroy()).listen(Number(port), hostname.replace(/^\[|\]$/g, '')),
-    );
+    .map((url) => createServer((socket) => socket.destroy()).listen(addressOf(url)));
   // the real listener reports a port that cannot be bound
   await Promise.allSettled(servers.map((server) => once(server, 'listening')));
   return () => servers.forEach((server) => server.close());

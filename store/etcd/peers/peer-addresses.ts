@@ -5,6 +5,7 @@
  */
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { addressOf } from '../../../base/host-port.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { unixPathOf } from '../../../wire/grpc/unix-path.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
@@ -72,10 +73,8 @@ export class PeerAddresses {
 
   async #placeOf(url: string): Promise<string> {
     if (unixPathOf(url) !== undefined) return url;
-    const { protocol, hostname, port } = new URL(url);
-    // `URL` normalizes addresses and omits the scheme's default port
-    const host = isIP(hostname.replace(/^\[|\]$/g, '')) === 0 ? await this.#addressOf(hostname) : hostname;
-    return `${protocol}//${host.replace(/^\[|\]$/g, '')} ${port}`;
+    const { host, port } = addressOf(url);
+    return `${new URL(url).protocol}//${isIP(host) === 0 ? await this.#addressOf(host) : host} ${port}`;
   }
 
   async #addressOf(host: string): Promise<string> {

@@ -2,6 +2,7 @@ import { connect, isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Duplex } from 'node:stream';
+import { addressOf } from '../../../base/host-port.ts';
 import type { ClientTls } from '../tls.ts';
 import { needsTls, unixPathOf } from '../unix-path.ts';
 
@@ -11,7 +12,7 @@ export type Dial = (place: { readonly host: string; readonly port: number }) => 
 /** Connects to `http://h:1`, `https://h:1`, `unix:///run/s.sock` or `unixs:///run/s.sock`. Earlier writes wait for the connection. */
 export function openSocket(url: string, tls: ClientTls | undefined, dial?: Dial): Socket {
   const path = unixPathOf(url);
-  const place = path === undefined ? hostAndPort(url) : { path };
+  const place = path === undefined ? addressOf(url) : { path };
   const dialled = dial !== undefined && 'host' in place ? dial(place) : undefined;
   if (!needsTls(url)) return (dialled as Socket | undefined) ?? connect(place);
   if (tls === undefined) throw new Error(`${url} needs a certificate, a key and a CA`);
@@ -25,9 +26,4 @@ export function openSocket(url: string, tls: ClientTls | undefined, dial?: Dial)
     rejectUnauthorized: tls.trustsAnybody !== true,
     ALPNProtocols: ['h2'],
   });
-}
-
-function hostAndPort(url: string): { host: string; port: number } {
-  const { protocol, hostname, port } = new URL(url);
-  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'https:' ? 443 : 80)) };
 }

@@ -1,4 +1,4 @@
-import { GrpcClient } from '../../../../wire/grpc/frames/grpc-client.ts';
+import { GrpcJsClient } from '../../../../wire/grpc/grpc-js-client.ts';
 import { csiMethod } from './csi-proto.ts';
 import type { CsiCalls } from './csi-proto.ts';
 
@@ -13,7 +13,7 @@ export async function csiCall<M extends keyof CsiCalls>(
 ): Promise<CsiCalls[M][1]> {
   const method = csiMethod(path);
   if (method === undefined) throw new Error(`${path} is not defined`);
-  const client = new GrpcClient(`unix://${socket}`);
+  const client = new GrpcJsClient(`unix://${socket}`);
   try {
     return method.response.decode(
       await client.unary(path, method.request.encode(request), timeoutMs),
