@@ -26,7 +26,7 @@ void t.test('kuorum chaos leaves no process behind when its terminal is gone', a
   chaos.kill('SIGHUP');
   chaos.kill('SIGHUP');
   t.equal(await ended, 2);
-  t.same(
+  t.strictSame(
     readdirSync(join(dataDir, 'run')).filter((name) => name.endsWith('.json')),
     [],
   );

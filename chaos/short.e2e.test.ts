@@ -36,7 +36,7 @@ async function torment(t: Test, duration: string): Promise<RunResult> {
   t.equal(code, 0, `${stdout}\n${stderr}`);
   t.match(stdout, /No violations\./);
   t.match(readFileSync(join(report, 'report.html'), 'utf8'), '<svg');
-  t.same(
+  t.strictSame(
     readdirSync(join(dataDir, 'run')).filter((name) => name.endsWith('.json')),
     [],
     'no process is left',
@@ -53,7 +53,7 @@ void t.test('kuorum chaos: kills, pauses and partitions violate no guarantee, an
   t.ok(result.leaderChanges >= 1);
   t.ok(result.etcd.writes > 30 && result.kubernetes.writes > 20, `${result.etcd.writes}, ${result.kubernetes.writes}`);
   t.ok(result.checked.watchEvents > 0 && result.checked.kubeEvents > 0);
-  t.same(result.violations, []);
+  t.strictSame(result.violations, []);
 });
 
 const refused: Readonly<Record<string, [args: string[], told: RegExp]>> = {
@@ -78,5 +78,5 @@ void t.test('kuorum chaos refuses a folder that is not empty', async (t) => {
   const { code, stderr } = await kuorum(['chaos', '--data-dir', dir]);
   t.equal(code, 2);
   t.match(stderr, /used is not empty/);
-  t.same(readdirSync(dir), ['letter.txt']);
+  t.strictSame(readdirSync(dir), ['letter.txt']);
 });

@@ -80,7 +80,10 @@ void t.test('the help of every command has a description and examples', (t) => {
   const shownBy = (command: Command): Command[] =>
     [...command.createHelp().visibleCommands(command)].filter((inner) => inner.name() !== 'help');
   const commands = shownBy(program);
-  t.same(commands.map((command) => command.name()).sort(), [...cluster, ...habits, ...look, ...data, ...alone].sort());
+  t.strictSame(
+    commands.map((command) => command.name()).sort(),
+    [...cluster, ...habits, ...look, ...data, ...alone].sort(),
+  );
   for (const command of [program, ...commands, ...commands.flatMap(shownBy)]) {
     // the example of envtest begins with a variable
     const example = command.name() === 'envtest' ? /Examples:\n {2}\S/ : /Examples:\n {2}kuorum /;

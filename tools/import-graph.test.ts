@@ -10,7 +10,7 @@ void t.test('circlesOf finds groups of nodes that reach each other', (t) => {
       new Set(to),
     ]),
   );
-  t.same(circlesOf(graph), [
+  t.strictSame(circlesOf(graph), [
     ['d', 'e'],
     ['a', 'b', 'c'],
   ]);
@@ -20,20 +20,20 @@ void t.test('circlesOf finds groups of nodes that reach each other', (t) => {
 void t.test('fileCircles counts only imports that run at load time', (t) => {
   const back = of('x/b.ts', "import { a } from './a.ts';");
   const circle = [['x/a.ts', 'x/b.ts']];
-  t.same(fileCircles([...back, ...of('x/a.ts', "import { b, type C } from './b.ts';")]), circle);
-  t.same(fileCircles([...back, ...of('x/a.ts', "export { b } from './b.ts';")]), circle);
-  t.same(fileCircles([...back, ...of('x/a.ts', "import './b.ts';")]), circle);
-  t.same(fileCircles([...back, ...of('x/a.ts', "import type { C } from './b.ts';")]), []);
-  t.same(fileCircles([...back, ...of('x/a.ts', "import { type C, type D } from './b.ts';")]), []);
-  t.same(fileCircles([...back, ...of('x/a.ts', "const b = await import('./b.ts');")]), []);
+  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import { b, type C } from './b.ts';")]), circle);
+  t.strictSame(fileCircles([...back, ...of('x/a.ts', "export { b } from './b.ts';")]), circle);
+  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import './b.ts';")]), circle);
+  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import type { C } from './b.ts';")]), []);
+  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import { type C, type D } from './b.ts';")]), []);
+  t.strictSame(fileCircles([...back, ...of('x/a.ts', "const b = await import('./b.ts');")]), []);
   t.end();
 });
 
 void t.test('folderCircles compares folders beside each other, types included', (t) => {
   const there = of('api/x/deep/1.ts', "import type { Y } from '../../y/2.ts';");
   const back = of('api/y/2.ts', "import { x } from '../x/other/3.ts';");
-  t.same([...folderCircles([...there, ...back])], [['api', [['x', 'y']]]]);
+  t.strictSame([...folderCircles([...there, ...back])], [['api', [['x', 'y']]]]);
   const up = of('api/y/2.ts', "import { x } from '../x.ts';");
-  t.same([...folderCircles([...there, ...up])], [['api', []]], 'a file beside the folders is in no circle');
+  t.strictSame([...folderCircles([...there, ...up])], [['api', []]], 'a file beside the folders is in no circle');
   t.end();
 });

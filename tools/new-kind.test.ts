@@ -30,7 +30,7 @@ void t.test('a new kind needs one source file, and is served', async (t) => {
   const changed = sourcesIn(root).filter(
     (file) => readFileSync(join(root, file), 'utf8') !== readFileSync(file, 'utf8'),
   );
-  t.same(changed, [record]);
+  t.strictSame(changed, [record]);
   const { stdout } = await promisify(execFile)('node', ['--import', 'tsx', test], { cwd: root });
   t.match(stdout, /^# pass|^ok 1 /m);
 

@@ -2,5 +2,4 @@
 export const knownLongFunctions: ReadonlySet<string> = new Set([]);
 
 /** Tests that may still use tap's `same`; the list only shrinks. */
-export const looseComparisons =
-  /^(cli|cluster|e2e|library|node|store|tools|wire)\/|^sim\/run\/seeds|\.(peers|e2e)\.test\.ts$/;
+export const looseComparisons = /^(node|store)\//;

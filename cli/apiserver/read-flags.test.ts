@@ -25,10 +25,10 @@ void t.test('flags are read like by pflag', (t) => {
     '-v2',
   ]);
   t.equal(asks, 'run');
-  t.same(values.list('etcd-servers'), ['http://a:1', 'http://b:2', 'http://c:3'], 'lists grow');
+  t.strictSame(values.list('etcd-servers'), ['http://a:1', 'http://b:2', 'http://c:3'], 'lists grow');
   t.equal(values.boolean('anonymous-auth'), false);
   t.equal(values.text('service-cluster-ip-range'), '10.0.0.0/24');
-  t.same(values.list('service-account-issuer'), ['https://a', 'https://b,c'], 'issuers may hold commas');
+  t.strictSame(values.list('service-account-issuer'), ['https://a', 'https://b,c'], 'issuers may hold commas');
   t.equal(values.number('secure-port'), 2, 'the last one counts');
   t.equal(values.number('v'), 2);
   t.equal(values.text('etcd-prefix'), '/registry', 'what is not given has its default');
@@ -44,7 +44,7 @@ void t.test('flags select and configure admission plugins', (t) => {
     tolerationSeconds: { notReady: 7, unreachable: 8 },
   });
   const alone = chosenPlugins(admissionOf('--admission-control=MutatingAdmissionWebhook,AlwaysAdmit'));
-  t.same(alone.map(({ name }) => name).sort(), ['AlwaysAdmit', 'MutatingAdmissionWebhook']);
+  t.strictSame(alone.map(({ name }) => name).sort(), ['AlwaysAdmit', 'MutatingAdmissionWebhook']);
   t.end();
 });
 
@@ -121,7 +121,11 @@ void t.test('flags without effect are accepted, and the log says why', (t) => {
     { level: 'info', text: '--watch-cache has no effect: lists and watches are always served from memory' },
     { level: 'warn', text: /^--feature-gates=AllAlpha=false has no effect/ },
   ]);
-  t.same(readApiserverFlags([store, '--tracing-config-file=']).notices, [], 'said to be off, nothing is to be told');
+  t.strictSame(
+    readApiserverFlags([store, '--tracing-config-file=']).notices,
+    [],
+    'said to be off, nothing is to be told',
+  );
   t.end();
 });
 
@@ -163,7 +167,7 @@ void t.test('settings follow the flags', (t) => {
       '--feature-gates=GenericWorkload=true',
     ]),
   );
-  t.match(settings, {
+  t.hasStrict(settings, {
     serviceAccounts: { verifyKeys: ['PEM'], maxSeconds: 7200, extends: true, lookup: true },
 
     anonymous: { enabled: true },
@@ -172,7 +176,7 @@ void t.test('settings follow the flags', (t) => {
     eventTtlSeconds: 3600,
     featureGates: new Map([['GenericWorkload', true]]),
   });
-  t.same(
+  t.strictSame(
     [...(settings.runtimeConfig ?? [])],
     [
       ['api/beta', false],

@@ -18,7 +18,7 @@ void t.test('targetOfKubeconfig reads the server and the identity of a kubeconfi
   write('');
   const { url, identity } = targetOfKubeconfig('some-flag', path);
   t.equal(url, 'https://127.0.0.1:1/ask');
-  t.same(identity?.(), { authorization: 'Bearer secret' });
+  t.strictSame(identity?.(), { authorization: 'Bearer secret' });
   write(', proxy-url: "http://127.0.0.1:2"');
   t.throws(() => targetOfKubeconfig('some-flag', path), { message: /^--some-flag: .*proxy-url is not supported/ });
   t.end();

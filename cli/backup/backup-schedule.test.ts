@@ -53,7 +53,7 @@ void t.test("backUp saves, reads the whole file, and keeps the newest few; other
     files.push(file.slice(to.length + 1));
   }
   const found = readdirSync(to).sort();
-  t.same(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
+  t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
 });
 
 void t.test('after a clock error a new backup is kept, and backups with a future time are reported', async (t) => {
@@ -69,7 +69,7 @@ void t.test('after a clock error a new backup is kept, and backups with a future
     await backUpEvery({ address, directory: to, everyMs: 20, keep: 1, once: true, signal: never });
     const [saved = '', ...others] = readdirSync(to).sort();
     t.ok(statSync(join(to, saved)).size > 4096, saved);
-    t.same(others, ['kuorum-20990101T000000Z.db']);
+    t.strictSame(others, ['kuorum-20990101T000000Z.db']);
     t.match(said[i], /names with a future time: kuorum-20990101T000000Z\.db\./);
   }
 });
@@ -93,7 +93,7 @@ void t.test('backUpEvery reports a failed backup and continues', async (t) => {
   );
   abort.abort();
   await running;
-  t.same(
+  t.strictSame(
     readdirSync(to).filter((name) => !name.endsWith('.db')),
     [],
   );
@@ -163,9 +163,9 @@ void t.test('statusText equals etcdutl’s output', (t) => {
       '+----------+----------+------------+------------+---------+',
     ].join('\n'),
   );
-  t.same(JSON.parse(statusText(status, 'json')!), status);
+  t.strictSame(JSON.parse(statusText(status, 'json')!), status);
   t.equal(statusText(status, 'xml'), undefined);
-  t.same([9, 999, 1000, 20480, 1_500_000, 2_000_000_000].map(sizeText), [
+  t.strictSame([9, 999, 1000, 20480, 1_500_000, 2_000_000_000].map(sizeText), [
     '9 B',
     '999 B',
     '1.0 kB',

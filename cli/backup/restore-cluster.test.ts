@@ -54,7 +54,7 @@ void t.test(
     const first = await Promise.all(replicas.map(storeOf));
     t.equal(new Set(first.map(({ identity }) => identity.clusterId)).size, 1);
     t.equal(new Set(first.map(({ identity }) => identity.memberId)).size, 3);
-    for (const { meta } of first) t.same(meta, { revision: 1010, compactRevision: 1010 });
+    for (const { meta } of first) t.strictSame(meta, { revision: 1010, compactRevision: 1010 });
 
     const damaged = join(folder, 'damaged.db');
     const content = readFileSync(backup);
@@ -65,7 +65,7 @@ void t.test(
       name: 'UserError',
       message: new RegExp(`^Nothing was changed: ${damaged} is damaged at byte \\d+: `),
     });
-    t.same(readdirSync(dataDir).sort(), listing);
+    t.strictSame(readdirSync(dataDir).sort(), listing);
 
     await restoreCluster(backup, { dataDir, file, bumpRevision: 0 });
     const second = await Promise.all(replicas.map(storeOf));

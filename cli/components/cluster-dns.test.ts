@@ -25,8 +25,8 @@ void t.test('kuorum dns answers a cluster’s names, and has metrics', async (t)
   await eventually('it is ready', async () => (await status('/ready')) === 'OK');
   const resolver = new Resolver();
   resolver.setServers([`127.0.0.1:${port}`]);
-  t.same(await resolver.resolve4('kubernetes.default.svc.example.org'), ['10.96.0.1']);
-  t.same(await resolver.reverse('10.96.0.1'), ['kubernetes.default.svc.example.org']);
+  t.strictSame(await resolver.resolve4('kubernetes.default.svc.example.org'), ['10.96.0.1']);
+  t.strictSame(await resolver.reverse('10.96.0.1'), ['kubernetes.default.svc.example.org']);
   t.match(await status('/metrics'), /coredns_dns_responses_total\{rcode="NOERROR"\} 2/);
 
   const taken = await kuorum(['dns', `--kubeconfig=${kubeconfig}`, ...flags]);

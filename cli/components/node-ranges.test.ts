@@ -19,7 +19,7 @@ void t.test('rangeSource reads the flags of kube-controller-manager', (t) => {
   t.equal(sourceOf({ 'cluster-cidr': ['10.244.0.0/16'] }), 'nobody');
   t.equal(sourceOf({ ...allocate, 'cidr-allocator-type': 'CloudAllocator' }), 'provider');
   const one = { ...allocate, 'cluster-cidr': ['10.244.0.0/16'], 'service-cluster-ip-range': ['10.96.0.0/16'] };
-  t.match(sourceOf(one), { ranges: { maskSizes: [24], serviceCidrs: ['10.96.0.0/16'] } });
+  t.hasStrict(sourceOf(one), { ranges: { maskSizes: [24], serviceCidrs: ['10.96.0.0/16'] } });
   t.match(sourceOf({ ...one, 'node-cidr-mask-size': 26 }), { ranges: { maskSizes: [26] } });
   const both = { ...allocate, 'cluster-cidr': ['10.244.0.0/16', 'fd00:244::/48'] };
   t.match(sourceOf(both), { ranges: { maskSizes: [24, 64] } });

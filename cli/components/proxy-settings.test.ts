@@ -13,7 +13,7 @@ const settings = (given: Readonly<Record<string, string | readonly string[]>>): 
 
 void t.test('proxySettings reads flags', (t) => {
   const read = settings({ kubeconfig: 'k', 'hostname-override': 'Node-1', 'cluster-cidr': ['10.0.0.0/8', 'fd00::/8'] });
-  t.match(read, { kubeconfig: 'k', nodeName: 'node-1', podCidrs: ['10.0.0.0/8', 'fd00::/8'] });
+  t.hasStrict(read, { kubeconfig: 'k', nodeName: 'node-1', podCidrs: ['10.0.0.0/8', 'fd00::/8'] });
   t.equal(read.healthAddress, '0.0.0.0:10256');
   t.throws(() => settings({}), /--kubeconfig or --config is required/);
   t.throws(

@@ -21,9 +21,12 @@ void t.test('flags of the scheduler have priority over its file, and defaults ha
 leaderElection: { leaderElect: false, retryPeriod: 5s }
 profiles: [{ schedulerName: mine }]
 `;
-  t.match(settings(t, file), { kubeconfig: 'k', leaderElect: false, retryPeriodMs: 5000 });
-  t.match(settings(t, file).profiles, [{ schedulerName: 'mine' }]);
-  t.match(settings(t, file, { kubeconfig: 'other', 'leader-elect': true }), { kubeconfig: 'other', leaderElect: true });
+  t.hasStrict(settings(t, file), { kubeconfig: 'k', leaderElect: false, retryPeriodMs: 5000 });
+  t.hasStrict(settings(t, file).profiles, [{ schedulerName: 'mine' }]);
+  t.hasStrict(settings(t, file, { kubeconfig: 'other', 'leader-elect': true }), {
+    kubeconfig: 'other',
+    leaderElect: true,
+  });
   t.end();
 });
 

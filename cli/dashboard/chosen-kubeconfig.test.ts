@@ -8,9 +8,13 @@ void t.test('chosenKubeconfigs prefers what the user has named', (t) => {
   mkdirSync(join(folder, 'home'));
   const own = join(folder, 'own');
   const home = { HOME: join(folder, 'home') };
-  t.same(chosenKubeconfigs('/a', own, { ...home, KUBECONFIG: '/b' }), ['/a'], '--kubeconfig');
-  t.same(chosenKubeconfigs(undefined, own, { ...home, KUBECONFIG: '/b' }), ['/b'], 'KUBECONFIG');
-  t.same(chosenKubeconfigs(undefined, own, home), [own], "this folder's cluster");
-  t.same(chosenKubeconfigs(undefined, undefined, home), [join(home.HOME, '.kube', 'config')], 'the file of kubectl');
+  t.strictSame(chosenKubeconfigs('/a', own, { ...home, KUBECONFIG: '/b' }), ['/a'], '--kubeconfig');
+  t.strictSame(chosenKubeconfigs(undefined, own, { ...home, KUBECONFIG: '/b' }), ['/b'], 'KUBECONFIG');
+  t.strictSame(chosenKubeconfigs(undefined, own, home), [own], "this folder's cluster");
+  t.strictSame(
+    chosenKubeconfigs(undefined, undefined, home),
+    [join(home.HOME, '.kube', 'config')],
+    'the file of kubectl',
+  );
   t.end();
 });

@@ -32,25 +32,25 @@ void t.test('doctor finds what prevents the creation of a cluster, and changes n
   writeFileSync(join(dir, 'file'), '');
   const before = readdirSync(dir);
   const findings = await examine({ file, port: Math.min(port, 64_000) });
-  t.match(of(findings, 'networks'), { state: 'fault', text: /overlap/, mend: /separate ranges/ });
-  t.match(of(findings, 'runtime'), { state: 'fault', text: /the socket does not exist/ });
+  t.match(of(findings, 'networks'), { state: /^fault$/, text: /overlap/, mend: /separate ranges/ });
+  t.match(of(findings, 'runtime'), { state: /^fault$/, text: /the socket does not exist/ });
   t.match(of(findings, 'folder'), {
-    state: 'fault',
+    state: /^fault$/,
     text: /is a file, but must be a folder/,
     mend: /^Move that file away/,
   });
   if (port <= 64_000) {
     const owner = process.platform === 'linux' ? new RegExp(`process ${process.pid}`) : /stop that program/;
     t.match(of(findings, 'ports'), {
-      state: 'fault',
+      state: /^fault$/,
       text: new RegExp(`port ${port} \\(the Kubernetes API\\)`),
       mend: owner,
     });
   }
-  t.same(readdirSync(dir), before);
+  t.strictSame(readdirSync(dir), before);
   writeFileSync(file, 'replicas: 2');
   t.match(of(await examine({ file }), 'description'), {
-    state: 'fault',
+    state: /^fault$/,
     text: /cluster\.yaml:1: replicas must be one of/,
   });
 });
@@ -70,12 +70,12 @@ void t.test('doctor finds crashed components, expired certificates and data of a
     text: /replica-1 ended by itself: store failed: disk full/,
     mend: 'kuorum start replica-1',
   });
-  t.match(of(findings, 'data'), { state: 'fault', text: /written by kuorum 9\.0\.0/ });
+  t.match(of(findings, 'data'), { state: /^fault$/, text: /written by kuorum 9\.0\.0/ });
 
   const now = systemClock.nowMs();
-  t.match(checkCertificates(layout, now), { state: 'ok' });
-  t.match(checkCertificates(layout, now + 400 * dayMs), { state: 'warning', text: /admin\.crt/, mend: 'kuorum up' });
-  t.match(checkCertificates(layout, now + 4000 * dayMs), { state: 'fault', text: /authority .*ca\.crt has expired/ });
-  t.match(checkClock(layout, now), { state: 'ok' });
-  t.match(checkClock(layout, now - dayMs), { state: 'fault', mend: /timedatectl/ });
+  t.hasStrict(checkCertificates(layout, now), { state: 'ok' });
+  t.match(checkCertificates(layout, now + 400 * dayMs), { state: /^warning$/, text: /admin\.crt/, mend: 'kuorum up' });
+  t.match(checkCertificates(layout, now + 4000 * dayMs), { state: /^fault$/, text: /authority .*ca\.crt has expired/ });
+  t.hasStrict(checkClock(layout, now), { state: 'ok' });
+  t.match(checkClock(layout, now - dayMs), { state: /^fault$/, mend: /timedatectl/ });
 });

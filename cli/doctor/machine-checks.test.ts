@@ -11,15 +11,15 @@ import { checkLoopback } from '../../cluster/start/loopback.ts';
 
 void t.test('checkNode requires 20.18.1 or later', (t) => {
   const states = ['18.20.0', '20.9.0', '20.18.0', '20.18.1', '20.19.0', '22.0.0'].map((v) => checkNode(v).state);
-  t.same(states, ['fault', 'fault', 'fault', 'ok', 'ok', 'ok']);
+  t.strictSame(states, ['fault', 'fault', 'fault', 'ok', 'ok', 'ok']);
   t.end();
 });
 
 void t.test('checkNativeModules tells how to build a module that does not load', async (t) => {
-  t.match(await checkNativeModules(), { state: 'ok' });
+  t.hasStrict(await checkNativeModules(), { state: 'ok' });
   const fails = (): Promise<never> => Promise.reject(new Error('No native build was found for platform=linux'));
   t.match(await checkNativeModules({ 'classic-level': fails }), {
-    state: 'fault',
+    state: /^fault$/,
     mend: /npm ci && npm rebuild/,
   });
 });
@@ -27,31 +27,31 @@ void t.test('checkNativeModules tells how to build a module that does not load',
 void t.test('limits of the machine', async (t) => {
   const limits = (files: string): string =>
     `Max processes   10 10 processes\nMax open files            ${files}  1048576  files\n`;
-  t.match(checkOpenFiles(limits('256')), { state: 'fault', mend: /^ulimit -n/ });
-  t.match(checkOpenFiles(limits('4096')), { state: 'warning' });
-  t.match(checkOpenFiles(limits('unlimited')), { state: 'ok' });
+  t.match(checkOpenFiles(limits('256')), { state: /^fault$/, mend: /^ulimit -n/ });
+  t.hasStrict(checkOpenFiles(limits('4096')), { state: 'warning' });
+  t.hasStrict(checkOpenFiles(limits('unlimited')), { state: 'ok' });
   t.match(checkMemory(6, 100 * 1024 * 1024), {
-    state: 'warning',
+    state: /^warning$/,
     text: /100 MiB free, but 6 processes need about 900 MiB/,
   });
-  t.match(checkMemory(0, 1), { state: 'ok' });
-  t.match(await checkLoopback(), { state: 'ok' });
+  t.hasStrict(checkMemory(0, 1), { state: 'ok' });
+  t.hasStrict(await checkLoopback(), { state: 'ok' });
 });
 
 void t.test('checkProxy warns if clients would use a proxy for 127.0.0.1, and hides passwords', (t) => {
   const proxy = 'http://me:secret@proxy:3128';
-  t.match(checkProxy({}), { state: 'ok' });
-  t.match(checkProxy({ HTTPS_PROXY: proxy, NO_PROXY: 'localhost, 127.0.0.1' }), { state: 'ok' });
+  t.hasStrict(checkProxy({}), { state: 'ok' });
+  t.hasStrict(checkProxy({ HTTPS_PROXY: proxy, NO_PROXY: 'localhost, 127.0.0.1' }), { state: 'ok' });
   const found = checkProxy({ https_proxy: proxy, no_proxy: 'example.com,localhost' });
-  t.match(found, { state: 'warning', mend: 'export NO_PROXY=example.com,localhost,127.0.0.1 no_proxy=' });
+  t.match(found, { state: /^warning$/, mend: 'export NO_PROXY=example.com,localhost,127.0.0.1 no_proxy=' });
   t.notMatch(JSON.stringify(found), 'secret');
   t.end();
 });
 
 void t.test('checkKubectlVersion warns of a kubectl that Kubernetes no longer supports with this API', (t) => {
   const output = (version: string): string => `{"clientVersion": {\n    "gitVersion": "${version}"}}`;
-  t.match(checkKubectlVersion(output('v1.36.1')), { state: 'ok', text: 'kubectl 1.36.1' });
-  t.match(checkKubectlVersion(output('v1.20.0')), { state: 'warning', text: /17 minor versions older/ });
-  t.match(checkKubectlVersion('no'), { state: 'warning' });
+  t.hasStrict(checkKubectlVersion(output('v1.36.1')), { state: 'ok', text: 'kubectl 1.36.1' });
+  t.match(checkKubectlVersion(output('v1.20.0')), { state: /^warning$/, text: /17 minor versions older/ });
+  t.hasStrict(checkKubectlVersion('no'), { state: 'warning' });
   t.end();
 });

@@ -28,7 +28,7 @@ void t.test('flags are read like by Go', (t) => {
   t.equal(values.boolean('strict-reconfig-check'), false);
   t.equal(values.optional('initial-cluster'), undefined);
   t.equal(values.number('max-txn-ops'), 128, 'what is not given has its default');
-  t.same([...given].sort(), ['client-cert-auth', 'data-dir', 'initial-cluster', 'name', 'strict-reconfig-check']);
+  t.strictSame([...given].sort(), ['client-cert-auth', 'data-dir', 'initial-cluster', 'name', 'strict-reconfig-check']);
   t.equal(readSettings(['--name', 'a', '--name', 'b'], {}).values.text('name'), 'b', 'the last one counts');
   t.end();
 });
@@ -91,8 +91,8 @@ void t.test('values may have Go’s spellings, and lists may have spaces', (t) =
   const urls = [`--listen-client-urls=${a}, ${b},HTTP://127.0.0.1:1`, `--advertise-client-urls= ${a}`];
   const cluster = ['--name=a', `--initial-cluster=a= ${a}, b=${b}`, `--initial-advertise-peer-urls=${a}`];
   const options = memberSettings(readSettings([...urls, ...cluster], {}));
-  t.same(options.listenClientUrls, [a, b], 'each URL once');
-  t.same(options.initialCluster, { a: [a], b: [b] });
+  t.strictSame(options.listenClientUrls, [a, b], 'each URL once');
+  t.strictSame(options.initialCluster, { a: [a], b: [b] });
   t.end();
 });
 
@@ -124,7 +124,7 @@ void t.test('environment variables set flags; setting both is refused', (t) => {
   t.equal(values.text('name'), 'm2');
   t.equal(values.boolean('client-cert-auth'), true);
   t.ok(given.has('name'));
-  t.match(notices, [{ level: 'warn', text: 'unrecognized environment variable ETCD_PORT' }]);
+  t.hasStrict(notices, [{ level: 'warn', text: 'unrecognized environment variable ETCD_PORT' }]);
   t.equal(notices.length, 1);
   t.throws(() => readSettings(['--name=m1'], environment), /ETCD_NAME is shadowed by the flag --name/);
   t.throws(() => readSettings([], { ETCD_MAX_TXN_OPS: 'x' }), /invalid argument "x" for "--max-txn-ops"/);
@@ -166,15 +166,15 @@ void t.test('a configuration file overrides flags and environment variables', (t
   const { values, notices } = readSettings(['--name=m1', `--config-file=${path}`], { ETCD_MAX_TXN_OPS: '7' });
   t.equal(values.text('name'), 'm3');
   t.equal(values.optional('data-dir'), undefined);
-  t.same(values.list('listen-client-urls'), ['https://127.0.0.1:1', 'https://127.0.0.1:2']);
+  t.strictSame(values.list('listen-client-urls'), ['https://127.0.0.1:1', 'https://127.0.0.1:2']);
   t.equal(values.number('max-txn-ops'), 128, 'the environment is not looked at');
   t.equal(values.number('watch-progress-notify-interval'), 600_000, 'a number counts nanoseconds');
   t.equal(values.number('warning-apply-duration'), 50);
   t.equal(values.text('cert-file'), '/c.crt');
   t.equal(values.boolean('client-cert-auth'), true);
-  t.same(values.list('client-cert-allowed-hostname'), ['a.example', 'b.example']);
+  t.strictSame(values.list('client-cert-allowed-hostname'), ['a.example', 'b.example']);
   t.equal(values.text('peer-cert-file'), '/p.crt');
-  t.same(values.list('peer-cert-allowed-cn'), ['peer']);
+  t.strictSame(values.list('peer-cert-allowed-cn'), ['peer']);
   t.equal(values.list('cipher-suites').length, 2);
   t.match(notices[0], { text: /using the configuration file/, fields: { path } });
   t.equal(readSettings([], { ETCD_CONFIG_FILE: path }).values.text('name'), 'm3');
@@ -195,7 +195,7 @@ void t.test('an unknown key in a configuration file is refused by file and key',
 
 void t.test('no flag has two definitions', (t) => {
   const names = [...etcdFlags.map(({ name }) => name), ...foreignFlags.map(({ name }) => name)];
-  t.same(
+  t.strictSame(
     names.filter((name, i) => names.indexOf(name) !== i),
     [],
   );
@@ -208,7 +208,7 @@ void t.test('no flag has two definitions', (t) => {
 });
 
 void t.test('parseInitialCluster joins the URLs of one name', (t) => {
-  t.same(parseInitialCluster('a=http://h:1,a=http://h:2,b=http://h:3'), {
+  t.strictSame(parseInitialCluster('a=http://h:1,a=http://h:2,b=http://h:3'), {
     a: ['http://h:1', 'http://h:2'],
     b: ['http://h:3'],
   });

@@ -22,7 +22,7 @@ function read(...argv: string[]): FlagValues {
 void t.test('flags are read by their type, in both spellings', (t) => {
   const values = read('--name=m1', '--urls', 'a,b', '--count=3', '--wait', '1m30s', '--elect=false');
   t.equal(values.text('name'), 'm1');
-  t.same(values.list('urls'), ['a', 'b']);
+  t.strictSame(values.list('urls'), ['a', 'b']);
   t.equal(values.number('count'), 3);
   t.equal(values.number('wait'), 90_000);
   t.equal(values.boolean('elect'), false);

@@ -24,6 +24,6 @@ void t.test(
       return execute('sh', ['-c', `${[command, ...args].map(shellQuote).join(' ')} | head -n 1`], { env });
     };
     t.match(await first(), { stdout: line, stderr: '' });
-    t.match(await first('-o', 'text'), { stdout: '03:04:05.678 INFO  front: ready\n', stderr: '' });
+    t.hasStrict(await first('-o', 'text'), { stdout: '03:04:05.678 INFO  front: ready\n', stderr: '' });
   },
 );

@@ -19,7 +19,7 @@ void t.test('lineText shows lines as text, JSON or raw', (t) => {
     'shop web-1 app 2026-01-02T03:04:05.6Z a',
   );
   t.equal(lineText({ ...options, format: 'raw' })(line(json)), json);
-  t.match(JSON.parse(lineText({ ...options, format: 'json' })(line(json))), { message: json, podName: 'web-1' });
+  t.hasStrict(JSON.parse(lineText({ ...options, format: 'json' })(line(json))), { message: json, podName: 'web-1' });
   t.end();
 });
 
@@ -40,9 +40,9 @@ void t.test(
 
 void t.test('the flags of kuorum logs choose lines', (t) => {
   const isShown = textFilter({ include: ['GET', 'POST'], exclude: ['/health'] });
-  t.same(['GET /', 'POST /', 'PUT /', 'GET /healthz'].map(isShown), [true, true, false, false]);
+  t.strictSame(['GET /', 'POST /', 'PUT /', 'GET /healthz'].map(isShown), [true, true, false, false]);
   t.throws(() => textFilter({ include: ['('] }), /--include is not a regular expression/);
-  t.same(['90s', '1.5h', '2d', undefined].map(sinceSecondsOf), [90, 5400, 172_800, undefined]);
+  t.strictSame(['90s', '1.5h', '2d', undefined].map(sinceSecondsOf), [90, 5400, 172_800, undefined]);
   for (const text of ['10', '-5m', 'soon', '0s'])
     t.throws(() => sinceSecondsOf(text), /--since must be a duration/, text);
   t.end();

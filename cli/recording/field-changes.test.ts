@@ -10,7 +10,7 @@ void t.test('fieldChanges names the fields that differ, and elements of lists by
     same: { a: 1 },
     more: 0,
   };
-  t.same(fieldChanges(before, after), [
+  t.strictSame(fieldChanges(before, after), [
     'replicas: 1 → 2',
     'conditions[Ready].status: "False" → "True"',
     'args: ["a"] → ["a","b"]',

@@ -13,7 +13,7 @@ void t.test('logsOf asks for each container that has run, and for the run before
       ],
     },
   };
-  t.same(
+  t.strictSame(
     logsOf(pod as unknown as Parameters<typeof logsOf>[0]).map(({ path }) => path),
     ['pods/shop/web/a.log', 'pods/shop/web/a.previous.log'],
   );

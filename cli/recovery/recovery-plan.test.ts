@@ -56,7 +56,7 @@ void t.test('planRecovery: the report for one survivor of three', (t) => {
     ['b', { members: 'abc', last: [12, 3], commit: 9, revisions: [7, 9] }],
   );
   t.equal(base?.memberId, idOf('b'));
-  t.same(report, [
+  t.strictSame(report, [
     'Surviving data:',
     '  a: unusable: no data',
     '  b: member bbbbbbbbbbbbbbbb, last written at 2026-01-02T03:04:05Z',

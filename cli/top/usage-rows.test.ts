@@ -25,14 +25,14 @@ void t.test('usageRows adds up containers, drops what is gone, and takes the res
     { namespace: 'shop', name: 'far', cpuCores: 2, memoryBytes: 5 },
   ];
   const rows = usageRows(history, present, 'pods');
-  t.same(
+  t.strictSame(
     rows.map(({ name, cpuCores }) => [name, cpuCores.map((value) => value && Number(value.toFixed(1)))]),
     [
       ['far', [2]],
       ['web', [null, 0.1, 0.3, 0.4, null]],
     ],
   );
-  t.match(usageRows(history, [], 'nodes'), [{ name: 'n1', cpuCores: [1, 1, 1, 1, 1] }]);
+  t.hasStrict(usageRows(history, [], 'nodes'), [{ name: 'n1', cpuCores: [1, 1, 1, 1, 1] }]);
   t.end();
 });
 

@@ -16,7 +16,7 @@ const cases = [
 void t.test('releasedConnections cuts only clients of a paused process', (t) => {
   for (const { name, silences, isPaused, ...expected } of cases) {
     const { moved, cut } = releasedConnections({ silences, isPaused: () => isPaused, connections });
-    t.same({ moved: moved.map((c) => c.name), cut: cut.map((c) => c.name) }, expected, name);
+    t.strictSame({ moved: moved.map((c) => c.name), cut: cut.map((c) => c.name) }, expected, name);
   }
   t.end();
 });

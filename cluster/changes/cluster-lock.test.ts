@@ -29,17 +29,17 @@ void t.test('withClusterLock: a second command waits for the first, then fails w
       ),
     },
   );
-  t.same(done, []);
+  t.strictSame(done, []);
   end();
   await second;
-  t.same(done, ['first', 'second']);
-  t.same(readdirSync(dir), [], 'nothing stays behind');
+  t.strictSame(done, ['first', 'second']);
+  t.strictSame(readdirSync(dir), [], 'nothing stays behind');
 });
 
 void t.test('withClusterLock takes over a dead process’ lock', async (t) => {
   writeFileSync(join(dir, `lock.${2 ** 22 - 1}.1.0123456789abcdef`), '');
   t.equal(await withClusterLock(dir, () => Promise.resolve('done'), 0), 'done');
-  t.same(readdirSync(dir), []);
+  t.strictSame(readdirSync(dir), []);
 });
 
 void t.test('changeCluster creates no folder if there is no cluster', async (t) => {

@@ -62,7 +62,7 @@ void t.test('the next command finishes an interrupted restore', async (t) => {
     writeFileSync(join(dataDir, 'unfinished.json'), '{"kind":"restore"}');
     await changeCluster(dataDir, nothing, say);
     const found = await Promise.all(replicas.map((name) => clusterOf(join(dataDir, name))));
-    t.same(found, [wanted, wanted, wanted], `killed after ${done}`);
+    t.strictSame(found, [wanted, wanted, wanted], `killed after ${done}`);
     t.notOk(existsSync(join(dataDir, 'unfinished.json')));
   }
   t.equal(said[0], 'finishing `kuorum restore`, which was interrupted');
@@ -76,14 +76,14 @@ void t.test('the next command finishes an interrupted recovery', async (t) => {
   writeFileSync(join(dataDir, 'unfinished.json'), '{"kind":"recover","replica":"replica-2","highestTerm":7}');
   await changeCluster(dataDir, nothing, say);
   const { memberId, confState } = await readSurvivor(join(dataDir, 'replica-2'), silentLog);
-  t.same(confState.voters, [memberId]);
-  t.same(replicaRoles(layout), { 'replica-1': 'joins', 'replica-3': 'joins' });
+  t.strictSame(confState.voters, [memberId]);
+  t.strictSame(replicaRoles(layout), { 'replica-1': 'joins', 'replica-3': 'joins' });
   t.equal(readdirSync(dataDir).filter((name) => name.includes('.before-recover-')).length, 2);
 });
 
 void t.test('a restored replica whose store is gone before its first start counts as lost', async (t) => {
   const dataDir = await restored('lost');
-  t.same(lostReplicas(loadState(dataDir)), []);
+  t.strictSame(lostReplicas(loadState(dataDir)), []);
   rmSync(join(dataDir, 'replica-3'), { recursive: true });
-  t.match(lostReplicas(loadState(dataDir)), [{ name: 'replica-3' }]);
+  t.hasStrict(lostReplicas(loadState(dataDir)), [{ name: 'replica-3' }]);
 });

@@ -60,8 +60,8 @@ void t.test('default ranges have the same families as a chosen one', (t) => {
     { podCidr: 'fd00:10:244::/56', serviceCidr: 'fd00:10:96::/112' },
   ];
   t.match(network(''), v4);
-  t.match(network('serviceCidr: "fd01::/112"'), { ...v6, serviceCidr: 'fd01::/112' });
-  t.match(network('podCidr: ["fd01::/56", 10.1.0.0/16]'), {
+  t.hasStrict(network('serviceCidr: "fd01::/112"'), { ...v6, serviceCidr: 'fd01::/112' });
+  t.hasStrict(network('podCidr: ["fd01::/56", 10.1.0.0/16]'), {
     podCidr: 'fd01::/56,10.1.0.0/16',
     serviceCidr: `${v6.serviceCidr},${v4.serviceCidr}`,
     nodeCidr: 'fd00:10:95::/112,10.95.0.0/24',

@@ -62,13 +62,13 @@ for (const [name, [source, message]] of Object.entries(refusals)) {
 void t.test('quotes and letter case do not change a value’s meaning', (t) => {
   const plain = parseClusterConfig('replicas: 1\nname: "007"\nnodes: {runtime: auto}\ntimeouts: {lease: 60s}', 'c');
   const other = parseClusterConfig('Replicas: "1"\nNAME: 007\nnodes: {Runtime: Auto}\ntimeouts: {lease: 0m60s}', 'c');
-  t.same(other, plain);
-  t.match(parseClusterConfig('nodes: {runtime: simulated, offline: Wait}', 'c').nodes, {
+  t.strictSame(other, plain);
+  t.hasStrict(parseClusterConfig('nodes: {runtime: simulated, offline: Wait}', 'c').nodes, {
     runtime: 'embedded',
     offline: 'wait',
   });
   t.equal(parseClusterConfig('nodes: {runtime: /run/x.sock}', 'c').nodes.runtime, 'unix:///run/x.sock');
-  t.same(parseClusterConfig('tls: {extraNames: [a.b, 10.0.0.1]}', 'c').tls.extraNames, ['a.b', '10.0.0.1']);
+  t.strictSame(parseClusterConfig('tls: {extraNames: [a.b, 10.0.0.1]}', 'c').tls.extraNames, ['a.b', '10.0.0.1']);
   t.end();
 });
 
@@ -82,7 +82,10 @@ void t.test('cluster.yaml may have Windows or old Mac line ends, and ~ is the ho
 });
 
 void t.test('the cluster.yaml of this repository has the defaults', (t) => {
-  t.same(parseClusterConfig(readFileSync('cluster.yaml', 'utf8'), 'cluster.yaml'), parseClusterConfig('', 'empty'));
+  t.strictSame(
+    parseClusterConfig(readFileSync('cluster.yaml', 'utf8'), 'cluster.yaml'),
+    parseClusterConfig('', 'empty'),
+  );
   t.end();
 });
 
@@ -91,6 +94,9 @@ void t.test('values are read in their units', (t) => {
     'timeouts: {heartbeat: 50ms, election: 2s}\nnodes: {runtime: "unix:///run/x.sock"}',
     'c',
   );
-  t.match(config, { timeouts: { heartbeat: 50, election: 2000 }, nodes: { runtime: 'unix:///run/x.sock', count: 2 } });
+  t.hasStrict(config, {
+    timeouts: { heartbeat: 50, election: 2000 },
+    nodes: { runtime: 'unix:///run/x.sock', count: 2 },
+  });
   t.end();
 });

@@ -10,16 +10,18 @@ const networkOf = (source: string, choices: Choices): ClusterConfig['network'] =
 const [v4, dual] = ['network: {serviceCidr: 10.96.0.0/16, podCidr: 10.244.0.0/16}', '10.1.0.0/16,fd01::/56'];
 
 void t.test('ranges in flags override those of cluster.yaml, and the others follow their families', (t) => {
-  t.match(networkOf(v4, { clusterCidr: dual }), {
+  t.hasStrict(networkOf(v4, { clusterCidr: dual }), {
     podCidr: dual,
     serviceCidr: '10.96.0.0/16,fd00:10:96::/112',
     nodeCidr: '10.95.0.0/24,fd00:10:95::/112',
   });
-  t.match(networkOf(v4, { clusterCidr: '10.95.0.0/16' }), {
+  t.hasStrict(networkOf(v4, { clusterCidr: '10.95.0.0/16' }), {
     serviceCidr: '10.96.0.0/16',
     nodeCidr: '172.31.95.0/24',
   });
-  t.match(networkOf('network: {nodeCidr: 10.7.0.0/24}', { clusterCidr: '10.1.0.0/16' }), { nodeCidr: '10.7.0.0/24' });
+  t.hasStrict(networkOf('network: {nodeCidr: 10.7.0.0/24}', { clusterCidr: '10.1.0.0/16' }), {
+    nodeCidr: '10.7.0.0/24',
+  });
   t.end();
 });
 
@@ -49,7 +51,7 @@ void t.test('flags choose where logs go, and which', (t) => {
   const otlpOf = (choices: Choices): ClusterConfig['otlp'] =>
     withChoices(parseClusterConfig('', 'c'), choices, 'flags', true).otlp;
   const url = 'http://127.0.0.1:4318';
-  t.match(otlpOf({ otlpEndpoint: url, otlpLogs: 'events,containers' }), {
+  t.hasStrict(otlpOf({ otlpEndpoint: url, otlpLogs: 'events,containers' }), {
     endpoint: url,
     logs: ['containers', 'events'],
   });

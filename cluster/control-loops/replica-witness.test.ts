@@ -38,6 +38,6 @@ void t.test('a replica counts as cut off after two checks without a leader', (t)
     leader = now;
     return own.isCutOff();
   });
-  t.same(looks, [false, false, false, false, true, false]);
+  t.strictSame(looks, [false, false, false, false, true, false]);
   t.end();
 });

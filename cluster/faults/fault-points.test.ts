@@ -21,7 +21,7 @@ void t.test('terms are read like by gofail', (t) => {
     'return("ENOSPC")': [{ ...always, action: 'return', errorCode: 'ENOSPC' }],
     'error("EIO")': [{ ...always, action: 'return', errorCode: 'EIO' }],
   };
-  for (const [text, terms] of Object.entries(cases)) t.same(parseFaultTerms(text), terms, text);
+  for (const [text, terms] of Object.entries(cases)) t.strictSame(parseFaultTerms(text), terms, text);
   for (const wrong of ['', 'explode', 'sleep', 'sleep(soon)', 'return(1)', 'off->', '%panic']) {
     t.throws(() => parseFaultTerms(wrong), { name: 'SyntaxError' }, `"${wrong}" is refused`);
   }
@@ -54,12 +54,12 @@ void t.test('HTTP requests set and clear fault points, with gofail’s answers',
     const answer = await fetch(`${base}/${path}`, { method, body, headers: { connection: 'close' } });
     return { status: answer.status, text: await answer.text() };
   };
-  t.same(await ask('PUT', 'walBeforeSync', 'sleep("5ms")\n'), { status: 204, text: '' });
+  t.strictSame(await ask('PUT', 'walBeforeSync', 'sleep("5ms")\n'), { status: 204, text: '' });
   const { text } = await ask('GET', '');
   t.equal(text.split('\n').length, faultPointNames.length + 1, 'all points are listed');
   t.match(text, /^walBeforeSync=sleep\("5ms"\)$/m);
   await points.reach('walBeforeSync');
-  t.match(await ask('GET', 'walBeforeSync/count'), { text: '1' });
+  t.hasStrict(await ask('GET', 'walBeforeSync/count'), { text: '1' });
   t.match(await ask('PUT', 'walBeforeSync', 'explode'), { status: 400, text: /"explode" is not/ });
   t.match(await ask('DELETE', 'walBeforeSync'), { status: 204 });
   t.match(await ask('GET', 'walBeforeSync'), { status: 200, text: '' });

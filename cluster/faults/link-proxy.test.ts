@@ -64,10 +64,10 @@ void t.test('a dropping link closes nothing, and delivers held data when it pass
   before.socket.write('b');
   during.socket.write('c');
   await pause(60);
-  t.same([before.received, during.received, before.closed, during.closed], ['a', '', false, false]);
+  t.strictSame([before.received, during.received, before.closed, during.closed], ['a', '', false, false]);
   link.set('pass');
   await until(() => before.received === 'ab' && during.received === 'c');
-  t.same([before.received, during.received], ['ab', 'c']);
+  t.strictSame([before.received, during.received], ['ab', 'c']);
 });
 
 void t.test('a delayed link keeps the order, also when the delay ends', async (t) => {
@@ -94,7 +94,7 @@ void t.test('a resetting link closes existing and new connections', async (t) =>
   link.set('reset');
   const during = await dial();
   await until(() => before.closed && during.closed);
-  t.same([before.closed, during.closed], [true, true]);
+  t.strictSame([before.closed, during.closed], [true, true]);
   link.set('pass');
   const after = await dial();
   after.socket.write('y');
@@ -106,5 +106,5 @@ void t.test('the end of a connection reaches the other side', async (t) => {
   const client = await (await setUp(t)).dial();
   client.socket.end('z');
   await until(() => client.closed);
-  t.same([client.received, client.closed], ['z', true]);
+  t.strictSame([client.received, client.closed], ['z', true]);
 });

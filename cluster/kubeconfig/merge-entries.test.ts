@@ -25,7 +25,7 @@ users:
 
 void t.test('mergeEntry adds the cluster as current context; removeEntry leaves the file as it was', (t) => {
   const merged = mergeEntry(theirs, entry);
-  t.match(parse(merged), {
+  t.hasStrict(parse(merged), {
     'current-context': 'kuorum',
     clusters: [{ name: 'prod' }, { name: 'kuorum', cluster: { server: own.server } }],
     users: [{ name: 'me' }, { name: 'kuorum-admin', user: { 'client-certificate-data': 'QkJC' } }],
@@ -45,7 +45,7 @@ const emptyOnes: Readonly<Record<string, string>> = {
 for (const [name, source] of Object.entries(emptyOnes)) {
   void t.test(`mergeEntry takes ${name}, and quotes names that YAML reads as something else`, (t) => {
     const merged = mergeEntry(source, { ...entry, name: 'no' });
-    t.match(parse(merged, { version: '1.1' }), {
+    t.hasStrict(parse(merged, { version: '1.1' }), {
       apiVersion: 'v1',
       kind: 'Config',
       'current-context': 'no',

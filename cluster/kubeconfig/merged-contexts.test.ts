@@ -30,7 +30,7 @@ async function cluster(name: string, port: number): Promise<Layout> {
 void t.test('a merged cluster follows a renewal, and leaves when it is deleted', async (t) => {
   const layout = await cluster('one', 7000);
   const file = join(dir, 'home', 'config');
-  t.same(await mergeKubeconfig(layout, { file }), { file, name: 'kuorum' });
+  t.strictSame(await mergeKubeconfig(layout, { file }), { file, name: 'kuorum' });
   t.equal(statSync(file).mode & 0o777, 0o600);
   const merged = readFileSync(file, 'utf8');
   rmSync(join(layout.pkiDir, 'admin.crt'));
@@ -49,18 +49,18 @@ void t.test('a merged cluster follows a renewal, and leaves when it is deleted',
     /"kuorum" is the cluster at https:\/\/127\.0\.0\.1:7000 there.*--context/,
   );
   await mergeKubeconfig(other, { file, context: 'second' });
-  t.same(await removeMerged(layout), []);
+  t.strictSame(await removeMerged(layout), []);
   t.notMatch(readFileSync(file, 'utf8'), 'https://127.0.0.1:7000');
   t.match(readFileSync(file, 'utf8'), /current-context: second/);
-  t.same(await removeMerged(other), []);
+  t.strictSame(await removeMerged(other), []);
   t.notMatch(readFileSync(file, 'utf8'), 'https://127');
 });
 
 void t.test('kubeconfigPaths equal kubectl’s, and the first existing file is written', (t) => {
   const [first, second] = [join(dir, 'first'), join(dir, 'second')];
-  t.same(kubeconfigPaths({ HOME: '/home/me' }), ['/home/me/.kube/config']);
+  t.strictSame(kubeconfigPaths({ HOME: '/home/me' }), ['/home/me/.kube/config']);
   const paths = kubeconfigPaths({ KUBECONFIG: `${first}::${second}:${first}` });
-  t.same(paths, [first, second]);
+  t.strictSame(paths, [first, second]);
   t.equal(placeToWrite(paths), second);
   writeFileSync(first, '');
   t.equal(placeToWrite(paths), first);

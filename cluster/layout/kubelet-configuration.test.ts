@@ -17,7 +17,7 @@ const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfigurat
 void t.test('readKubeletConfiguration returns only the settings in the file', (t) => {
   const path = join(t.testdir({ 'k.yaml': `${head}shutdownGracePeriod: 30s\n` }), 'k.yaml');
   t.match(settingsOf(path, 'auto'), { shutdownGracePeriod: 30_000, imageGCHighThresholdPercent: 100 });
-  t.same(settingsOf(path, 'auto').evictionHard, {}, 'eviction stays off on your own machine');
+  t.strictSame(settingsOf(path, 'auto').evictionHard, {}, 'eviction stays off on your own machine');
   t.end();
 });
 
@@ -56,7 +56,7 @@ void t.test('readKubeletConfiguration accepts a nameserver for the pods of conta
     'k.yaml',
   );
   const settings = settingsOf(path, 'unix:///run/containerd/containerd.sock');
-  t.match(settings, { clusterDNS: ['10.88.0.1'], clusterDomain: 'cluster.local' });
+  t.hasStrict(settings, { clusterDNS: ['10.88.0.1'], clusterDomain: 'cluster.local' });
   t.throws(() => settingsOf(path, 'oci'), /the cluster itself sets clusterDomain, clusterDNS/);
   t.end();
 });

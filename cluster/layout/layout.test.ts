@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs';
 import { addressesAt, componentsOf, isOfCluster, layoutOf, podCidrOf } from './layout.ts';
 
 void t.test('addressesAt counts from the first address of each range', (t) => {
-  t.same(addressesAt('10.95.0.0/24', 2), ['10.95.0.2']);
-  t.same(addressesAt('10.95.7.9/16', 300), ['10.95.1.44'], 'written with host bits');
-  t.same(addressesAt('10.95.0.0/24,fd00:10:95::/112', 17), ['10.95.0.17', 'fd00:10:95::11']);
+  t.strictSame(addressesAt('10.95.0.0/24', 2), ['10.95.0.2']);
+  t.strictSame(addressesAt('10.95.7.9/16', 300), ['10.95.1.44'], 'written with host bits');
+  t.strictSame(addressesAt('10.95.0.0/24,fd00:10:95::/112', 17), ['10.95.0.17', 'fd00:10:95::11']);
   t.end();
 });
 
@@ -23,7 +23,7 @@ void t.test('podCidrOf gives each node a /24 or /64 of the range', (t) => {
 void t.test('layoutOf gives each replica its own ports, ten apart', (t) => {
   const config = parseClusterConfig('replicas: 3\nport: 7000\nnodes: {count: 1}', 'c.yaml');
   const layout = layoutOf({ ...config, dataDir: '/d' });
-  t.same(
+  t.strictSame(
     layout.replicas.map((r) => [r.name, r.apiPort, r.clientPort, r.peerPort]),
     [
       ['replica-1', 7010, 7011, 7012],
@@ -31,7 +31,7 @@ void t.test('layoutOf gives each replica its own ports, ten apart', (t) => {
       ['replica-3', 7030, 7031, 7032],
     ],
   );
-  t.same(componentsOf(layout), ['replica-1', 'replica-2', 'replica-3', 'front', 'node-1']);
+  t.strictSame(componentsOf(layout), ['replica-1', 'replica-2', 'replica-3', 'front', 'node-1']);
   t.end();
 });
 

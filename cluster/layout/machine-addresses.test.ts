@@ -20,8 +20,8 @@ void t.test('defaultInterface chooses the default route with the lowest metric',
 void t.test('addressesOf returns an address for each family, but no link-local one', (t) => {
   const eth0 = ['192.0.2.7', '192.0.2.8', 'fe80::1', '2001:db8::7'].map((address) => ({ address }));
   const interfaces = { eth0: eth0 as NetworkInterfaceInfo[] };
-  t.same(addressesOf('eth0', ['IPv4'], interfaces), ['192.0.2.7']);
-  t.same(addressesOf('eth0', ['IPv6', 'IPv4'], interfaces), ['2001:db8::7', '192.0.2.7']);
-  t.same(addressesOf('eth1', ['IPv4'], interfaces), []);
+  t.strictSame(addressesOf('eth0', ['IPv4'], interfaces), ['192.0.2.7']);
+  t.strictSame(addressesOf('eth0', ['IPv6', 'IPv4'], interfaces), ['2001:db8::7', '192.0.2.7']);
+  t.strictSame(addressesOf('eth1', ['IPv4'], interfaces), []);
   t.end();
 });

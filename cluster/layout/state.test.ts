@@ -19,7 +19,11 @@ void t.test('a new cluster prefers real containers; one of an earlier version ke
   );
   const old = loadState(dataDir);
   t.equal(autoRuntimeOf(dataDir), 'containerd');
-  t.match(old.config.network, { ...network, nodeCidr: '172.31.95.0/24' }, 'its nodes get a range that it leaves free');
+  t.hasStrict(
+    old.config.network,
+    { ...network, nodeCidr: '172.31.95.0/24' },
+    'its nodes get a range that it leaves free',
+  );
   t.equal(old.config.network.proxy, 'builtin');
   t.equal(old.config.nodes.offline, 'simulate');
   t.notOk(prefersOci(saveState(old.config)), 'also after the next start');

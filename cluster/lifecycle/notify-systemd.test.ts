@@ -29,6 +29,6 @@ void t.test('notifyReady sends READY=1 once, and child processes do not inherit 
   await notifyReady(silentLog);
   await first;
   await notifyReady(silentLog);
-  t.same(heard, ['READY=1']);
+  t.strictSame(heard, ['READY=1']);
   t.equal(process.env['NOTIFY_SOCKET'], undefined);
 });

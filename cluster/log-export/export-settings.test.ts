@@ -10,7 +10,7 @@ const own = 'otlp: {endpoint: "http://collector:4318/"}';
 void t.test('the environment says where logs go, as for all programs with OpenTelemetry', (t) => {
   const all = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://a:4318' };
   t.equal(settingsOf('', {}), undefined);
-  t.match(settingsOf('', all), {
+  t.hasStrict(settingsOf('', all), {
     url: 'http://a:4318/v1/logs',
     encoding: 'protobuf',
     isGzipped: true,
@@ -27,7 +27,7 @@ void t.test('the environment says where logs go, as for all programs with OpenTe
     OTEL_EXPORTER_OTLP_COMPRESSION: 'none',
     OTEL_RESOURCE_ATTRIBUTES: 'deployment.environment.name=ci',
   };
-  t.match(settingsOf('', { ...all, ...others }), {
+  t.hasStrict(settingsOf('', { ...all, ...others }), {
     headers: { 'api-key': 'a b', tenant: '1' },
     timeoutMs: 500,
     encoding: 'json',
@@ -43,6 +43,9 @@ void t.test('the environment says where logs go, as for all programs with OpenTe
 void t.test('cluster.yaml overrides the environment', (t) => {
   const environment = { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://a', OTEL_LOGS_EXPORTER: 'none' };
   t.equal(settingsOf(own, environment)?.url, 'http://collector:4318/v1/logs');
-  t.same(settingsOf('otlp: {endpoint: "http://a", logs: [audit, containers]}', {})?.kinds, ['containers', 'audit']);
+  t.strictSame(settingsOf('otlp: {endpoint: "http://a", logs: [audit, containers]}', {})?.kinds, [
+    'containers',
+    'audit',
+  ]);
   t.end();
 });

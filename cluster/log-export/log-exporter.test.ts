@@ -128,7 +128,7 @@ void t.test('each line is exported once, across rotations, restarts and an absen
   expected.push('seven');
   await arrived();
   await stop();
-  t.same(receiver.texts.toSorted(), expected.toSorted());
+  t.strictSame(receiver.texts.toSorted(), expected.toSorted());
   t.match(
     [...receiver.resources].find((each) => each.includes('k8s.pod.name=web-1')),
     /service\.name=web .*k8s\.container\.name=app/,

@@ -25,15 +25,15 @@ const lostOf = (layout: Layout): string[] => lostReplicas(layout).map(({ name })
 
 void t.test('lostReplicas finds replicas whose log is gone, not those that never started', (t) => {
   const layout = newCluster(t);
-  t.same(lostOf(layout), [], 'a new cluster');
+  t.strictSame(lostOf(layout), [], 'a new cluster');
   begin(layout, 1, 2);
-  t.same(lostOf(layout), [], 'the first start was interrupted before replica-3 began');
+  t.strictSame(lostOf(layout), [], 'the first start was interrupted before replica-3 began');
   lose(layout, 2);
-  t.same(lostOf(layout), ['replica-2']);
+  t.strictSame(lostOf(layout), ['replica-2']);
   saveState({ ...layout.config, nodes: { ...layout.config.nodes, count: 7 } });
-  t.same(lostOf(layout), ['replica-2'], 'another configuration changes nothing about it');
+  t.strictSame(lostOf(layout), ['replica-2'], 'another configuration changes nothing about it');
   setReplicaRole(layout, 'replica-2', 'joins');
-  t.same(lostOf(layout), [], 'it is to join as a new member');
+  t.strictSame(lostOf(layout), [], 'it is to join as a new member');
   t.end();
 });
 
@@ -51,9 +51,9 @@ void t.test('lostReplicas: in a cluster of an older version all replicas count a
   const { started: _, ...old } = JSON.parse(readFileSync(layout.stateFile, 'utf8')) as Record<string, unknown>;
   writeFileSync(layout.stateFile, JSON.stringify(old));
   begin(layout, 1, 3);
-  t.same(lostOf(layout), ['replica-2']);
+  t.strictSame(lostOf(layout), ['replica-2']);
   lose(layout, 3);
-  t.same(lostOf(layout), ['replica-2', 'replica-3'], 'and that is written down');
+  t.strictSame(lostOf(layout), ['replica-2', 'replica-3'], 'and that is written down');
   t.end();
 });
 

@@ -12,10 +12,10 @@ void t.test('ensurePki replaces empty certificates, and names a damaged authorit
   const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'c'), dataDir });
   const file = (name: string): string => join(layout.pkiDir, name);
   t.ok((await ensurePki(layout)).includes('admin'));
-  t.same(await ensurePki(layout), [], 'nothing to do');
+  t.strictSame(await ensurePki(layout), [], 'nothing to do');
   writeFileSync(file('admin.crt'), '');
   writeFileSync(file('scheduler.key'), '');
-  t.same(await ensurePki(layout), ['admin', 'scheduler']);
+  t.strictSame(await ensurePki(layout), ['admin', 'scheduler']);
   t.match(readFileSync(file('admin.crt'), 'utf8'), /BEGIN CERTIFICATE/);
   writeFileSync(file('etcd-ca.crt'), '');
   await t.rejects(ensurePki(layout), { message: /etcd-ca\.crt or its key is damaged\. Restore/ });

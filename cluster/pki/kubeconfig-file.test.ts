@@ -20,7 +20,7 @@ void t.test('certificates with a future start are replaced, also in the kubeconf
   writeFileSync(layout.kubeconfig, edited);
   writeKubeconfig(layout);
   t.equal(readFileSync(layout.kubeconfig, 'utf8'), edited, 'what leads to the cluster stays as it is');
-  t.same(await ensurePki(layout), []);
+  t.strictSame(await ensurePki(layout), []);
 
   t.teardown(() => Object.assign(systemClock, { machineMs: () => Date.now() }));
   Object.assign(systemClock, { machineMs: () => Date.now() - 10 * 86_400_000 });
@@ -57,5 +57,5 @@ void t.test('a lost public key for tokens is derived from the private one', asyn
   const before = [readFileSync(key, 'utf8'), readFileSync(publicKey, 'utf8')];
   rmSync(publicKey);
   await ensurePki(layout);
-  t.same([readFileSync(key, 'utf8'), readFileSync(publicKey, 'utf8')], before);
+  t.strictSame([readFileSync(key, 'utf8'), readFileSync(publicKey, 'utf8')], before);
 });

@@ -20,7 +20,7 @@ for (const [name, isNew, failing, goesOn] of cases) {
     const all = [...members, 'front', 'node-1', 'node-2'];
     const added = Promise.all(all.map((component) => outcome.add(component, 'ready', ready(component))));
     await (goesOn ? added : t.rejects(added, / broke$/));
-    t.same([...outcome.faults.keys()], failing);
+    t.strictSame([...outcome.faults.keys()], failing);
     for (const [component, text] of outcome.faults) {
       t.match(text, new RegExp(`^${component} broke\n.*\`kuorum start ${component}\``));
       t.equal(text.includes('kuorum replace'), component.startsWith('replica'));

@@ -14,6 +14,6 @@ void t.test('programText passes arguments and environment through a shell', (t) 
   const words = [process.execPath, '-e', script, 'x y'];
   const environment = { VALUE: value, TMPDIR: dir, 'not-a-name': 'x', ABSENT: undefined };
   execFileSync('sh', ['-c', programText({ words, environment }, logFile)], { env: {} });
-  t.same(JSON.parse(readFileSync(logFile, 'utf8')), ['x y', value, null]);
+  t.strictSame(JSON.parse(readFileSync(logFile, 'utf8')), ['x y', value, null]);
   t.end();
 });

@@ -21,7 +21,7 @@ const probeWith = (problem?: Lack) => () =>
   Promise.resolve(problem ? { problem } : { runtime: 'crun 1.21', lacks: [], refusedRules: [] });
 
 void t.test('auto: an unusable socket is reported, a missing one is not', async (t) => {
-  t.same(await chooseRuntime('auto', { socket: join(dir, 'none.sock') }), embedded);
+  t.strictSame(await chooseRuntime('auto', { socket: join(dir, 'none.sock') }), embedded);
   const dead = join(dir, 'dead.sock');
   const left = spawn(process.execPath, ['-e', `require('net').createServer().listen(${JSON.stringify(dead)})`]);
   await eventually('it listens', () => existsSync(dead));
@@ -46,10 +46,10 @@ void t.test('auto: a runtime that does not respond is skipped after a time limit
 void t.test('auto runs real containers if possible, and otherwise tells what to change', async (t) => {
   const choose = (runtime: string, problem?: Lack) =>
     chooseRuntime(runtime, { auto: 'oci', probe: probeWith(problem) });
-  t.same(await choose('auto'), real);
+  t.strictSame(await choose('auto'), real);
   const problem = { what: 'runc is missing', next: 'Run `apt-get install runc`' };
   const note = 'containers are simulated, because runc is missing. Run `apt-get install runc`';
-  t.same(await choose('auto', problem), { endpoint: 'embedded', note });
+  t.strictSame(await choose('auto', problem), { endpoint: 'embedded', note });
   await t.rejects(choose('oci', problem), /^nodes\.runtime is oci, but runc is missing\. Run `apt-get/);
 });
 
@@ -60,10 +60,10 @@ void t.test('a node that ran real containers is never simulated after a failure'
   const works = { probe: probeWith() };
   const problem = { what: 'the disk is full', next: 'Free space' };
   const fails = { probe: probeWith(problem) };
-  t.same(await runtimeForNode(layout, first, works), real);
+  t.strictSame(await runtimeForNode(layout, first, works), real);
   await t.rejects(runtimeForNode(layout, first, fails), /^node-1 has run real containers, but now .*the disk is full/);
   t.match(await runtimeForNode(layout, second, fails), { endpoint: 'embedded', note: /the disk is full/ });
-  t.same(await runtimeForNode(layout, second, works), real, 'a node becomes real as soon as it can');
+  t.strictSame(await runtimeForNode(layout, second, works), real, 'a node becomes real as soon as it can');
 });
 
 void t.test('an unusable runtime named in cluster.yaml is refused with the reason', async (t) => {

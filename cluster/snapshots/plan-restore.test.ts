@@ -85,6 +85,6 @@ void t.test('planRestore leaves what says who is alive', (t) => {
 
 void t.test('planRestore marks values that expire, because their lease may have ended', (t) => {
   const { written } = planRestore(new Map(), stateOf({ 'events/d/x': object('e') }, '7'));
-  t.match(written, [{ key: '/registry/events/d/x', expires: true }]);
+  t.hasStrict(written, [{ key: '/registry/events/d/x', expires: true }]);
   t.end();
 });

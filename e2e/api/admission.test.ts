@@ -126,7 +126,7 @@ void t.test('admission by kubectl', { skip }, async (t) => {
     const metadata = { name: 'limits', namespace: 'l' };
     await kubectl('create -f -', { apiVersion: 'v1', kind: 'LimitRange', metadata, spec: { limits } });
     t.equal((await kubectl('create -f -', pod('a', 'l'))).code, 0);
-    t.same(JSON.parse((await kubectl('get pod a -n l -o jsonpath={.spec.containers[0].resources}')).out), {
+    t.strictSame(JSON.parse((await kubectl('get pod a -n l -o jsonpath={.spec.containers[0].resources}')).out), {
       limits: { cpu: '300m' },
       requests: { cpu: '300m' },
     });

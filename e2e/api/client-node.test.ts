@@ -49,7 +49,7 @@ void t.test('create, read, replace, patch and delete objects', async (t) => {
   t.match(created.metadata?.uid, /^[0-9a-f-]{36}$/);
   t.ok(created.metadata?.creationTimestamp instanceof Date);
   const read = await core.readNamespacedConfigMap({ name, namespace });
-  t.same(read.data, { a: '1' });
+  t.strictSame(read.data, { a: '1' });
 
   const replaced = await core.replaceNamespacedConfigMap({
     name,
@@ -58,7 +58,7 @@ void t.test('create, read, replace, patch and delete objects', async (t) => {
   });
   t.not(replaced.metadata?.resourceVersion, read.metadata?.resourceVersion, 'each change is a version of its own');
   const conflict = await refusal(core.replaceNamespacedConfigMap({ name, namespace, body: read }));
-  t.match(conflict, { httpCode: 409, kind: 'Status', status: 'Failure', reason: 'Conflict', code: 409 });
+  t.hasStrict(conflict, { httpCode: 409, kind: 'Status', status: 'Failure', reason: 'Conflict', code: 409 });
   t.match(conflict.message, /^Operation cannot be fulfilled on configmaps "cm": the object has been modified/);
 
   await core.patchNamespacedConfigMap(
@@ -73,17 +73,17 @@ void t.test('create, read, replace, patch and delete objects', async (t) => {
     { name, namespace, body: { metadata: { labels: { l: 'strategic' } } } },
     withPatch(PatchStrategy.StrategicMergePatch),
   );
-  t.same(patched.data, { b: 'json', c: 'merge' });
-  t.same(patched.metadata?.labels, { l: 'strategic' });
+  t.strictSame(patched.data, { b: 'json', c: 'merge' });
+  t.strictSame(patched.metadata?.labels, { l: 'strategic' });
 
   const twice = await refusal(core.createNamespacedConfigMap({ namespace, body: { metadata: { name } } }));
-  t.match(twice, { httpCode: 409, reason: 'AlreadyExists', details: { name, kind: 'configmaps' } });
-  t.match(await core.deleteNamespacedConfigMap({ name, namespace }), { status: 'Success' });
+  t.match(twice, { httpCode: 409, reason: /^AlreadyExists$/, details: { name, kind: /^configmaps$/ } });
+  t.hasStrict(await core.deleteNamespacedConfigMap({ name, namespace }), { status: 'Success' });
   const gone = await refusal(core.readNamespacedConfigMap({ name, namespace }));
-  t.match(gone, { httpCode: 404, reason: 'NotFound', message: 'configmaps "cm" not found' });
+  t.match(gone, { httpCode: 404, reason: /^NotFound$/, message: 'configmaps "cm" not found' });
   const body = { metadata: { name: 'x' }, spec: { selector: { matchLabels: { a: 'b' } }, template: {} } };
   const invalid = await refusal(apps.createNamespacedDeployment({ namespace, body }));
-  t.match(invalid, { httpCode: 422, reason: 'Invalid', details: { kind: 'Deployment', name: 'x' } });
+  t.hasStrict(invalid, { httpCode: 422, reason: 'Invalid', details: { kind: 'Deployment', name: 'x' } });
   t.ok(
     invalid.details?.causes?.some(({ field }) => field === 'spec.template.spec.containers'),
     'the field is named',
@@ -98,9 +98,9 @@ void t.test('lists by selector, by field and in pages of one version', async (t)
   }
   const namesOf = (items: readonly V1ConfigMap[]) => items.map(({ metadata }) => metadata?.name);
   const odd = await core.listNamespacedConfigMap({ namespace, labelSelector: 'set=list,odd=true' });
-  t.same(namesOf(odd.items), ['l1', 'l3', 'l5']);
+  t.strictSame(namesOf(odd.items), ['l1', 'l3', 'l5']);
   const third = await core.listNamespacedConfigMap({ namespace, fieldSelector: 'metadata.name=l3' });
-  t.same(namesOf(third.items), ['l3']);
+  t.strictSame(namesOf(third.items), ['l3']);
   const seen: unknown[] = [];
   let page = await core.listNamespacedConfigMap({ namespace, limit: 2, labelSelector: 'set=list' });
   await core.deleteNamespacedConfigMap({ namespace, name: 'l5' });
@@ -110,9 +110,9 @@ void t.test('lists by selector, by field and in pages of one version', async (t)
     if (!_continue) break;
     page = await core.listNamespacedConfigMap({ namespace, limit: 2, labelSelector: 'set=list', _continue });
   }
-  t.same(seen, names, 'the later pages show what was there when the first was read');
+  t.strictSame(seen, names, 'the later pages show what was there when the first was read');
   await core.deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=list' });
-  t.same((await core.listNamespacedConfigMap({ namespace, labelSelector: 'set=list' })).items, []);
+  t.strictSame((await core.listNamespacedConfigMap({ namespace, labelSelector: 'set=list' })).items, []);
 });
 
 void t.test('a watch delivers each change once, in order, and resumes at its last revision', async (t) => {
@@ -139,9 +139,9 @@ void t.test('a watch delivers each change once, in order, and resumes at its las
   await core.replaceNamespacedConfigMap({ namespace, name: 'watched', body: changed(created, { data: { n: '1' } }) });
   await core.deleteNamespacedConfigMap({ namespace, name: 'watched' });
   const typesOf = (events: [string, V1ConfigMap][]) => events.map(([type, { data }]) => `${type} ${data?.['n']}`);
-  t.same(typesOf(await following), ['ADDED 0', 'MODIFIED 1', 'DELETED 1']);
+  t.strictSame(typesOf(await following), ['ADDED 0', 'MODIFIED 1', 'DELETED 1']);
   const resumed = await follow(created.metadata?.resourceVersion, 2);
-  t.same(typesOf(resumed), ['MODIFIED 1', 'DELETED 1'], 'from a version on, only what came after it');
+  t.strictSame(typesOf(resumed), ['MODIFIED 1', 'DELETED 1'], 'from a version on, only what came after it');
 });
 
 void t.test('an informer sees the pods of a Deployment start and stop', async (t) => {
@@ -177,7 +177,7 @@ void t.test('an informer sees the pods of a Deployment start and stop', async (t
   await eventually('three are available', settled(3, 'web:1'));
 
   const scale = await apps.readNamespacedDeploymentScale({ name: 'web', namespace });
-  t.match(scale, { spec: { replicas: 3 }, status: { replicas: 3, selector: 'app=web' } });
+  t.hasStrict(scale, { spec: { replicas: 3 }, status: { replicas: 3, selector: 'app=web' } });
   const larger = changed(scale, { spec: { replicas: 5 } });
   await apps.replaceNamespacedDeploymentScale({ name: 'web', namespace, body: larger });
   await eventually('five are available', settled(5, 'web:1'));
@@ -199,7 +199,7 @@ void t.test('an informer sees the pods of a Deployment start and stop', async (t
   const hasSets = async (): Promise<boolean> => (await apps.listNamespacedReplicaSet({ namespace })).items.length > 0;
   await eventually('their ReplicaSets too', async () => !(await hasSets()));
   await eventually('the informer knows it', () => informer.list().length === 0 && left.size === came.size);
-  t.same(errors, [], 'the informer met no error');
+  t.strictSame(errors, [], 'the informer met no error');
   t.ok(came.size >= 3 + 2 + 5 + 1, `${came.size} pods came and went`);
 });
 
@@ -211,10 +211,10 @@ void t.test('objects of any kind, a Lease with micro time, and a namespace with 
     metadata: { name: 'any', namespace },
     stringData: { a: 'b' },
   } as never);
-  t.match(secret, { kind: 'Secret', data: { a: 'Yg==' }, type: 'Opaque' });
+  t.hasStrict(secret, { kind: 'Secret', data: { a: 'Yg==' }, type: 'Opaque' });
   const leases = config.makeApiClient(CoordinationV1Api);
   const { items } = await leases.listNamespacedLease({ namespace: 'kube-node-lease' });
-  t.same(
+  t.strictSame(
     items.map(({ metadata, spec }) => [metadata?.name, spec?.holderIdentity, spec?.renewTime !== undefined]),
     [['node-1', 'node-1', true]],
   );

@@ -102,7 +102,7 @@ void t.test('@kubernetes/client-node', async (t) => {
     items: object[];
     metadata: { resourceVersion: string };
   };
-  t.match(listed.items, [{ kind: 'CronTab', apiVersion: `${group}/v1`, spec: { image: 'x' } }]);
+  t.match(listed.items, [{ kind: /^CronTab$/, apiVersion: `${group}/v1`, spec: { image: 'x' } }]);
   const events: string[] = [];
   // a watch continues from a list of the same server: another may know the kind for a shorter time, and say that this is too old
   const here = (await config.makeApiClient(CustomObjectsApi).listNamespacedCustomObject(place)) as typeof listed;
@@ -118,7 +118,7 @@ void t.test('@kubernetes/client-node', async (t) => {
   t.match(await objects.getNamespacedCustomObjectScale({ ...place, name: 'n' }), { status: { replicas: 3 } });
   await objects.deleteNamespacedCustomObject({ ...place, name: 'n' });
   await eventually('the watch has seen both changes', () => events.length === 2);
-  t.same(events, ['MODIFIED', 'DELETED']);
+  t.strictSame(events, ['MODIFIED', 'DELETED']);
   watch.abort();
   await t.rejects(objects.getNamespacedCustomObject({ ...place, name: 'n' }), { code: 404 });
   await definitions.deleteCustomResourceDefinition({ name });

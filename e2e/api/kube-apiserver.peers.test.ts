@@ -191,7 +191,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
         const body = { metadata: { labels: { seen: `v${i}` } } };
         await rest.request('PATCH', `${configMaps}/piece-2`, { body, contentType: mergePatch });
         const found = (await rest.request('GET', `${configMaps}?labelSelector=seen%3Dv${i}`)).json as unknown as List;
-        t.same(
+        t.strictSame(
           found.items.map((item) => item.metadata.name),
           ['piece-2'],
         );
@@ -297,7 +297,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     );
     await eventually('and continues', () => writer.acknowledged.length >= before + 20, waitMsMax);
     await writer.stop();
-    t.same(await writer.faults(), []);
+    t.strictSame(await writer.faults(), []);
     t.ok(apiserver.isAlive());
     await session.play(t, [
       ['until kubectl get --raw /readyz; do sleep 0.5; done', /ok$/],

@@ -117,8 +117,8 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
     t.equal(moved.code, 0, moved.errors);
     t.match((await tool.run('apply view-last-applied configmap/conf')).output, /data:\n {2}a: "2"\nkind/);
     const { json } = await server.admin.request('GET', '/api/v1/namespaces/default/configmaps/conf');
-    t.same(json['data'], { a: '2' }, 'what client-side apply had set is removed like what this apply had set');
-    t.same(
+    t.strictSame(json['data'], { a: '2' }, 'what client-side apply had set is removed like what this apply had set');
+    t.strictSame(
       json.metadata?.managedFields?.map(({ manager, operation }) => `${manager} ${operation}`).sort(),
       ['kubectl Apply', 'kubectl-last-applied Apply'],
       'and no entry of client-side apply is left: the second is what kubectl keeps the annotation with',
@@ -142,9 +142,9 @@ void t.test('@kubernetes/client-node applies', async (t) => {
   const objects = KubernetesObjectApi.makeApiClient(config);
   const apply = (data: object, manager: string, force?: boolean): Promise<object> =>
     objects.patch(configMap(data), undefined, undefined, manager, force, PatchStrategy.ServerSideApply);
-  t.match(await apply({ a: '1' }, 'one'), { data: { a: '1' } });
+  t.hasStrict(await apply({ a: '1' }, 'one'), { data: { a: '1' } });
   await t.rejects(apply({ a: '2' }, 'two'), { code: 409 });
-  t.match(await apply({ a: '2' }, 'two', true), { data: { a: '2' } });
+  t.hasStrict(await apply({ a: '2' }, 'two', true), { data: { a: '2' } });
   const read = await config.makeApiClient(CoreV1Api).readNamespacedConfigMap({ name: 'conf', namespace: 'default' });
-  t.match(read.metadata?.managedFields, [{ manager: 'two', operation: 'Apply' }]);
+  t.hasStrict(read.metadata?.managedFields, [{ manager: 'two', operation: 'Apply' }]);
 });

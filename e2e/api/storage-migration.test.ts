@@ -85,7 +85,7 @@ void t.test('a migration writes objects in the new storage version and forgets t
     return status?.conditions?.some(({ type }) => type === 'Succeeded') === true;
   });
   t.equal(await storedVersion(), `${group}/v2`);
-  t.same((await definitions.get(`widgets.${group}`)).status?.storedVersions, ['v2']);
+  t.strictSame((await definitions.get(`widgets.${group}`)).status?.storedVersions, ['v2']);
 
   const { items } = await admin.resource(clusterTrustBundles).list();
   t.match(items, [{ spec: { signerName: 'kubernetes.io/kube-apiserver-serving', trustBundle: ca.cert } }]);

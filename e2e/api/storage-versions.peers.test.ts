@@ -23,5 +23,5 @@ async function reportsOf(send: Send): Promise<Record<string, readonly unknown[]>
 void t.test('storage versions are those of kube-apiserver', { skip: lacking('kube-apiserver') }, async (t) => {
   const expected = await withRealServer(reportsOf, settings);
   t.ok(Object.keys(expected).length > 50);
-  t.same(await withOwnServer(reportsOf, settings), expected);
+  t.strictSame(await withOwnServer(reportsOf, settings), expected);
 });

@@ -47,7 +47,7 @@ async function keeps(t: Test): Promise<void> {
   const rest = Rest.of(cluster.kubeconfig);
   const answer = await rest.request('GET', `${path}/kept`);
   rest.close();
-  t.match(answer.json, { data: { kept: 'yes' } }, 'what was acknowledged is there');
+  t.hasStrict(answer.json, { data: { kept: 'yes' } }, 'what was acknowledged is there');
 }
 
 async function listening(port: number): Promise<() => void> {
@@ -158,7 +158,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
   ];
   for (const [name, method, target, call, status, reason, message] of cases) {
     const answer = await rest.request(method, target, call);
-    t.match(answer.json, { kind: 'Status', status: 'Failure', code: status, reason, message }, name);
+    t.match(answer.json, { kind: /^Status$/, status: /^Failure$/, code: status, reason, message }, name);
     t.equal(answer.status, status, `${name}: HTTP status`);
   }
   t.equal((await rest.request('POST', '/apis/nope.io/v1/bogus', { body: {} })).status, 404, 'an unknown group');
@@ -175,7 +175,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
     ] as const) {
       const stranger = Rest.of(cluster.kubeconfig, identity);
       const answer = await stranger.request('GET', path);
-      t.match(answer.json, { kind: 'Status', code: 401, reason: 'Unauthorized' }, name);
+      t.hasStrict(answer.json, { kind: 'Status', code: 401, reason: 'Unauthorized' }, name);
       t.equal(answer.status, 401);
       t.equal((await stranger.request('GET', '/readyz')).status, health, `${name}: health`);
       stranger.close();
@@ -259,7 +259,7 @@ void t.test('a damaged log', async (t) => {
       // at most the half record at its very end is cut off
       const left = readFileSync(segment);
       t.ok(left.length > 0 && damaged.subarray(0, left.length).equals(left), 'what is sound in the file is left');
-      t.same((await cluster.status()).front.state, 'stopped', 'what up has started is stopped again');
+      t.strictSame((await cluster.status()).front.state, 'stopped', 'what up has started is stopped again');
       writeFileSync(segment, good);
     });
   }

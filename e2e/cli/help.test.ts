@@ -9,8 +9,8 @@ void t.test('the small program prints the help of the whole one', async (t) => {
   createProgram()
     .configureOutput({ writeOut: (text) => (general += text), getOutHelpWidth: () => 80 })
     .outputHelp();
-  t.same(await kuorum(['--help']), { code: 0, stdout: general, stderr: '' });
-  t.same(await kuorum(['etcd', '--help']), { code: 0, stdout: etcdHelp(), stderr: '' });
+  t.strictSame(await kuorum(['--help']), { code: 0, stdout: general, stderr: '' });
+  t.strictSame(await kuorum(['etcd', '--help']), { code: 0, stdout: etcdHelp(), stderr: '' });
 });
 
 void t.test('a command runs although one of its arguments looks like a question for help', async (t) => {

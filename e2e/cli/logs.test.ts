@@ -35,8 +35,8 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
 
   await node.untilPhase('two', 'Succeeded');
   t.equal((await kubectl(['logs', 'two'])).out, 'one\ntwo\nthree\n');
-  t.same(await overWebSocket(node, 'two', 'binary.k8s.io'), ['', 'one\ntwo\nthree\n']);
-  t.same(await overWebSocket(node, 'two', 'base64.binary.k8s.io'), ['', 'b25lCnR3bwp0aHJlZQo=']);
+  t.strictSame(await overWebSocket(node, 'two', 'binary.k8s.io'), ['', 'one\ntwo\nthree\n']);
+  t.strictSame(await overWebSocket(node, 'two', 'base64.binary.k8s.io'), ['', 'b25lCnR3bwp0aHJlZQo=']);
   t.equal((await kubectl(['logs', 'two', '--tail=1'])).out, 'three\n');
   t.equal((await kubectl(['logs', 'two', '--limit-bytes=5'])).out, 'one\nt');
   t.match((await kubectl(['logs', 'two', '--timestamps', '--tail=1'])).out, /^\d{4}-\d\d-\d\dT[\d:.]+Z three\n$/);
@@ -53,7 +53,7 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
       const { stdout } = await execute(command, words, { env });
       return stdout.trimEnd().split('\n').sort();
     };
-    t.same(await logs('^(two|slow)$', '--exclude', 'three'), [
+    t.strictSame(await logs('^(two|slow)$', '--exclude', 'three'), [
       'slow c begun',
       'slow c ended',
       'two c one',

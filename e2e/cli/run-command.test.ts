@@ -63,12 +63,12 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     const [line] = (await once(run.stdout, 'data')) as [Buffer];
     const kubeconfig = line.toString().trim();
     const client = createKubeClient(loadKubeconfig(kubeconfig));
-    t.same((await client.resource(configMaps).get('hello', 'shop')).data, { greeting: 'good day' });
+    t.strictSame((await client.resource(configMaps).get('hello', 'shop')).data, { greeting: 'good day' });
     await client.close();
     run.kill('SIGTERM');
-    t.same(await once(run, 'exit'), [143, null]);
+    t.strictSame(await once(run, 'exit'), [143, null]);
     t.notOk(existsSync(dirname(kubeconfig)));
-    t.same(folders(), []);
+    t.strictSame(folders(), []);
   });
 
   await t.test('a failed command leaves a recording, which opens as a cluster', async (t) => {
@@ -79,7 +79,7 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     });
     t.match(result, { code: 7, stdout: 'text' });
     const [name = '', ...more] = folders();
-    t.same(more, []);
+    t.strictSame(more, []);
     const file = join(temporary, name);
     t.match(result.stderr, ` replay ${file}\n`);
     t.equal(statSync(file).mode & 0o777, 0o600);
@@ -104,19 +104,21 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     const [line] = (await once(replay.stdout, 'data')) as [Buffer];
     const client = createKubeClient(loadKubeconfig(line.toString().trim()));
     const maps = client.resource(configMaps);
-    t.same((await maps.get('hello', 'shop')).data, { greeting: 'good day' });
-    t.match(await maps.patch('hello', 'merge', { data: { greeting: 'bye' } }, 'shop'), { data: { greeting: 'bye' } });
+    t.strictSame((await maps.get('hello', 'shop')).data, { greeting: 'good day' });
+    t.hasStrict(await maps.patch('hello', 'merge', { data: { greeting: 'bye' } }, 'shop'), {
+      data: { greeting: 'bye' },
+    });
     t.match(await client.request('GET', '/apis/example.com/v1/namespaces/shop/books/one'), { pages: 7 });
     const { versions } = (await client.request('GET', '/apis/example.com')) as { versions: unknown };
-    t.same(
+    t.strictSame(
       versions,
       [{ groupVersion: 'example.com/v1', version: 'v1' }],
       'without its converter, only the stored version',
     );
     await client.close();
     replay.kill('SIGTERM');
-    t.same(await once(replay, 'exit'), [143, null]);
-    t.same(folders(), [name], 'only the recording is left');
+    t.strictSame(await once(replay, 'exit'), [143, null]);
+    t.strictSame(folders(), [name], 'only the recording is left');
   });
 
   await t.test('an unknown command has the exit code of shells', async (t) => {

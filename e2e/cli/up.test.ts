@@ -50,19 +50,19 @@ async function dryRun(t: Test, args: readonly string[], folder: string): Promise
 
 function checkStatusFields(t: Test, status: ClusterStatus, dataDir: string): void {
   t.match(status, {
-    name: 'kuorum',
+    name: /^kuorum$/,
     dataDir,
     kubeconfig: join(dataDir, 'kubeconfig'),
     server: /^https:\/\/127\.0\.0\.1:\d+$/,
-    front: { name: 'front', state: 'running', pid: Number, residentBytes: Number },
+    front: { name: /^front$/, state: /^running$/, pid: Number, residentBytes: Number },
     lastLeaderChange: { at: /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/, term: Number, leader: /^replica-\d$/, reason: /./ },
     leaders: { 'kube-controller-manager': /^replica-\d/, 'kube-scheduler': /^replica-\d/ },
-    nodes: [{ name: 'node-1', state: 'running', pid: Number, ready: 'True', runtime: /./ }],
+    nodes: [{ name: /^node-1$/, state: /^running$/, pid: Number, ready: 'True', runtime: /./ }],
   });
   for (const replica of status.replicas) {
     t.match(replica, {
       name: /^replica-\d$/,
-      state: 'running',
+      state: /^running$/,
       pid: Number,
       residentBytes: Number,
       health: 'healthy',
@@ -102,11 +102,11 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
       const again = await kuorum(upArguments);
       t.equal(again.code, 0, 'a second up waits until all is ready, and leaves it running');
       t.match(again.stdout, /✓ replica-1 +was running[^]*The cluster was already running and stays up/);
-      t.same(pidsOf(await cluster.status()), pidsOf(status), 'and disturbs nothing');
+      t.strictSame(pidsOf(await cluster.status()), pidsOf(status), 'and disturbs nothing');
 
       t.equal(await up.stop('SIGINT'), 0);
       t.match(up.output, /SIGINT: stopping\nStopped\. The data is kept/);
-      t.same(leftOf(pidsOf(status)), [], 'no process is left');
+      t.strictSame(leftOf(pidsOf(status)), [], 'no process is left');
       const stopped = await cluster.status();
       t.ok(stopped.replicas.every(({ state, health }) => state === 'stopped' && health === 'stopped'));
       t.equal(stopped.leaders, null);
@@ -119,8 +119,8 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
     for (let states = ''; !states.includes('running'); states = JSON.stringify(await cluster.status())) await pause(10);
     const pids = pidsOf(await cluster.status());
     t.equal(await up.stop('SIGINT'), 0);
-    t.same(leftOf(pids), []);
-    t.same(pidsOf(await cluster.status()), []);
+    t.strictSame(leftOf(pids), []);
+    t.strictSame(pidsOf(await cluster.status()), []);
   });
 
   await t.test('ends when another command stops the cluster', async (t) => {
@@ -137,7 +137,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
     t.match(edited, /save the changed settings: nodes\.count\n.* make 2 certificates: node-2, node-2-server\n/);
     await cluster.run('up', '--detach');
     t.ok(await exists(kubeconfig, 'before-ctrl-c'));
-    t.same(
+    t.strictSame(
       (await cluster.status()).nodes.map(({ name }) => name),
       ['node-1'],
     );
@@ -161,7 +161,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
     for (const what of [/replica-1 +was running/, /node-1 +ready/]) t.match(said, what);
     const after = await cluster.until('all is well', converged);
     const kept = (s: ClusterStatus): unknown[] => [s.front.pid, s.replicas[0]?.pid];
-    t.same(kept(after), kept(before));
+    t.strictSame(kept(after), kept(before));
     t.ok(after.nodes[0]?.pid !== before.nodes[0]?.pid, 'the node is a new process');
     await cluster.run('kill', 'node-1');
     t.equal((await cluster.status()).nodes[0]?.stopReason, 'killed with `kuorum kill`');
@@ -171,7 +171,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
   await t.test('kubeconfig, logs, status as text', async (t) => {
     t.equal(await cluster.run('kubeconfig', '--path'), `${kubeconfig}\n`);
     t.match(parse(await cluster.run('kubeconfig')), {
-      kind: 'Config',
+      kind: /^Config$/,
       'current-context': 'kuorum',
       clusters: [{ cluster: { server: `https://127.0.0.1:${cluster.port}` } }],
     });
@@ -189,7 +189,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
   await t.test('down stops every process, and the next up finds the data', async (t) => {
     const pids = pidsOf(await cluster.status());
     t.match(await cluster.run('down'), /stopped; its data is kept/);
-    t.same(leftOf(pids), []);
+    t.strictSame(leftOf(pids), []);
     t.match(await cluster.run('down'), /stopped/, 'down twice is no error');
     await cluster.run('up', '--detach');
     t.ok(await exists(kubeconfig, 'before-ctrl-c'));
@@ -198,7 +198,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
   await t.test('reset deletes only a folder that holds a cluster', async (t) => {
     const pids = pidsOf(await cluster.status());
     t.match(await cluster.run('reset'), /Deleted .* and all its data/);
-    t.same(leftOf(pids), []);
+    t.strictSame(leftOf(pids), []);
     t.notOk(existsSync(dataDir));
     const again = await cluster.tryRun('reset');
     t.equal(again.code, 1);
@@ -212,7 +212,7 @@ void t.test('docs/reference/cli.md names every field of status -o json', (t) => 
   const source = readFileSync('cluster/status/cluster-status.ts', 'utf8');
   const fields = [...source.matchAll(/^ {2}readonly (\w+): /gm)].map((match) => match[1] ?? '');
   t.ok(fields.length > 20);
-  t.same(
+  t.strictSame(
     fields.filter((field) => !documented.includes(`"${field}"`) && field !== 'nodes'),
     [],
   );

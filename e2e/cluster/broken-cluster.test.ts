@@ -67,7 +67,7 @@ void t.test('writes continue while the leader is killed or paused, and none is l
   await cluster.run('resume', (await strikeLeader(cluster, 'pause', [writer])).replica);
   await cluster.until('all is well', converged);
   await writer.stop();
-  t.same(await writer.faults(), []);
+  t.strictSame(await writer.faults(), []);
 });
 
 void t.test('`up` with fewer nodes stops the surplus nodes and starts stopped components', async (t) => {

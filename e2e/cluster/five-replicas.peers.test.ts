@@ -68,7 +68,7 @@ void t.test('five replicas', async (t) => {
   await t.test('after a restart all acknowledged writes are there', async (t) => {
     await cluster.run('up', '--detach');
     await cluster.until('all replicas hold the same', converged);
-    t.same(await counting.faults(), []);
+    t.strictSame(await counting.faults(), []);
     const after = await answered(() => rest.request('POST', path, { body: configMap('with-a-quorum') }));
     t.ok([201, 409].includes(after.status), 'a write is taken, maybe at the first of two attempts', { after });
     await cluster.until('all replicas hold the same', converged);

@@ -62,6 +62,6 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
   });
 
   t.comment(`acknowledged: ${counting.acknowledged.length} increments, ${creating.acknowledged.length} objects`);
-  t.same(await counting.faults(), [], 'every acknowledged increment is there, none twice');
-  t.same(await creating.faults(), [], 'every acknowledged object is there, none twice');
+  t.strictSame(await counting.faults(), [], 'every acknowledged increment is there, none twice');
+  t.strictSame(await creating.faults(), [], 'every acknowledged object is there, none twice');
 });

@@ -25,7 +25,7 @@ void t.test('replicas are replaced, removed and added while a writer counts', as
     t.match(refused.stderr, /replica-2 was not started, because it has lost its data .*`kuorum replace replica-2`/);
     t.match(await cluster.run('replace', 'replica-2'), /replica-2 replaced; ready after/);
     await cluster.until('all replicas hold the same', converged);
-    t.same(asideOf('replica-2'), [], 'the data of the old one is deleted');
+    t.strictSame(asideOf('replica-2'), [], 'the data of the old one is deleted');
     t.equal((await cluster.run('member', 'list')).match(/voter/g)?.length, 3);
   });
 
@@ -49,7 +49,7 @@ void t.test('replicas are replaced, removed and added while a writer counts', as
   });
 
   await counting.stop();
-  t.same(await counting.faults(), [], 'nothing that was acknowledged is lost');
+  t.strictSame(await counting.faults(), [], 'nothing that was acknowledged is lost');
 });
 
 void t.test('recover after two of three replicas lost their disks', async (t) => {
@@ -71,7 +71,7 @@ void t.test('recover after two of three replicas lost their disks', async (t) =>
     asked.stdout,
     /What may be lost: writes after revision .* that only replica-1 \(\w+\), replica-3 \(\w+\) received/,
   );
-  t.same(asideOf('replica-2'), []);
+  t.strictSame(asideOf('replica-2'), []);
 
   const said = await cluster.run('recover', '--yes');
   t.match(said, /replica-2 is now the only member/);

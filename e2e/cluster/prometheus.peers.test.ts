@@ -92,9 +92,9 @@ void t.test('kube-prometheus-stack has data for its dashboards, and no alert fir
   await eventually('the dashboards have data', async () => (empty = await emptyOnes()).length === 0, 90_000).catch(
     () => {},
   );
-  t.same(empty, []);
+  t.strictSame(empty, []);
   const { alerts } = await ask<{ alerts: readonly { readonly labels: { readonly alertname: string } }[] }>('alerts');
-  t.same(
+  t.strictSame(
     alerts.map(({ labels }) => labels.alertname),
     ['Watchdog'],
     'nothing fires or is about to',

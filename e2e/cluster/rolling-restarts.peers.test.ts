@@ -129,6 +129,6 @@ else {
     over.abort();
     await Promise.all(clients);
     t.comment(`measured: answers ${JSON.stringify(Object.fromEntries(answers))}`);
-    t.same(failures, []);
+    t.strictSame(failures, []);
   });
 }

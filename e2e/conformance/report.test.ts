@@ -33,7 +33,7 @@ void t.test('parseReport distinguishes tests that ran from filtered ones', async
     ),
     isListed,
   );
-  t.same(
+  t.strictSame(
     outcomes.map(({ name, outcome }) => [name.replace('[sig-apps] Job should ', '').split(' ')[0], outcome]),
     [
       ['adopt', 'left'],
@@ -46,7 +46,7 @@ void t.test('parseReport distinguishes tests that ran from filtered ones', async
   );
   t.equal(outcomes[1]?.reason, 'timed out waiting [test/e2e/apps/job.go:7]', 'one line, with the place');
   t.equal(outcomes[2]?.seconds, 1.3);
-  t.same(countOutcomes(outcomes), {
+  t.strictSame(countOutcomes(outcomes), {
     all: 6,
     passed: 1,
     failed: 2,
@@ -59,7 +59,7 @@ void t.test('parseReport distinguishes tests that ran from filtered ones', async
 
 void t.test('parseReport leaves out nodes of the suite and tests that are not of the conformance suite', async (t) => {
   const other = { ...spec('x', 'passed'), LeafNodeText: 'x [Slow]' };
-  t.same(
+  t.strictSame(
     parseReport(reportOf(spec('BeforeSuite', 'passed', undefined, 'SynchronizedBeforeSuite'), other), isListed),
     [],
   );
@@ -77,7 +77,7 @@ void t.test('mergeOutcomes keeps earlier results of tests that did not run now',
     { name: 'b', outcome: 'left' as const },
     { name: 'c', outcome: 'left' as const },
   ];
-  t.same(mergeOutcomes(earlier, now), [now[0], earlier[1], now[2]]);
+  t.strictSame(mergeOutcomes(earlier, now), [now[0], earlier[1], now[2]]);
 });
 
 void t.test('obstacleOf knows which tests cannot pass, and why', async (t) => {

@@ -192,7 +192,7 @@ void t.test(`it decides as kube-controller-manager does (KUORUM_SEED=${seed})`, 
     const [expected = {}, found = {}] = await settled(clusters);
     for (const each of all) {
       const title = `round ${round}, ${each.name}: ${JSON.stringify(each.spec)} ${JSON.stringify(each.pods)}`;
-      t.same(found[each.name], expected[each.name], title);
+      t.strictSame(found[each.name], expected[each.name], title);
     }
     cases.prepareShared(answers);
     all = all.map((each) => cases.changed(each));

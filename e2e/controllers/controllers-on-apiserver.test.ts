@@ -66,7 +66,7 @@ void t.test('controllers roll out, roll back and delete a Deployment', async (te
   const sets = await list(replicaSets);
   test.equal(sets.length, 2);
   const revisions = sets.map((set) => set.metadata?.annotations?.['deployment.kubernetes.io/revision']);
-  test.same(new Set(revisions), new Set(['2', '3']));
+  test.strictSame(new Set(revisions), new Set(['2', '3']));
   const versions = async (): Promise<string> => {
     const objects = [...(await list(deployments)), ...(await list(replicaSets)), ...(await list(pods))];
     return objects.map((object) => object.metadata?.resourceVersion ?? '').join();
@@ -162,11 +162,13 @@ void t.test('a CSI driver changes the attributes of a volume when its claim name
   const calls: unknown[] = [];
   const drive = (): Promise<void> => modifyVolumes(admin, (id, parameters) => calls.push([id, parameters]));
   await drive();
-  t.same(calls, [], 'nothing is to change');
+  t.strictSame(calls, [], 'nothing is to change');
   await claims.patch('c', 'merge', { spec: { volumeAttributesClassName: 'gold' } }, 'default');
   await drive();
-  t.same(calls, [['disk-7', { iops: '900' }]]);
-  t.match(await claims.get('c', 'default'), { status: { phase: 'Bound', currentVolumeAttributesClassName: 'gold' } });
+  t.strictSame(calls, [['disk-7', { iops: '900' }]]);
+  t.hasStrict(await claims.get('c', 'default'), {
+    status: { phase: 'Bound', currentVolumeAttributesClassName: 'gold' },
+  });
   t.notOk((await claims.get('c', 'default')).status?.modifyVolumeStatus);
 
   await classes.delete('gold');

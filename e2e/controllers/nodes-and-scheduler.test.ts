@@ -45,7 +45,7 @@ void t.test('a Deployment is spread over the nodes, rolled out, repaired and del
   await eventually('all are available', () => available('nginx:1'));
   t.comment(`10 replicas available after ${Math.round(systemClock.monotonicMs() - startedMs)} ms`);
   const placed = await podsOf('web');
-  t.same(placed.filter(({ spec }) => spec?.nodeName === 'n0').length, 5, 'half of them on each node');
+  t.strictSame(placed.filter(({ spec }) => spec?.nodeName === 'n0').length, 5, 'half of them on each node');
   t.equal(new Set(placed.map(({ status }) => status?.podIP)).size, 10, 'each has an address of its own');
 
   const change = { spec: { template: template('web', 'nginx:2') } };
@@ -82,7 +82,7 @@ async function findsToken(t: Test, { admin, ca, dataDir }: Cluster): Promise<voi
   const token = await readFile(join(folder, 'token'), 'utf8');
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token } };
   const answer = await admin.request<object>('POST', '/apis/authentication.k8s.io/v1/tokenreviews', review);
-  t.match(answer, {
+  t.hasStrict(answer, {
     status: {
       authenticated: true,
       user: {

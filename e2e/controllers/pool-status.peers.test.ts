@@ -84,5 +84,5 @@ void t.test('pools have the same status', { skip: lacking('kube-controller-manag
   });
   t.teardown(() => manager.stop().then(() => client.close()));
   const [expected, found] = [await answersOf(theirs), await answersOf(ours)];
-  for (const [name, answer] of Object.entries(expected)) t.same(found[name], answer, name);
+  for (const [name, answer] of Object.entries(expected)) t.strictSame(found[name], answer, name);
 });

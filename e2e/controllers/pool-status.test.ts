@@ -54,9 +54,9 @@ void t.test('a request waits for all slices of a pool, and fails for a pool that
   t.match(await answer('other.io'), { poolCount: 0 });
   t.equal((await requests.get('d.io')).status, undefined, 'a slice is missing');
   await publish('b', 'd.io', 1);
-  t.match(await answer('d.io'), { pools: [{ totalDevices: 2 }], conditions: [{ type: 'Complete' }] });
+  t.hasStrict(await answer('d.io'), { pools: [{ totalDevices: 2 }], conditions: [{ type: 'Complete' }] });
 
   for (const name of ['c', 'd']) await publish(name, 'zero.io', 0);
   await requests.create({ metadata: { name: 'zero.io' }, spec: { driver: 'zero.io' } });
-  t.match(await answer('zero.io'), { conditions: [{ type: 'Failed', message: /generation: Required value/ }] });
+  t.match(await answer('zero.io'), { conditions: [{ type: /^Failed$/, message: /generation: Required value/ }] });
 });

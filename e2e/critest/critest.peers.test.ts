@@ -61,7 +61,7 @@ else {
     t.equal(await crictl('logs', container), 'hello');
     t.match(await crictl('stats', container), /shell/);
     t.match(await crictl('statsp', pod), /web/);
-    t.match(JSON.parse(await crictl('inspect', container)), { status: { state: 'CONTAINER_RUNNING' } });
+    t.hasStrict(JSON.parse(await crictl('inspect', container)), { status: { state: 'CONTAINER_RUNNING' } });
     await crictl('rmp', '--force', pod);
     t.equal(await crictl('pods', '--quiet'), '');
   });
@@ -77,7 +77,7 @@ else {
     const inState = (...states: Spec['State'][]): Spec[] => specs.filter(({ State }) => states.includes(State));
     const failed = inState('failed', 'panicked', 'timedout');
     for (const { LeafNodeText, Failure } of failed) t.comment(`${LeafNodeText}: ${Failure?.Message}`);
-    t.same(failed.map(({ LeafNodeText }) => LeafNodeText).sort(), expectedFailures);
+    t.strictSame(failed.map(({ LeafNodeText }) => LeafNodeText).sort(), expectedFailures);
     const passed = inState('passed').length;
     t.comment(`measured: critest: ${passed} passed, ${failed.length} failed, ${inState('skipped').length} skipped`);
     t.ok(passed >= 100);

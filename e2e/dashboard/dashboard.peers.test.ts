@@ -104,7 +104,7 @@ void t.test('the dashboard of a running cluster', { skip: lacking('chromium', 'k
     await page.locator('.event', { hasText: 'It was created' }).waitFor();
     await page.getByRole('slider').press('End');
     await page.locator('.rollout .pods li').waitFor();
-    t.same(await barriersOf(page), []);
+    t.strictSame(await barriersOf(page), []);
   });
 
   await t.test('every view works with a screen reader, in light and dark', async (t) => {
@@ -114,7 +114,7 @@ void t.test('the dashboard of a running cluster', { skip: lacking('chromium', 'k
       for (const view of views) {
         await page.evaluate(`location.hash = '#/${view}'`);
         await page.locator('main h1').first().waitFor();
-        t.same(await barriersOf(page), [], `${view || 'problems'}, ${colorScheme}`);
+        t.strictSame(await barriersOf(page), [], `${view || 'problems'}, ${colorScheme}`);
       }
     }
   });
@@ -128,7 +128,7 @@ void t.test('the dashboard of a running cluster', { skip: lacking('chromium', 'k
     await leader.waitFor();
     t.not(await leader.locator('th').textContent(), name, 'another one leads');
     await page.locator('.elections li').nth(1).waitFor();
-    t.same(await barriersOf(page), []);
+    t.strictSame(await barriersOf(page), []);
     await page.getByRole('button', { name: 'Start' }).click();
     const isWhole = page.getByText('The cluster keeps running if any replica fails');
     await isWhole.waitFor();
@@ -141,5 +141,5 @@ void t.test('the dashboard of a running cluster', { skip: lacking('chromium', 'k
     await page.getByRole('button', { name: 'Connect again' }).click();
     await isWhole.waitFor();
   });
-  t.same(faults, [], 'the page has no faults');
+  t.strictSame(faults, [], 'the page has no faults');
 });

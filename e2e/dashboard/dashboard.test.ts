@@ -67,16 +67,16 @@ void t.test('a page of the dashboard', { skip: lacking('chromium') }, async (t) 
       });
       return [read, socket];
     })()`);
-    t.same(found, ['refused', 'refused']);
+    t.strictSame(found, ['refused', 'refused']);
     const rebound = await foreign.goto(`http://${reboundName}:${dashboard.port}/`);
     t.equal(rebound?.status(), 403, 'DNS rebinding');
     await foreign.goto(link);
     await foreign.getByText('This link was used before').waitFor();
   });
 
-  t.same(faults, [], 'the page has no faults');
+  t.strictSame(faults, [], 'the page has no faults');
   await dashboard.close();
   await page.getByText('The dashboard has ended').waitFor();
   t.notOk((await page.content()).includes('cart'), 'nothing of the cluster stays in the page');
-  t.same(await page.evaluate('[document.cookie, sessionStorage.length, localStorage.length]'), ['', 0, 0]);
+  t.strictSame(await page.evaluate('[document.cookie, sessionStorage.length, localStorage.length]'), ['', 0, 0]);
 });

@@ -26,8 +26,8 @@ void t.test("an operator's tests run on Kuorum", { skip: lacking('go', 'kubectl'
   const { stdout, stderr } = await execute(program, ['-test.v'], { cwd: source, env, timeoutMs });
   const outcomes = stdout.match(/^--- (PASS|FAIL): \w+/gm);
   const passed = ['--- PASS: TestOperator', '--- PASS: TestUsers', '--- PASS: TestSideBySide'];
-  if (!t.same(outcomes, passed)) t.comment(`${stdout}\n${stderr}`);
+  if (!t.strictSame(outcomes, passed)) t.comment(`${stdout}\n${stderr}`);
 
-  t.same(readdirSync(own), [], 'no folder is left');
+  t.strictSame(readdirSync(own), [], 'no folder is left');
   t.notOk((await execute('ps', ['-eo', 'args'], { timeoutMs })).stdout.includes(own), 'no process is left');
 });

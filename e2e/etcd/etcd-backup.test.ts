@@ -67,7 +67,7 @@ for (const release of etcdReleases) {
     t.teardown(() => etcd.stop());
     const other = new TestClient(etcd.url);
     t.teardown(() => other.close());
-    t.same(await contentOf(other), before, 'a real etcd serves the same');
+    t.strictSame(await contentOf(other), before, 'a real etcd serves the same');
 
     await other.call('KV/Put', { key: bytes('k1'), value: bytes('theirs'), lease: 77n }); // 28
     await other.call('KV/DeleteRange', { key: bytes('k2') }); // 29
@@ -90,7 +90,7 @@ for (const release of etcdReleases) {
     t.teardown(() => member.stop());
     const again = new TestClient(listenClientUrls[0]!);
     t.teardown(() => again.close());
-    t.same(await contentOf(again), after, 'and what it made of it, we serve');
+    t.strictSame(await contentOf(again), after, 'and what it made of it, we serve');
   });
 
   void t.test(`users and roles: ours → ${release.name} → ours`, { skip: release.skip }, async (t) => {

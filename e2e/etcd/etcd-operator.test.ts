@@ -174,7 +174,7 @@ void t.test("every flag of a real etcd's --help is known: it works, is taken, or
         }
         return false;
       });
-      t.same(unknown, []);
+      t.strictSame(unknown, []);
     });
   }
 });

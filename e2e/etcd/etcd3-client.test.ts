@@ -31,20 +31,24 @@ void t.test('etcd3 on a store of three', async (t) => {
     await etcd.put('a/3').value(Buffer.from([0, 255]));
     t.equal(await etcd.get('a/1').string(), 'one');
     t.equal(await etcd.get('a/2').number(), 2);
-    t.same(await etcd.get('a/3').buffer(), Buffer.from([0, 255]));
+    t.strictSame(await etcd.get('a/3').buffer(), Buffer.from([0, 255]));
     t.equal(await etcd.get('none').string(), null);
     t.equal(await etcd.get('none').exists(), false);
     const before = await etcd.put('a/1').value('uno').getPrevious();
     t.equal(before?.value.toString(), 'one');
-    t.same(await etcd.getAll().prefix('a/').keys(), ['a/1', 'a/2', 'a/3']);
-    t.same(await etcd.getAll().prefix('a/').sort('Key', 'Descend').limit(2).keys(), ['a/3', 'a/2']);
+    t.strictSame(await etcd.getAll().prefix('a/').keys(), ['a/1', 'a/2', 'a/3']);
+    t.strictSame(await etcd.getAll().prefix('a/').sort('Key', 'Descend').limit(2).keys(), ['a/3', 'a/2']);
     t.equal(await etcd.getAll().prefix('a/').count(), 3);
-    t.same(await etcd.getAll().inRange({ start: 'a/1', end: 'a/3' }).strings(), { 'a/1': 'uno', 'a/2': '2' });
+    t.strictSame(await etcd.getAll().inRange({ start: 'a/1', end: 'a/3' }).strings(), { 'a/1': 'uno', 'a/2': '2' });
     const { header } = await etcd.getAll().prefix('a/').exec();
     await etcd.delete().key('a/2');
-    t.same(await etcd.getAll().prefix('a/').revision(header.revision).keys(), ['a/1', 'a/2', 'a/3'], 'as of before');
+    t.strictSame(
+      await etcd.getAll().prefix('a/').revision(header.revision).keys(),
+      ['a/1', 'a/2', 'a/3'],
+      'as of before',
+    );
     const gone = await etcd.delete().prefix('a/').getPrevious();
-    t.same(
+    t.strictSame(
       gone.map(({ key }) => key.toString()),
       ['a/1', 'a/3'],
     );
@@ -55,7 +59,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     const mine = etcd.namespace('mine/');
     await mine.put('k').value('v');
     t.equal(await etcd.get('mine/k').string(), 'v');
-    t.same(await mine.getAll().keys(), ['k']);
+    t.strictSame(await mine.getAll().keys(), ['k']);
     await mine.delete().all();
     t.equal(await etcd.get('mine/k').exists(), false);
   });
@@ -115,13 +119,13 @@ void t.test('etcd3 on a store of three', async (t) => {
     await etcd.put('w/b').value('2');
     await etcd.delete().key('w/a');
     await eventually('all is told', () => allTold.length === 3 && oneTold.length === 1, timeoutMs);
-    t.same(allTold, ['put w/a=1', 'put w/b=2', 'delete w/a']);
-    t.same(oneTold, ['delete w/a']);
+    t.strictSame(allTold, ['put w/a=1', 'put w/b=2', 'delete w/a']);
+    t.strictSame(oneTold, ['delete w/a']);
     // what has been may come with the first answer: nobody would listen yet to what `create` gives
     const again = etcd.watch().prefix('w/').startRevision(header.revision).watcher();
     const againTold = told(again);
     await eventually('the past is told', () => againTold.length === 3, timeoutMs);
-    t.same(againTold, allTold);
+    t.strictSame(againTold, allTold);
     await Promise.all([all.cancel(), one.cancel(), again.cancel()]);
   });
 
@@ -184,7 +188,7 @@ void t.test('etcd3 on a store of three', async (t) => {
         timeoutMs,
       );
       await eventually('all of them are told', () => new Set(lines).size >= 10, timeoutMs);
-      t.same(
+      t.strictSame(
         [...new Set(lines)].slice(0, 10),
         Array.from({ length: 10 }, (_, i) => `put after/${i}=${i}`),
       );
@@ -226,7 +230,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     await ann.put('r/1').value('x');
     t.equal(await ann.get('r/1').string(), 'x');
     await t.rejects(ann.put('s/1').value('x').exec(), { message: /permission denied/ });
-    t.same((await admin.getUsers()).map(({ name }) => name).sort(), ['ann', 'root']);
+    t.strictSame((await admin.getUsers()).map(({ name }) => name).sort(), ['ann', 'root']);
     await admin.auth.authDisable();
     await untilAll('nobody asks any more', false);
     t.equal(await etcd.get('r/1').string(), 'x');

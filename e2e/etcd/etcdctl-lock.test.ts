@@ -42,13 +42,13 @@ for (const name of etcdctlReleases()) {
     t.match(holder.lines()[0], /^m\/[0-9a-f]+$/);
     const next = etcdctl('lock', 'm');
     const after = etcdctl('lock', 'm', 'echo', 'held');
-    t.same([next.lines(), after.lines()], [[], []]);
+    t.strictSame([next.lines(), after.lines()], [[], []]);
     await holder.stop();
     await Promise.race([next.printed(1), after.printed(1)]);
     await next.printed(1);
     await next.stop();
     t.equal(await after.ended, 0);
-    t.same(after.lines(), ['held']);
+    t.strictSame(after.lines(), ['held']);
 
     const listener = etcdctl('elect', '-l', 'e');
     const first = etcdctl('elect', 'e', 'one');
@@ -60,7 +60,7 @@ for (const name of etcdctlReleases()) {
     await second.printed(2);
     t.equal(second.lines()[1], 'two');
     await listener.printed(4);
-    t.same(
+    t.strictSame(
       listener.lines().filter((line) => !line.startsWith('e/')),
       ['one', 'two'],
     );

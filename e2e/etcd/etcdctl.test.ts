@@ -95,7 +95,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     const again = background(['watch', 'w/a', `--rev=${since + 1}`], env);
     await eventually('the past is seen', () => again.lines().length >= 8);
     await again.stop();
-    t.same(again.lines(), ['PUT', 'w/a', '1', 'PUT', 'w/a', '2', 'DELETE', 'w/a']);
+    t.strictSame(again.lines(), ['PUT', 'w/a', '1', 'PUT', 'w/a', '2', 'DELETE', 'w/a']);
   });
 
   await t.test('lease grant, timetolive, keep-alive, revoke and expiry', async (t) => {

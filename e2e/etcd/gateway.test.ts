@@ -119,7 +119,7 @@ for (const peer of ['etcd-3.7', 'etcd-3.6']) {
     const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
     for (const [i, one] of cases.entries()) {
       const show = ({ status, headers, text }: Answer) => ({ status, headers, lines: comparable(text) });
-      t.same(show(mine[i]!), show(etcds[i]!), shown(one));
+      t.strictSame(show(mine[i]!), show(etcds[i]!), shown(one));
     }
   });
 }
@@ -133,6 +133,6 @@ void t.test('answers equal those of etcd 3.4 for requests that both support', { 
     const code = (text: string): unknown => /"code":(\d+)/.exec(text)?.[1];
     const show = ({ status, text }: Answer) =>
       status === 200 ? { status, lines: comparable(text) } : { refused: true, code: code(text) };
-    t.same(show(mine[i]!), show(etcds[i]!), shown(one));
+    t.strictSame(show(mine[i]!), show(etcds[i]!), shown(one));
   }
 });

@@ -11,7 +11,7 @@ void t.test('ownTypes keeps the types of a beta version that differ, or refer to
     [name(version, 'Taste')]: object({ sweet: { type: 'bool' } }),
   });
   const own = ownTypes(types('v1beta1', { thick: { type: 'bool' } }), types('v1', {}));
-  t.same(own, {
+  t.strictSame(own, {
     [name('v1beta1', 'Cake')]: object({ layers: { type: `[]${name('v1beta1', 'Layer')}` } }),
     [name('v1beta1', 'Layer')]: object({ thick: { type: 'bool' }, taste: { type: name('v1', 'Taste') } }),
   });

@@ -173,5 +173,5 @@ void t.test('a cluster with a named folder keeps its data', async (t) => {
   await first.stop();
   const second = await startCluster({ dataDir });
   t.teardown(() => second.stop());
-  t.match(await clientOf(t, second).resource(configMaps).get('kept', 'default'), { metadata: { name: 'kept' } });
+  t.hasStrict(await clientOf(t, second).resource(configMaps).get('kept', 'default'), { metadata: { name: 'kept' } });
 });

@@ -181,6 +181,6 @@ async function letTimePass(t: Test, cluster: library.RunningCluster, client: Kub
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'SelfSubjectReview',
   });
-  t.match(who, { status: { userInfo: { username: 'system:serviceaccount:default:default' } } });
+  t.hasStrict(who, { status: { userInfo: { username: 'system:serviceaccount:default:default' } } });
   await t.rejects(cluster.clock.advance('soon'), { message: /^"soon" is not a duration such as 90s/ });
 }

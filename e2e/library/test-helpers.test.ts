@@ -42,7 +42,10 @@ void t.test('tests read, change and wait for objects', async (t) => {
   await cluster.waitFor('deploy/web', { status: { readyReplicas: 3 } }, { ...inShop, ...longWait });
   const pods = await cluster.list('pods', { ...inShop, labelSelector: 'app=web' });
   t.equal(pods.length, 3);
-  t.match(await cluster.get(`pod/${pods[0]?.metadata.name}`, inShop), { kind: 'Pod', status: { phase: 'Running' } });
+  t.hasStrict(await cluster.get(`pod/${pods[0]?.metadata.name}`, inShop), {
+    kind: 'Pod',
+    status: { phase: 'Running' },
+  });
   await t.rejects(cluster.get('deployment/none', inShop), { code: 404, reason: 'NotFound' });
   await t.rejects(cluster.get('deploment/web'), {
     message: 'the API has no resource deploment. Did you mean deployment?',

@@ -80,7 +80,7 @@ void t.test('a node on containerd runs real containers', { skip: containerdMissi
 
   const node = await client.resource<Node>(nodes).get('node-1');
   t.match(node.status?.nodeInfo?.containerRuntimeVersion, /^containerd:\/\//, 'the node says what runs its pods');
-  t.match(node.status?.addresses, [{ type: 'InternalIP', address: address ?? '127.0.0.1' }]);
+  t.match(node.status?.addresses, [{ type: /^InternalIP$/, address: address ?? '127.0.0.1' }]);
 
   await client.resource<Deployment>(deployments).create(web(testImage), 'default');
   const ready = await eventually('two ready pods', async () => {

@@ -62,11 +62,11 @@ void t.test(
     await once(socket, 'close');
     t.match(heard, /^0\n/, 'exec is reached from outside the namespaces');
 
-    t.same(await stop(), [0, null]);
+    t.strictSame(await stop(), [0, null]);
     runtime = start();
     await isUp();
     t.match((await client.call('ContainerStatus', { containerId })).status, { state: containerState.running });
     await client.call('RemovePodSandbox', { podSandboxId });
-    t.same(await stop(), [0, null]);
+    t.strictSame(await stop(), [0, null]);
   },
 );

@@ -70,10 +70,10 @@ void t.test(
     const folderOf = join(root, 'containers', containerId);
     await writeFile(join(folderOf, 'in'), 'typed\n');
     await eventually('it has ended', async () => (await statusOf()).state === containerState.exited);
-    t.match(await statusOf(), { exitCode: 4, image: { image: 'app:1' } });
+    t.match(await statusOf(), { exitCode: 4, image: { image: /app:1$/ } });
     t.match(await readFile(join(logs, 'c', '0.log'), 'utf8'), /stdout F user 7\n.*stdout F typed\n$/);
     await client.call('RemovePodSandbox', { podSandboxId });
-    t.same(await stop('SIGTERM'), [0, null]);
+    t.strictSame(await stop('SIGTERM'), [0, null]);
     await (await PodNetwork.own(join(root, 'network'))).remove();
     await rm(folder, { recursive: true });
   },

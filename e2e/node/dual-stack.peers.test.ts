@@ -117,9 +117,9 @@ else {
     };
 
     const node = await read<Node>('node', 'node-1');
-    t.same(families(node.spec?.podCIDRs), both);
+    t.strictSame(families(node.spec?.podCIDRs), both);
     const internal = node.status?.addresses?.filter(({ type }) => type === 'InternalIP');
-    t.same(families(internal?.map(({ address }) => address)), both);
+    t.strictSame(families(internal?.map(({ address }) => address)), both);
 
     await run('web', 'node-1', [server], { readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 } });
     const ports = [{ port: 80, targetPort: 8080 }];
@@ -131,9 +131,9 @@ else {
     });
     await cluster.kubectl(['wait', 'pod/web', '--for=condition=Ready', '--timeout=120s']);
     const podIps = (await read<Pod>('pod', 'web')).status?.podIPs?.map(({ ip }) => ip);
-    t.same(families(podIps), both);
+    t.strictSame(families(podIps), both);
     const { spec } = await read<Service>('service', 'web');
-    t.same(families(spec?.clusterIPs), both);
+    t.strictSame(families(spec?.clusterIPs), both);
 
     const urls = [
       ...(podIps ?? []).map((ip) => `http://${hostPort(ip, 8080)}/`),
@@ -147,14 +147,14 @@ else {
     };
     await run('client', 'node-2', [client, ...urls]);
     const [own = '', ...answers] = await answersOf('client');
-    t.same(families(own.split(',')), both, 'the downward API tells both');
-    t.same(
+    t.strictSame(families(own.split(',')), both, 'the downward API tells both');
+    t.strictSame(
       answers,
       urls.map((url) => `${url} 200`),
     );
     const api = ['https://kubernetes.default/version'];
     await run('admin', 'node-1', [client, ...api], { env: [{ name: 'SCHEME', value: 'https' }] });
-    t.same(
+    t.strictSame(
       (await answersOf('admin')).slice(1),
       api.map((url) => `${url} 200`),
     );
@@ -162,7 +162,7 @@ else {
     if (!lacking('slirp4netns')) {
       await answerOutside(t);
       await run('datagrams', 'node-1', [datagrams, ...outside]);
-      t.same(
+      t.strictSame(
         await answersOf('datagrams'),
         outside.map((host) => `${host} hello`),
         'UDP reaches outside networks',

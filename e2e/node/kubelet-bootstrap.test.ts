@@ -15,7 +15,7 @@ void t.test('a kubelet joins with bootstrap credentials, and gets certificates f
   );
   await eventually('the node is there', async () => (await node())?.status?.daemonEndpoints !== undefined);
   const { status } = (await node()) ?? {};
-  t.match(status, { capacity: { pods: '7' } }, 'the configuration counts');
+  t.hasStrict(status, { capacity: { pods: '7' } }, 'the configuration counts');
   t.not(status?.allocatable?.['cpu'], status?.capacity?.['cpu']);
   t.ok(existsSync(kubeconfig) && existsSync(clientCertificate));
 

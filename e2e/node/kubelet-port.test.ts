@@ -19,8 +19,8 @@ void t.test(
     };
     const [yes, no] = [200, 403];
     const seen = { '/metrics': yes, '/metrics/resource': yes, '/stats/summary': yes };
-    t.same(await codes(metrics), { ...seen, '/configz': no, '/pods': no, '/healthz': no });
-    t.same((await codes(configuration))['/configz'], yes);
+    t.strictSame(await codes(metrics), { ...seen, '/configz': no, '/pods': no, '/healthz': no });
+    t.strictSame((await codes(configuration))['/configz'], yes);
     t.equal((await ask(node, '/metrics', '')).code, 401, 'nobody');
     t.equal((await ask(node, '/metrics', `${metrics}x`)).code, 401, 'a token that nobody issued');
     t.match(await ask(node, '/pods', metrics), {

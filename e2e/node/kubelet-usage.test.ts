@@ -53,7 +53,7 @@ void t.test(
     const summary = JSON.parse((await ask(node, '/stats/summary', token)).text) as {
       pods: { podRef: { name: string }; volume: { name: string; usedBytes: number }[] }[];
     };
-    t.match(summary.pods, [{ podRef: { name: 'busy', namespace: 'default' }, containers: [{ name: 'c' }] }]);
+    t.hasStrict(summary.pods, [{ podRef: { name: 'busy', namespace: 'default' }, containers: [{ name: 'c' }] }]);
     const volume = summary.pods[0]?.volume.find(({ name }) => name === 'data');
     t.ok((volume?.usedBytes ?? 0) >= 300_000 && (volume?.usedBytes ?? 0) < 400_000, `${volume?.usedBytes} bytes`);
 
@@ -62,6 +62,6 @@ void t.test(
     t.match(cadvisor, /^machine_cpu_cores\{/m);
 
     const run = await ask(node, '/run/default/busy/c?cmd=echo+hello', token, 'POST');
-    t.same(run, { code: 200, text: 'hello\n' });
+    t.strictSame(run, { code: 200, text: 'hello\n' });
   },
 );

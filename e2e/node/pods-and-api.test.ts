@@ -108,6 +108,6 @@ else {
     await eventually('a pod on another node has its answers', async () => (await answers()).length === 2);
     const [ofApi = '', ofService = ''] = await answers();
     t.match(JSON.parse(ofApi), { message: /"system:serviceaccount:default:default" cannot list resource "nodes"/ });
-    t.match(JSON.parse(ofService), { groupVersion: 'pod.example.com/v1' });
+    t.hasStrict(JSON.parse(ofService), { groupVersion: 'pod.example.com/v1' });
   });
 }

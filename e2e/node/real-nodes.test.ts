@@ -120,7 +120,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   await kuorum('resume', 'node-1', ...at);
 
   await kuorum('kill', '--kubelet-only', 'node-1', ...at);
-  t.match(one(), { pid, state: 'S' }, 'containers outlive the kubelet');
+  t.match(one(), { pid, state: /^S$/ }, 'containers outlive the kubelet');
   await kuorum('start', 'node-1', ...at);
   t.ok(await client.request('GET', '/api/v1/nodes/node-1/proxy/configz'), 'start waits until the kubelet answers');
   t.equal(one()?.pid, pid, 'the next kubelet takes them over');
@@ -135,18 +135,18 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
     return now?.state === 'running' && now.pid !== before;
   });
   await kuorum('kill', 'boundary', ...at);
-  t.match(await boundary(), { state: 'stopped', stopReason: /kuorum kill/ }, 'unless it was killed by a command');
+  t.match(await boundary(), { state: /^stopped$/, stopReason: /kuorum kill/ }, 'unless it was killed by a command');
   await kuorum('start', 'boundary', ...at);
-  t.match(await boundary(), { state: 'running' });
+  t.hasStrict(await boundary(), { state: 'running' });
   t.equal(one()?.pid, pid, 'containers keep running meanwhile');
 
   await kuorum('kill', 'node-1', ...at);
-  t.same(sleeper(), [], 'a power cut ends containers');
+  t.strictSame(sleeper(), [], 'a power cut ends containers');
   await kuorum('start', 'node-1', ...at);
   await eventually('the container starts anew', () => runs(1));
 
   await kuorum('down', ...at);
-  t.same([...sleeper(), ...processesWith(dataDir)], [], 'down leaves no process');
+  t.strictSame([...sleeper(), ...processesWith(dataDir)], [], 'down leaves no process');
   t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), dataDir, 'and no mount');
   await kuorum('reset', ...at);
   t.notOk(existsSync(dataDir), 'reset deletes files of all users');

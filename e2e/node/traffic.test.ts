@@ -157,7 +157,7 @@ else {
     over.abort();
     await Promise.all(clients);
     t.ok(answers.size > 2, 'old and new pods answered');
-    t.same(
+    t.strictSame(
       [...answers].filter((answer) => !answer.startsWith('Hello from pod web-')),
       [],
       'and no request failed',

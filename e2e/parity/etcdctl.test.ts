@@ -26,8 +26,8 @@ async function typeOn(program: string, etcdctl: string, version: string): Promis
 }
 
 function compare(t: Test, printed: Transcripts, expected: Transcripts): void {
-  t.same([...printed.keys()], [...expected.keys()], 'the same lines were typed');
-  for (const [name, text] of printed) t.same(text, expected.get(name), name);
+  t.strictSame([...printed.keys()], [...expected.keys()], 'the same lines were typed');
+  for (const [name, text] of printed) t.strictSame(text, expected.get(name), name);
 }
 
 void t.test('output', { jobs: 2 }, async (t) => {

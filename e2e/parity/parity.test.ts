@@ -35,7 +35,7 @@ const ownAnswers = readAnswers(differing);
 
 void t.test('the cases have unique names and recorded answers', async (t) => {
   t.equal(new Set(cases.map(({ name }) => name)).size, cases.length);
-  t.same([...answers.keys()].sort(), cases.map(({ name }) => name).sort());
+  t.strictSame([...answers.keys()].sort(), cases.map(({ name }) => name).sort());
   t.comment(`${cases.length} cases`);
 });
 
@@ -52,5 +52,5 @@ void t.test('Kuorum answers like etcd', async (t) => {
   const other = cases.filter(({ differs }) => differs !== undefined);
   compareAnswers(t, transcripts, alike, answers);
   compareAnswers(t, transcripts, other, ownAnswers);
-  for (const { name } of other) t.notSame(transcripts.get(name), answers.get(name), `${name}: it does differ`);
+  for (const { name } of other) t.strictNotSame(transcripts.get(name), answers.get(name), `${name}: it does differ`);
 });

@@ -20,10 +20,10 @@ export async function playCases(
 }
 
 export function compareAnswers(
-  t: Pick<Test, 'same'>,
+  t: Pick<Test, 'strictSame'>,
   transcripts: Transcripts,
   played: readonly ParityCase[],
   expected: Transcripts,
 ): void {
-  for (const { name } of played) t.same(transcripts.get(name), expected.get(name), name);
+  for (const { name } of played) t.strictSame(transcripts.get(name), expected.get(name), name);
 }

@@ -23,6 +23,6 @@ void t.test('docs/pictures/session.svg shows the start of the tutorial (`npm run
   const svg = readFileSync('docs/pictures/session.svg', 'utf8');
   const shown = [...svg.matchAll(/<tspan class="green">\$<\/tspan> (.*?)<\/text>/g)].map(([, command]) => command);
   const commands = picturedSession().map(({ command }) => coloured(command, 102));
-  t.same(shown, commands);
+  t.strictSame(shown, commands);
   t.end();
 });

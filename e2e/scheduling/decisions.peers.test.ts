@@ -103,10 +103,10 @@ void t.test('the same nodes pass the filters of both schedulers', { skip: schedu
       judged = await judge(api, peer, again);
     }
     for (const { pod, ours, real } of judged.filter((one) => !isSame(one))) {
-      t.same(ours, real, `${pod.metadata?.name} in the cluster of KUORUM_SEED=${i} KUORUM_CLUSTERS=1`);
+      t.strictSame(ours, real, `${pod.metadata?.name} in the cluster of KUORUM_SEED=${i} KUORUM_CLUSTERS=1`);
     }
     const wrong = await wrongChoices(api, peer, waiting);
-    if (wrong.length > 0) t.same(wrong, [], `the choices in the cluster of KUORUM_SEED=${i} KUORUM_CLUSTERS=1`);
+    if (wrong.length > 0) t.strictSame(wrong, [], `the choices in the cluster of KUORUM_SEED=${i} KUORUM_CLUSTERS=1`);
     await api.clear();
   }
   const share = counts.withNodes / counts.pods;

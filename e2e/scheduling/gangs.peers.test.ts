@@ -109,7 +109,7 @@ void t.test('the same gangs get nodes as from kube-scheduler', { skip: scheduler
       for (let attempt = 1; attempt < attemptsMax && differences(real, ours).length > 0; attempt++) {
         [real, ours] = await decisions(t, gangs);
       }
-      t.same(differences(real, ours), []);
+      t.strictSame(differences(real, ours), []);
       bound += Object.entries(real).filter(
         ([name, text]) => name.startsWith('pods of g') && text.includes('has a node'),
       ).length;

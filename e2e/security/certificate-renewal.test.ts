@@ -103,7 +103,7 @@ void t.test('a running cluster renews its certificates without a restart', async
 
   await t.test('a key without its certificate is replaced together with it', async (t) => {
     writeFileSync(join(layout.pkiDir, 'scheduler.key'), readPair(layout.pkiDir, 'admin').key);
-    t.same(await ensurePki(layout), ['scheduler']);
-    t.same(await ensurePki(layout), []);
+    t.strictSame(await ensurePki(layout), ['scheduler']);
+    t.strictSame(await ensurePki(layout), []);
   });
 });

@@ -90,7 +90,7 @@ void t.test('certificates, roles and tokens of the controllers', async (t) => {
     t.match(certificate.subject, /O=devs/);
     t.match(certificate.subject, /CN=ann/);
     t.ok(certificate.verify(new X509Certificate(signing.cert).publicKey));
-    t.same(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2']);
+    t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2']);
     const hours = (Date.parse(certificate.validTo) - Date.parse(certificate.validFrom)) / 3_600_000;
     t.ok(hours > 1 && hours < 1.2, 'as long as was asked for, and a little before');
   });
@@ -102,7 +102,7 @@ void t.test('certificates, roles and tokens of the controllers', async (t) => {
     const failure = async () => (await statusOf('bad'))?.conditions?.find(({ type }) => type === 'Failed');
     await eventually('it has failed', async () => (await failure()) !== undefined);
     t.match(await failure(), {
-      reason: 'SignerValidationFailure',
+      reason: /^SignerValidationFailure$/,
       message: 'invalid usage for client certificate: server auth',
     });
   });
@@ -131,9 +131,9 @@ void t.test('certificates, roles and tokens of the controllers', async (t) => {
     await bootstrapper.resource(requests).create(await requestFor('yes', subject, kubeletSigner, kubeletUsages));
     t.match((await issued('yes')).subject, /CN=system:node:n1/);
     t.match((await statusOf('yes'))?.conditions, [
-      { reason: 'AutoApproved', message: 'Auto approving kubelet client certificate after SubjectAccessReview.' },
+      { reason: /^AutoApproved$/, message: 'Auto approving kubelet client certificate after SubjectAccessReview.' },
     ]);
-    t.same((await statusOf('no'))?.conditions ?? [], []);
+    t.strictSame((await statusOf('no'))?.conditions ?? [], []);
   });
 
   await t.test('an aggregating role gets the rules of the roles that it selects', async (t) => {
@@ -144,7 +144,7 @@ void t.test('certificates, roles and tokens of the controllers', async (t) => {
     await admin.resource(clusterRoles).create({ metadata: { name: 'whole' }, aggregationRule });
     const whole = async () => (await admin.resource(clusterRoles).get('whole')).rules ?? [];
     await eventually('it has them', async () => (await whole()).length === 1);
-    t.same(await whole(), rules);
+    t.strictSame(await whole(), rules);
     await admin.resource(clusterRoles).delete('part');
     await eventually('it has lost them', async () => (await whole()).length === 0);
   });
@@ -160,7 +160,7 @@ void t.test('certificates, roles and tokens of the controllers', async (t) => {
     t.equal(await text('ca.crt'), 'CA');
     t.equal(await text('namespace'), 'default');
     const claims = JSON.parse(Buffer.from((await text('token')).split('.')[1] ?? '', 'base64url').toString()) as object;
-    t.match(claims, {
+    t.hasStrict(claims, {
       iss: 'kubernetes/serviceaccount',
       sub: 'system:serviceaccount:default:robot',
       'kubernetes.io/serviceaccount/secret.name': 'token',
@@ -194,6 +194,6 @@ void t.test('certificates, roles and tokens of the controllers', async (t) => {
     const names = async () =>
       (await admin.resource(secrets).list({ namespace: 'kube-system' })).items.map((own) => own.metadata?.name);
     await eventually('the old one is gone', async () => (await names()).length === 1);
-    t.same(await names(), ['bootstrap-token-abcdef']);
+    t.strictSame(await names(), ['bootstrap-token-abcdef']);
   });
 });

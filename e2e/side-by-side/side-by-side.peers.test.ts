@@ -6,5 +6,5 @@ t.setTimeout(1_200_000); // for a file that hangs; busy machines are slow
 
 void t.test('our controllers end up where Kubernetes’ own do', { skip: realPartsMissing }, async (t) => {
   const found = await compareControllers({ seed: 11, steps: 10, nodes: 2, print: (line) => t.comment(line) });
-  t.same(found, []);
+  t.strictSame(found, []);
 });

@@ -147,5 +147,9 @@ export async function playSeparateComponents(t: Test, start: () => Promise<EtcdP
     ['kubectl get leases -n kube-system', /kube-controller-manager[^]*kube-scheduler/],
   ]);
   const codes = await components.stop();
-  t.same(codes, { apiserver: 0, 'controller-manager': 0, scheduler: 0, kubelet: 0 }, 'each ends cleanly when asked to');
+  t.strictSame(
+    codes,
+    { apiserver: 0, 'controller-manager': 0, scheduler: 0, kubelet: 0 },
+    'each ends cleanly when asked to',
+  );
 }

@@ -22,11 +22,11 @@ const races = [
 
 void t.test('serverFaults names faults of the API server', (t) => {
   for (const [fault, complaint] of Object.entries(faults))
-    t.same(serverFaults([complaint]), [`${fault}: ${complaint}`]);
+    t.strictSame(serverFaults([complaint]), [`${fault}: ${complaint}`]);
   t.end();
 });
 
 void t.test('serverFaults ignores races and slow answers', (t) => {
-  t.same(serverFaults(races), []);
+  t.strictSame(serverFaults(races), []);
   t.end();
 });

@@ -94,6 +94,6 @@ else {
       'the new one has written its rules',
       () => rulesNow()['ip kuorum-proxy chain dnat-in'] !== undefined,
     );
-    t.same(after, rulesNow());
+    t.strictSame(after, rulesNow());
   });
 }

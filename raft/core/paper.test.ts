@@ -74,7 +74,7 @@ void t.test('5.1: a greater term is adopted, and makes a leader or candidate a f
     if (role === 'leader') subject.lead();
     subject.drain();
     subject.receive('app', '2', 9, { index: 0, logTerm: 0 });
-    t.match(subject.node.status(), { role: 'follower', term: 9, leader: '2' }, role);
+    t.hasStrict(subject.node.status(), { role: 'follower', term: 9, leader: '2' }, role);
   }
   t.end();
 });
@@ -94,7 +94,7 @@ void t.test('5.2: a member starts as a follower, and campaigns without a leader'
   for (let i = 0; i < 9; i++) subject.node.tick();
   t.equal(subject.node.status().role, 'follower');
   subject.node.tick();
-  t.match(subject.node.status(), { role: 'candidate', term: 2 });
+  t.hasStrict(subject.node.status(), { role: 'candidate', term: 2 });
   t.strictSame(
     text(subject.drain().sent).map((line) => line.split(' last')[0]),
     ['1->2 vote t2', '1->3 vote t2'],
@@ -161,7 +161,7 @@ void t.test('5.2: a candidate follows a leader of its term', (t) => {
   subject.node.campaign('test');
   subject.drain();
   subject.receive('app', '2', 1, { index: 0, logTerm: 0 });
-  t.match(subject.node.status(), { role: 'follower', term: 1, leader: '2' });
+  t.hasStrict(subject.node.status(), { role: 'follower', term: 1, leader: '2' });
   t.end();
 });
 
@@ -278,7 +278,7 @@ void t.test('6: members refuse votes soon after a leader’s heartbeat', (t) => 
   const subject = new Subject({ log: [1], config: { checkQuorum: true } });
   subject.receive('heartbeat', '2', 1);
   t.strictSame(subject.receive('vote', '3', 5, { index: 9, logTerm: 4 }), []);
-  t.match(subject.node.status(), { term: 1, leader: '2' });
+  t.hasStrict(subject.node.status(), { term: 1, leader: '2' });
   for (let i = 0; i < 9; i++) subject.node.tick();
   t.strictSame(subject.receive('vote', '3', 5, { index: 9, logTerm: 4 }), []);
   const moved = new Subject({ log: [1], config: { checkQuorum: true, random: () => 9 } });

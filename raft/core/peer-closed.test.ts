@@ -51,7 +51,7 @@ void t.test('one broken connection does not depose a leader', (t) => {
       for (const id of group.ids) group.member(id).node.tick();
       group.settle();
     }
-    t.match(group.member('1').node.status(), { role: 'leader', term: 2 }, `seed ${seed}`);
+    t.hasStrict(group.member('1').node.status(), { role: 'leader', term: 2 }, `seed ${seed}`);
     t.equal(group.member('2').node.status().term, 2);
   }
   t.end();

@@ -7,7 +7,7 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
 void t.test('two hundred seeds have no violation and cover all faults', async (t) => {
   const counts = await checkSeeds(t, (await buildSim(t)).sim, 200);
-  t.same(
+  t.strictSame(
     faultNames.filter((name) => (counts[`fault ${name}`] ?? 0) === 0),
     [],
   );

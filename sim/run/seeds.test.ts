@@ -24,7 +24,7 @@ void t.test('a repeated seed has the same steps', async (t) => {
     t.ok(first.output === second.output, 'the same ones twice');
     const json = ['--seed', seed, '--seconds', '10', '--json'];
     const [traced, plain] = [await sim(...json), await sim('--jobs', '2', ...json)];
-    t.same(
+    t.strictSame(
       resultsOf(traced.output).map(({ fingerprint }) => fingerprint),
       resultsOf(plain.output).map(({ fingerprint }) => fingerprint),
       'also in a process of its own',

@@ -161,7 +161,7 @@ each('server-stream and client-stream are seen as streams', async (t, kind) => {
   ]);
   const client = clientOf(t, server);
   const counted = client.makeServerStreamRequest('/t.T/Count', encode, decode, '3', new grpc.Metadata(), {});
-  t.match(await outcome(counted), { messages: ['0', '1', '2'], code: 0 });
+  t.hasStrict(await outcome(counted), { messages: ['0', '1', '2'], code: 0 });
   const sum = await new Promise<string>((resolve, reject) => {
     const sent = client.makeClientStreamRequest(
       '/t.T/Sum',
@@ -223,7 +223,7 @@ each(
       end(client, duplex);
       if (name === 'the connection closes') duplex.cancel();
       await both;
-      t.same(events.sort(), ['aborted', 'requests ended'], name);
+      t.strictSame(events.sort(), ['aborted', 'requests ended'], name);
     }
   },
 );
@@ -333,7 +333,7 @@ each('a unix socket that a killed process left behind is replaced', async (t, ki
   const script = `require('net').createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, 'SIGKILL'))`;
   await new Promise((resolve) => spawn(process.execPath, ['-e', script]).once('exit', resolve));
   const server = await serve(t, kind, [], { urls: [`unix://${path}`] });
-  t.same(server.ports, [0]);
+  t.strictSame(server.ports, [0]);
 });
 
 each('close lets a call in flight finish within the grace', async (t, kind) => {

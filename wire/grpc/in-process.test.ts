@@ -89,14 +89,14 @@ void t.test('a stream answers in order, and ends with its handler', async (t) =>
   const stream = calls.stream('/Shout', {}, first);
   stream.write(bytes('a'));
   stream.write(bytes('b'));
-  t.same(first.heard, [], 'nothing is heard within the call');
+  t.strictSame(first.heard, [], 'nothing is heard within the call');
   stream.end();
   await first.over;
-  t.same(first.heard, ['A', 'B', 'end: ok']);
+  t.strictSame(first.heard, ['A', 'B', 'end: ok']);
   const second = listener();
   calls.stream('/Shout', {}, second).write(bytes('no'));
   await second.over;
-  t.same(second.heard, ['end: no!']);
+  t.strictSame(second.heard, ['end: no!']);
 });
 
 void t.test('a handler with much output does not block others', async (t) => {
@@ -137,8 +137,8 @@ void t.test('open calls end with the server or their caller, and later ones are 
   const waiting = t.rejects(one.unary('/Wait', bytes(''), 60_000), { code: grpcCode.unavailable, message: /was cut/ });
   one.close();
   await Promise.all([waiting, heardByOne.over]);
-  t.same(heardByOne.heard, ['end: the call was cut']);
-  t.same(heardByOther.heard, []);
+  t.strictSame(heardByOne.heard, ['end: the call was cut']);
+  t.strictSame(heardByOther.heard, []);
   await close();
   await heardByOther.over;
   for (const calls of [one, other, port.connect(caller)]) {

@@ -129,7 +129,7 @@ for (const [name, serve] of [
       files.pair(await authority.issue('second'));
       await eventually('the new certificate is shown', async () => (await shown(port, own)) === 'second');
       t.equal(await ask(port, authority, own), 'hello');
-      t.same(errors, []);
+      t.strictSame(errors, []);
     },
   );
 

@@ -20,7 +20,7 @@ void t.test('a server reads what was encoded, however many fields the table has 
     // tokens change from time to time
     const fields = request(`/api/${i}`, `${'x'.repeat(30)}${Math.floor(i / 2)}`);
     const block = table.encode(fields, true);
-    t.same(decoder.decode(block), fields.flat());
+    t.strictSame(decoder.decode(block), fields.flat());
     sizes.push(block.length);
   }
   t.ok(sizes[1]! < sizes[0]! / 2, 'a second request repeats no shared field', { sizes });
@@ -29,6 +29,6 @@ void t.test('a server reads what was encoded, however many fields the table has 
 void t.test('a peer without a table gets every field whole', async (t) => {
   const table = new FieldTable();
   const first = table.encode(request('/a'), false);
-  t.same(table.encode(request('/a'), false), first);
-  t.same(new HpackDecoder(64 * 1024).decode(first), request('/a').flat());
+  t.strictSame(table.encode(request('/a'), false), first);
+  t.strictSame(new HpackDecoder(64 * 1024).decode(first), request('/a').flat());
 });

@@ -21,10 +21,10 @@ function split(text: string, pieceBytes = Infinity, bytesMax = 1_000_000): strin
 void t.test('JsonSplitter finds the same values in any chunks', (t) => {
   const values = ['{"a":[1,2.5e-3,{"b":null}]}', '[]', '"x\\"}\\u00e9é{"', '-0', '17', 'true', '{}', '[[[]],{"":{}}]'];
   const text = values.join('\n ');
-  for (const pieceBytes of [1, 2, 3, 7, 1000]) t.same(split(text, pieceBytes), values, `pieces of ${pieceBytes}`);
-  t.same(split('{"a":1}{"b":2}"x"[3]'), ['{"a":1}', '{"b":2}', '"x"', '[3]'], 'nothing has to be between them');
-  t.same(split('1 "a"'), ['1', '"a"']);
-  t.same(split(' \n\t'), []);
+  for (const pieceBytes of [1, 2, 3, 7, 1000]) t.strictSame(split(text, pieceBytes), values, `pieces of ${pieceBytes}`);
+  t.strictSame(split('{"a":1}{"b":2}"x"[3]'), ['{"a":1}', '{"b":2}', '"x"', '[3]'], 'nothing has to be between them');
+  t.strictSame(split('1 "a"'), ['1', '"a"']);
+  t.strictSame(split(' \n\t'), []);
   t.end();
 });
 
@@ -66,21 +66,24 @@ const range = (text: string): object => messageFromJson(etcd.type('etcdserverpb.
 const txn = (text: string): object => messageFromJson(etcd.type('etcdserverpb.TxnRequest'), text);
 
 void t.test('messageFromJson reads names in both forms, bytes, numbers of any form, and enums', (t) => {
-  t.same(range('{"key":"Zm9v","range_end":"Zm8=","limit":null}'), { key: bytes('foo'), rangeEnd: bytes('fo') });
-  t.same(range('{"rangeEnd":"_-8","sortOrder":"DESCEND","sort_target":3}'), {
+  t.strictSame(range('{"key":"Zm9v","range_end":"Zm8=","limit":null}'), { key: bytes('foo'), rangeEnd: bytes('fo') });
+  t.strictSame(range('{"rangeEnd":"_-8","sortOrder":"DESCEND","sort_target":3}'), {
     rangeEnd: new Uint8Array([0xff, 0xef]),
     sortOrder: 2,
     sortTarget: 3,
   });
-  t.same(range('{"serializable":true,"limit":"10e-1","revision":1.20e1,"unknown":[{"a":"}"}],"sort_order":"NOPE"}'), {
-    serializable: true,
-    limit: 1,
-    revision: 12,
-  });
-  t.same(range('{"limit":"9223372036854775807"}'), { limit: Number.MAX_SAFE_INTEGER });
+  t.strictSame(
+    range('{"serializable":true,"limit":"10e-1","revision":1.20e1,"unknown":[{"a":"}"}],"sort_order":"NOPE"}'),
+    {
+      serializable: true,
+      limit: 1,
+      revision: 12,
+    },
+  );
+  t.strictSame(range('{"limit":"9223372036854775807"}'), { limit: Number.MAX_SAFE_INTEGER });
   const grant = messageFromJson(etcd.type('etcdserverpb.LeaseGrantRequest'), '{"TTL":"5","ID":7587862094632839425}');
-  t.same(grant, { TTL: 5, ID: 7587862094632839425n }, 'no digit is lost');
-  t.same(txn('{"compare":[{"key":"YQ==","target":"MOD","mod_revision":"3"}],"success":[{"requestPut":{}},{}]}'), {
+  t.strictSame(grant, { TTL: 5, ID: 7587862094632839425n }, 'no digit is lost');
+  t.strictSame(txn('{"compare":[{"key":"YQ==","target":"MOD","mod_revision":"3"}],"success":[{"requestPut":{}},{}]}'), {
     compare: [{ key: bytes('a'), target: 2, modRevision: 3 }],
     success: [{ requestPut: {} }, {}],
   });

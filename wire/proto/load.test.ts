@@ -43,8 +43,8 @@ void t.test('encode and decode agree with protobufjs', (t) => {
   for (const [name, message] of Object.entries(cases)) {
     const bytes = all.encode(message as never);
     const seen = peer.decode(bytes);
-    t.same(all.encode(all.decode(bytes) as never), bytes, `${name}: again the same bytes`);
-    t.same(all.decode(peer.encode(seen).finish()), all.decode(bytes), `${name}: what protobufjs writes`);
+    t.strictSame(all.encode(all.decode(bytes) as never), bytes, `${name}: again the same bytes`);
+    t.strictSame(all.decode(peer.encode(seen).finish()), all.decode(bytes), `${name}: what protobufjs writes`);
     for (const [field, value] of Object.entries(message)) {
       if (typeof value === 'object' || value === undefined) continue;
       const expected = `${value as string | number | bigint}`;
@@ -63,7 +63,7 @@ void t.test('decode fills in defaults, and leaves absent members undefined', (t)
   const empty = all.decode(new Uint8Array(0));
   t.match(empty, { i32: 0, text: '', big: 0n, number: 0, flag: false });
   t.strictSame([empty['packed'], empty['labels']], [[], {}]);
-  t.same([empty['left'], empty['maybe'], empty['inner']], [undefined, undefined, undefined]);
+  t.strictSame([empty['left'], empty['maybe'], empty['inner']], [undefined, undefined, undefined]);
   t.end();
 });
 

@@ -123,10 +123,10 @@ void t.test('Services open at their names under .localhost, but not for other si
     'text',
   );
   t.equal(posted.status, 201);
-  t.same(posted.headers['set-cookie'], ['a=1', 'b=2']);
+  t.strictSame(posted.headers['set-cookie'], ['a=1', 'b=2']);
   const { headers, ...rest } = JSON.parse(posted.text) as { headers: IncomingHttpHeaders };
-  t.same(rest, { method: 'POST', url: '/a?b=c', body: 'text' });
-  t.match(headers, { host, 'x-own': '1', 'x-forwarded-host': host, 'x-forwarded-for': '127.0.0.1' });
+  t.strictSame(rest, { method: 'POST', url: '/a?b=c', body: 'text' });
+  t.hasStrict(headers, { host, 'x-own': '1', 'x-forwarded-host': host, 'x-forwarded-for': '127.0.0.1' });
   t.notOk('te' in headers, 'fields of the connection stay behind');
 
   const echoed = await new Promise<string>((resolve, reject) => {

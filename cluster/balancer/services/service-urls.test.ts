@@ -60,7 +60,7 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
 ];
 for (const [what, object, urls] of cases) {
   void t.test(`serviceUrls: ${what}`, (t) => {
-    t.same(serviceUrls(object, 6444), urls);
+    t.strictSame(serviceUrls(object, 6444), urls);
     t.end();
   });
 }

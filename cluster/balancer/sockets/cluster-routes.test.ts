@@ -52,7 +52,7 @@ for (const { name, to, nodes, route } of cases) {
   void t.test(`routeTo: ${name}`, (t) => {
     const found = routeTo(to, nodes, ranges);
     if (route instanceof RegExp) t.match(found, { refusal: route });
-    else t.same(found, route);
+    else t.strictSame(found, route);
     t.end();
   });
 }

@@ -16,9 +16,9 @@ void t.test('FirstConnection skips failing and silent nodes, and remembers the o
   const works = way('works', () => dial({ host: '127.0.0.1', port }));
   const connections = new FirstConnection();
   const sockets = [await connections.dial([dead, silent, works])];
-  t.same(tried.splice(0), ['dead', 'silent', 'works']);
+  t.strictSame(tried.splice(0), ['dead', 'silent', 'works']);
   sockets.push(await connections.dial([dead, silent, works]));
-  t.same(tried, ['works']);
+  t.strictSame(tried, ['works']);
   for (const socket of sockets) socket.destroy();
   server.close();
   const other = way('works', () => Promise.reject(new Error('the way of last resort')));

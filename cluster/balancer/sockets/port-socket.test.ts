@@ -55,10 +55,10 @@ void t.test(
     const to = { port: inside };
 
     const refused = await client.ask([first, taken, reserved].map((port) => ({ port, to })));
-    t.same(refused, { [taken]: 'EADDRINUSE', [reserved]: 'EADDRINUSE' });
+    t.strictSame(refused, { [taken]: 'EADDRINUSE', [reserved]: 'EADDRINUSE' });
     t.equal(await said(first), 'hello');
     if (hasIpv6Loopback) t.equal(await said(first, '::1'), 'hello', 'also by IPv6');
-    t.same(await client.ask([{ port: second, to }]), {});
+    t.strictSame(await client.ask([{ port: second, to }]), {});
     t.equal(await said(second), 'hello');
     t.equal(await said(first), undefined, 'a port that is no longer wanted closes');
     t.equal(await said(first, '::1'), undefined);
@@ -67,15 +67,19 @@ void t.test(
     await eventually('the client knows that its connection ended', () => losses === 1);
     t.equal(await said(second), 'hello', 'ports outlive the client');
     const next = newClient();
-    t.same(await next.ask([{ port: second, to: { port: taken } }]), {}, 'the next client changes where a port leads');
-    t.same(await next.ask([{ port: second, to }]), {});
+    t.strictSame(
+      await next.ask([{ port: second, to: { port: taken } }]),
+      {},
+      'the next client changes where a port leads',
+    );
+    t.strictSame(await next.ask([{ port: second, to }]), {});
 
     await balancer.stop();
     await eventually('the client knows that the balancer ended', () => losses === 2);
     t.equal(await said(second), undefined);
     await t.rejects(next.ask([]), { message: 'the balancer is not running' });
     balancer = await servePorts({ runDir }, options);
-    t.same(await next.ask([{ port: second, to }]), {});
+    t.strictSame(await next.ask([{ port: second, to }]), {});
     t.equal(await said(second), 'hello', 'the next balancer opens them again');
   },
 );
@@ -111,7 +115,7 @@ void t.test('the balancer passes datagrams to a node, and answers to their clien
     await node.stop();
   });
   const [port = 0] = await freePorts(1);
-  t.same(await asker.ask([{ port, protocol: 'UDP', to: { port: service.address().port } }]), {});
+  t.strictSame(await asker.ask([{ port, protocol: 'UDP', to: { port: service.address().port } }]), {});
   const [first, second] = await Promise.all(clients.map((client, i) => echoed(client, port, `hello ${i}`)));
   t.match([first, second], [/^hello 0 from \d+$/, /^hello 1 from \d+$/]);
   t.equal(await echoed(clients[0], port, 'hello 0'), first, 'a client keeps its way');

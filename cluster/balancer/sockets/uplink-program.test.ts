@@ -31,7 +31,7 @@ const cases: Case[] = [
 for (const { name, installed, isRoot, hasIpv6 = false, programs } of cases) {
   void t.test(`planUplink: ${name}`, (t) => {
     const plans = planUplink({ pid: 42, isRoot, hasIpv6 }, (each) => installed.includes(each));
-    t.same(
+    t.strictSame(
       plans.map(({ words }) => words[0]),
       programs,
     );

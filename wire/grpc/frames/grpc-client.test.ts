@@ -132,7 +132,7 @@ for (const [name, serve] of [
       for (const size of sizes) stream.write(Buffer.alloc(size));
       stream.end();
       await eventually('the end', () => ends.length > 0);
-      t.same([heard, ends], [sizes, [undefined]]);
+      t.strictSame([heard, ends], [sizes, [undefined]]);
     },
   );
 
@@ -157,7 +157,10 @@ for (const [name, serve] of [
       stream.write(Buffer.of(1));
       stream.cancel();
       stream.write(Buffer.of(2));
-      t.same(Buffer.from(await client.unary(echo, Buffer.from('still there'), timeoutMs)).toString(), 'still there');
+      t.strictSame(
+        Buffer.from(await client.unary(echo, Buffer.from('still there'), timeoutMs)).toString(),
+        'still there',
+      );
       t.equal(ends, 0);
       const cut = failureOf(client.unary(never, Buffer.of(), timeoutMs));
       await client.unary(echo, Buffer.of(), timeoutMs);
@@ -254,7 +257,7 @@ void t.test('the server never sees a call that was cancelled before the connecti
   t.match(await early, { code: grpcCode.deadlineExceeded, unsent: true });
   open();
   await late;
-  t.same(heard, ['late']);
+  t.strictSame(heard, ['late']);
 });
 
 void t.test('a server that disconnects may have seen the call, and one without HTTP/2 is reported', async (t) => {
@@ -301,7 +304,7 @@ void t.test(
       return connections > before;
     });
     for (const stream of waiting) echoByNode(stream);
-    t.same(
+    t.strictSame(
       (await Promise.all([first, ...others])).map((answer) => answer[0]),
       [1, 2, 3, 4],
     );

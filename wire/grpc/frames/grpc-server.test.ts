@@ -49,7 +49,7 @@ void t.test('HPACK: the requests of RFC 7541, C.3 and C.4, with the table of the
   for (const [name, blocks] of Object.entries(cases)) {
     const decoder = new HpackDecoder(10_000);
     const lists = blocks.map((block) => decoder.decode(bytesOfHex(block)));
-    t.same(lists, [first, second, third], name);
+    t.strictSame(lists, [first, second, third], name);
   }
   t.end();
 });
@@ -110,7 +110,7 @@ void t.test(
     await new Promise((resolve) => client.once('connect', resolve));
     for (const value of values) client.request({ ':path': '/', 'x-test': value }).on('error', () => {});
     while (seen.length < values.length) await new Promise((resolve) => setImmediate(resolve));
-    t.same(seen, values);
+    t.strictSame(seen, values);
   },
 );
 
@@ -134,7 +134,7 @@ void t.test('plain HTTP/2 on the same port reaches the handler, or gets 415 with
   const { url } = await serve(t, {
     http: ({ method, path }) => ({ status: 200, headers: {}, body: Buffer.from(`${method} ${path} ${body}`) }),
   });
-  t.same(await get(url), { status: 200, text: `GET /health?x=1 ${body}` });
+  t.strictSame(await get(url), { status: 200, text: `GET /health?x=1 ${body}` });
   t.match(await get((await serve(t)).url), { status: 415, text: /speaks gRPC/ });
   const failing = await serve(t, { http: () => Promise.reject(new Error('a bug')) });
   t.match(await get(failing.url), { status: 500, text: /a bug/ });
@@ -272,7 +272,7 @@ void t.test('random bytes and broken frames never harm the server (2,000 connect
     stream.on('error', reject);
   });
   stream.end(Buffer.from([0, 0, 0, 0, 1, 42]));
-  t.same(await answer, Buffer.from([0, 0, 0, 0, 1, 42]), 'and the next call is answered');
+  t.strictSame(await answer, Buffer.from([0, 0, 0, 0, 1, 42]), 'and the next call is answered');
 });
 
 void t.test('h2spec passes', { skip: lacking('h2spec') }, async (t) => {

@@ -45,19 +45,19 @@ void t.test('messages of all sizes pass in both directions, in order and within 
   const taken = sizes.map((size, i) => stream.send(Buffer.alloc(size, i + 1)));
   t.notOk(taken[6], 'three megabytes are more than the server has room for');
   await eventually('all back', () => seen.messages.length === sizes.length);
-  t.same(
+  t.strictSame(
     seen.messages.map((message) => [message.length, message[0]]),
     sizes.map((size, i) => [size, size === 0 ? undefined : i + 1]),
   );
   await eventually('drained', () => seen.drains > 0);
-  t.same(seen.ends, []);
+  t.strictSame(seen.ends, []);
 });
 
 void t.test("the server's status ends the call, with its text; also that of a method that is not there", async (t) => {
   const url = await serve(t, () => Promise.reject(new GrpcError(grpcCode.failedPrecondition, 'not ours: 100 % – ü')));
   const { seen } = open(t, url);
   await eventually('end', () => seen.ends.length > 0);
-  t.same(seen.ends, ['9 not ours: 100 % – ü']);
+  t.strictSame(seen.ends, ['9 not ours: 100 % – ü']);
 });
 
 void t.test('refused, closed and invalid connections each end the call once', async (t) => {
@@ -83,5 +83,5 @@ void t.test('refused, closed and invalid connections each end the call once', as
   await eventually('answer', () => closed.seen.messages.length > 0);
   closed.stream.close();
   t.ok(closed.stream.send(Buffer.from('z')), 'what is sent after the end goes nowhere');
-  t.same([nonsense.seen.ends.length, refused.seen.ends.length, closed.seen.ends.length], [1, 1, 0]);
+  t.strictSame([nonsense.seen.ends.length, refused.seen.ends.length, closed.seen.ends.length], [1, 1, 0]);
 });

@@ -175,5 +175,5 @@ void t.test('an interrupted body does not count as complete', async (t) => {
     exchange.destroy();
   }
   await eventually('both are seen', () => outcomes.length === 2);
-  t.same(outcomes, ['broken off', 'broken off']);
+  t.strictSame(outcomes, ['broken off', 'broken off']);
 });
