@@ -67,7 +67,7 @@ export async function runtimeProblem(endpoint: string): Promise<RuntimeProblem |
     return socketProblems[code] ?? problem(`connecting to the socket fails with ${code}`, startIt);
   // load the client only when needed, because most commands ask no runtime
   const { createCriClient } = await import('../../node/cri/client.ts');
-  const cri = createCriClient(endpoint, { timeoutMs });
+  const cri = createCriClient(endpoint, { timeoutMs, ownClient: true });
   try {
     await cri.call('Version', {});
     const { status } = await cri.call('Status', {});

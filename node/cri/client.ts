@@ -27,13 +27,13 @@ function methodNamed(name: string): CriMethod {
 
 /**
  * `endpoint` is `unix:///run/containerd/containerd.sock`. The client connects on first use, and again after a loss.
- * A runtime that `isInProcess` gets our own gRPC client, so that a node need not load the library.
+ * `ownClient` selects our own gRPC client instead of grpc-js, for calls at each start, which must not load that library.
  */
 export function createCriClient(
   endpoint: string,
-  options: { timeoutMs?: number; isInProcess?: boolean } = {},
+  options: { timeoutMs?: number; ownClient?: boolean } = {},
 ): CriClient {
-  const client = options.isInProcess ? new GrpcClient(endpoint) : new GrpcJsClient(endpoint);
+  const client = options.ownClient ? new GrpcClient(endpoint) : new GrpcJsClient(endpoint);
   return {
     endpoint,
     async call(name, request, callOptions) {

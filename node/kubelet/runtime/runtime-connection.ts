@@ -91,9 +91,9 @@ async function serveRuntime(options: RuntimeConnectionOptions): Promise<ServedRu
 
 async function connect(
   served: ServedRuntime,
-  isInProcess: boolean,
+  ownClient: boolean,
 ): Promise<{ cri: CriClient; name: string; version: string }> {
-  const cri = createCriClient(served.endpoint, { isInProcess });
+  const cri = createCriClient(served.endpoint, { ownClient });
   try {
     const { runtimeName, runtimeVersion } = await cri.call('Version', {}, { timeoutMs: versionTimeoutMs });
     return { cri, name: runtimeName, version: `${runtimeName}://${runtimeVersion.replace(/^v/, '')}` };
@@ -133,7 +133,7 @@ export async function connectRuntime(options: RuntimeConnectionOptions): Promise
   const simulatedRange = podCidr === undefined ? undefined : rangesOf(podCidr)[1];
   const simulator = await startEmbeddedRuntime({ dataDir, podCidr: simulatedRange, clock, log });
   const part = {
-    cri: createCriClient(simulator.endpoint, { isInProcess: true }),
+    cri: createCriClient(simulator.endpoint, { ownClient: true }),
     has: (id: string) => simulator.has(id),
   };
   const joined = joinRuntimes(cri, part, rangesOf);
