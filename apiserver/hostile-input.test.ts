@@ -28,7 +28,7 @@ const files = (path: (i: number) => string): object => ({
 });
 const ports = Array.from({ length: 50_000 }, () => ({ containerPort: 80 }));
 const dryRun = '/api/v1/namespaces/default/pods?dryRun=All';
-/** what takes the square of its length takes minutes */
+/** quadratic work on this length takes minutes */
 const answerMsMax = 30_000;
 
 type Case = readonly [title: string, method: string, path: string, options: RequestOptions, outcome: object];

@@ -24,19 +24,19 @@ export interface Clock {
 export const machineTimeMs = (clock: Pick<Clock, 'nowMs' | 'machineMs'>): number =>
   clock.machineMs?.() ?? clock.nowMs();
 
-const originLooks = 5;
+const originReadings = 5;
 
 /**
  * The wall clock's time when the monotonic clock began. `performance.timeOrigin` is wrong by as long as a busy machine held up the start of
- * the process, so this takes the shortest of several looks at both clocks.
+ * the process, so this takes the shortest of several readings of both clocks.
  */
 export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | 'nowMs'>): number {
-  const looks = Array.from({ length: originLooks }, () => {
+  const readings = Array.from({ length: originReadings }, () => {
     const beforeMs = monotonicMs();
     const originMs = nowMs() - beforeMs;
     return { originMs, tookMs: monotonicMs() - beforeMs };
   });
-  return looks.reduce((best, look) => (look.tookMs < best.tookMs ? look : best)).originMs;
+  return readings.reduce((best, each) => (each.tookMs < best.tookMs ? each : best)).originMs;
 }
 
 const clocks = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };

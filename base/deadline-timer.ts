@@ -11,16 +11,16 @@ const restMsMax = 24 * 60 * 60 * 1000;
  */
 export class DeadlineTimer {
   readonly #clock: Clock;
-  readonly #look: (nowMs: number) => number;
+  readonly #expire: (nowMs: number) => number;
   #atMs = Infinity;
   #notBeforeMs = -Infinity;
   #cancel = (): void => {};
   #stopped = false;
 
-  /** `look` handles expired items and returns the next deadline in the time of `monotonicMs`, or Infinity */
-  constructor(clock: Clock, look: (nowMs: number) => number) {
+  /** `expire` handles expired items and returns the next deadline in the time of `monotonicMs`, or Infinity */
+  constructor(clock: Clock, expire: (nowMs: number) => number) {
     this.#clock = clock;
-    this.#look = look;
+    this.#expire = expire;
   }
 
   /** Adds a deadline. It is fast enough for each request: usually just a comparison with the nearest deadline. */
@@ -41,6 +41,6 @@ export class DeadlineTimer {
     const nowMs = this.#clock.monotonicMs();
     this.#atMs = Infinity;
     this.#notBeforeMs = nowMs + pauseMs;
-    this.expect(this.#look(nowMs));
+    this.expect(this.#expire(nowMs));
   }
 }

@@ -221,7 +221,7 @@ async function bundleAll(wanted) {
     [etcdProgram, onlyCommand('../components/etcd.ts'), withoutLibrary(/^fastify$/)],
     [apiserverProgram, onlyCommand('../components/apiserver.ts')],
     [controllersProgram, onlyCommand('../components/controllers.ts')],
-    [dashboardProgram, onlyCommand('./dashboard.ts')],
+    [dashboardProgram, onlyCommand('./dashboard.ts'), withoutLibrary(/^@grpc\/grpc-js$/)],
   ]) {
     files.push(...(await bundleProgram(esbuild, 'cli/main.ts', program, wanted, plugins)).files);
   }

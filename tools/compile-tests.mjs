@@ -21,7 +21,7 @@ const ownAddress = {
     }),
 };
 
-/** Read from its forty files, it takes as long to load as all else; what it needs to be there first comes with it. */
+/** Read from its forty files, it takes as long to load as all else; reflect-metadata must come first. */
 const certificates = {
   name: 'certificates',
   setup: ({ onResolve, onLoad }) => {
@@ -33,7 +33,7 @@ const certificates = {
   },
 };
 
-// what CommonJS packages expect around them
+// the globals that CommonJS packages expect
 const commonJs = `import { createRequire as createRequire$ } from 'node:module';
 import { fileURLToPath as fileURLToPath$ } from 'node:url';
 const require = createRequire$(import.meta.url);
@@ -65,7 +65,7 @@ function dropMapsOfPackages(root, { outputs }) {
   }
 }
 
-/** @returns what to start for a test file; the folder is this run's own, and goes when the process ends */
+/** @returns the program to start for a test file; the folder is this run's own, and goes when the process ends */
 export async function compileTests(root, files) {
   const folder = join(root, 'dist', `tests-${process.pid}`);
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));

@@ -1,4 +1,4 @@
-/** Style as a test: what a reader would stumble over and no linter says. Run: npm run tidy */
+/** Style as a test: the rules that no linter has. Run: npm run tidy */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { knownLongFunctions, looseComparisons } from './tidy-exceptions.ts';

@@ -8,16 +8,16 @@
  *
  * We have our own implementation, because JavaScript libraries lack parts of the language that Kubernetes uses, and the checks, costs and messages of cel-go.
  */
-import { check, type Checked } from './checker.ts';
+import { check, type Checked } from './checking/checker.ts';
 import type { Environment } from './environment.ts';
 import { CostExceeded, EvaluationError } from './errors.ts';
-import { Frame, type Variables } from './frame.ts';
-import { planProgram } from './interpreter.ts';
-import { validate } from './validators.ts';
-import { parse } from './parser.ts';
-import type { Step } from './plan.ts';
-import { Source, type Issue } from './source.ts';
-import type { Expr } from './ast.ts';
+import { Frame, type Variables } from './evaluation/frame.ts';
+import { planProgram } from './evaluation/interpreter.ts';
+import { validate } from './checking/validators.ts';
+import { parse } from './syntax/parser.ts';
+import type { Step } from './evaluation/plan.ts';
+import { Source, type Issue } from './syntax/source.ts';
+import type { Expr } from './syntax/ast.ts';
 import type { CelType } from './types.ts';
 import type { CelValue } from './values.ts';
 

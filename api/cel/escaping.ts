@@ -1,5 +1,5 @@
 /** Converts property names into valid identifiers for expressions: `__dash__`, `__namespace__`. */
-import { reservedWords } from './reserved-words.ts';
+import { reservedWords } from './syntax/reserved-words.ts';
 
 const literals: ReadonlySet<string> = new Set(['true', 'false', 'null', 'in']);
 

@@ -7,7 +7,7 @@
  *     {type: object, properties: …}        a separate type with escaped field names
  */
 import { escapeProperty } from './escaping.ts';
-import { reservedWords } from './reserved-words.ts';
+import { reservedWords } from './syntax/reserved-words.ts';
 import type { StructDeclaration, StructLookup } from './environment.ts';
 import {
   boolType,

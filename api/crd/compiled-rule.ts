@@ -1,4 +1,4 @@
-import type { Expr } from '../cel/ast.ts';
+import type { Expr } from '../cel/syntax/ast.ts';
 import { compile, refusalText, type Program } from '../cel/cel.ts';
 import type { Environment } from '../cel/environment.ts';
 import { kubernetesEnvironment } from '../cel/kubernetes-environment.ts';

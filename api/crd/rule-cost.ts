@@ -2,7 +2,7 @@
  * Limits the cost of a definition's rules. A definition with too expensive rules is refused.
  */
 import type { Program } from '../cel/cel.ts';
-import { estimateCost } from '../cel/cost-estimate.ts';
+import { estimateCost } from '../cel/checking/cost-estimate.ts';
 import type { Shape } from '../cel/schema-shape.ts';
 import { forbidden, type FieldError } from '../meta/field-error.ts';
 import type { CompiledRule } from './compiled-rule.ts';

@@ -93,7 +93,7 @@ export interface KindRules<T> {
   readonly storageVersion?: string;
   readonly scale?: ScaleAccess<T>;
 
-  /** what `kubectl get` shows; default: name and creation */
+  /** the columns of `kubectl get`; default: name and creation */
   readonly columns?: Columns<T>;
   /** fields that a field selector may name; default: name and namespace */
   readonly fieldLabels?: Readonly<Record<string, FieldReader>>;

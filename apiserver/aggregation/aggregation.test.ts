@@ -44,7 +44,7 @@ async function startExtension(ca: TestCa, proxyCa: TestCa): Promise<Extension> {
         response.writeHead(code, { 'content-type': 'application/json', 'x-extension': 'yes' });
         response.end(json(body));
       };
-      // what the API server asks for itself, now and then, is not counted
+      // the API server's own requests are not counted
       if (request.url?.startsWith(flunders) === true) asked.push(request);
       const [path = '', query = ''] = (request.url ?? '').split('?');
       if (extension.fails || !(request.socket as TLSSocket).authorized) return answer(500, {});

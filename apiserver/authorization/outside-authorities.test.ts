@@ -28,7 +28,7 @@ interface Outside {
   readonly url: string;
   readonly ca: string;
   readonly asked: { readonly path: string; readonly body: Record<string, unknown> }[];
-  /** what each path answers */
+  /** the answer of each path */
   readonly answers: Map<string, (body: Record<string, unknown>) => unknown>;
   close(): Promise<void>;
 }

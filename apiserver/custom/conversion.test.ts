@@ -24,7 +24,7 @@ interface Converter {
   readonly url: string;
   /** how many objects each call had */
   readonly calls: number[];
-  /** what it answers instead of the objects */
+  /** its answer instead of the objects */
   answer: ((review: Review) => object) | undefined;
 }
 

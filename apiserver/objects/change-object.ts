@@ -43,11 +43,11 @@ export async function changeObject(
     options.accept?.(object, current);
     const prepared = madeElsewhere === undefined ? options : preparedLarge;
     const change = await nextVersion(write, { current, stored: stored.object }, object, prepared, large);
-    if (change === undefined) return { object: stored.object, onlyLooks: dryRun };
+    if (change === undefined) return { object: stored.object, checksOnly: dryRun };
     ({ last } = change);
     if (!dryRun) return change;
     wouldBe = change.object;
-    return { object: stored.object, onlyLooks: true };
+    return { object: stored.object, checksOnly: true };
   };
   const result = await withLease(write, (lease) => storage.store.update(key, decide, lease));
   const shown = wouldBe;

@@ -81,7 +81,7 @@ async function charge(write: ObjectWrite, budget: PodDisruptionBudget): Promise<
     if (stored === undefined) throw newNotFound({ group: 'policy', resource: 'poddisruptionbudgets' }, name);
     const before = stored.object as unknown as PodDisruptionBudget;
     const after = disrupted(before, write.name, services.clock.nowMs()) as unknown as KubeObject;
-    return dryRun ? { object: stored.object, onlyLooks: true } : { object: after };
+    return dryRun ? { object: stored.object, checksOnly: true } : { object: after };
   });
 }
 

@@ -22,7 +22,7 @@ const configmaps = entryFor('', 'v1', 'configmaps')!;
 interface Setting {
   /** a write of the config map `a` by alice */
   readonly write: ObjectWrite;
-  /** what admission was asked to validate */
+  /** the objects that admission was asked to validate */
   readonly validated: AdmissionRequest[];
 }
 

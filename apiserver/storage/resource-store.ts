@@ -20,7 +20,7 @@ export interface Change extends ReservedKeys {
   /** 'delete' deletes the object; the unchanged object means that there is nothing to write */
   readonly object: KubeObject | 'delete';
   /** true for a dry run, which writes nothing */
-  readonly onlyLooks?: boolean;
+  readonly checksOnly?: boolean;
 }
 
 /** The result of a change: the written object, or the last state of a deleted one. */
@@ -54,12 +54,12 @@ export class ResourceStore {
    * Deletes an object that cannot be decrypted or decoded, whatever else it may hold up. Returns false if there is none. Throws
    * `ifReadable` if somebody can still read it.
    */
-  async deleteUnreadable(key: string, onlyLooks: boolean, ifReadable: () => Error): Promise<boolean> {
+  async deleteUnreadable(key: string, checksOnly: boolean, ifReadable: () => Error): Promise<boolean> {
     for (;;) {
       const [stored] = (await this.#client.range({ key })).kvs;
       if (stored === undefined) return false;
       if (await this.#isReadable(stored)) throw ifReadable();
-      if (onlyLooks) return true;
+      if (checksOnly) return true;
       const result = await commit(this.#client, { key, expected: stored.modRevision, value: undefined });
       if (result.done) return true;
     }
@@ -137,10 +137,10 @@ export class ResourceStore {
   async #carryOut(
     key: string,
     current: CachedObject | undefined,
-    { object, guards, operations, onTaken, onlyLooks = false }: Change,
+    { object, guards, operations, onTaken, checksOnly = false }: Change,
     ownLease?: string,
   ): Promise<ChangeResult | { current: CachedObject | undefined }> {
-    if (current !== undefined && object === current.object && (onlyLooks || !(await this.#isOutdated(current)))) {
+    if (current !== undefined && object === current.object && (checksOnly || !(await this.#isOutdated(current)))) {
       return { object: current, deleted: false };
     }
     const expected = current?.modRevision ?? 0;

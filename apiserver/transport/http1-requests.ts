@@ -10,7 +10,7 @@ import { parseHead } from './parsed-head.ts';
 import { maxRequestBytes, type Arrival, type Intake } from './intake.ts';
 import { ResponseOutlet } from './outlet.ts';
 
-const timeoutsLookedAtMs = 5_000;
+const timeoutCheckMs = 5_000;
 
 /** Answers invalid HTTP with the messages of Go's servers. */
 function refuseUnreadable(error: NodeJS.ErrnoException, socket: Socket): void {
@@ -104,7 +104,7 @@ export class Http1Requests {
         headersTimeout: headersTimeoutMs,
         requestTimeout: 0, // bodies have their own limit
         keepAliveTimeout: idleTimeoutMs,
-        connectionsCheckingInterval: Math.min(headersTimeoutMs, timeoutsLookedAtMs),
+        connectionsCheckingInterval: Math.min(headersTimeoutMs, timeoutCheckMs),
       },
       handler,
     );

@@ -78,7 +78,7 @@ export async function start(dataDir: string, target: string): Promise<void> {
   try {
     if (!isRejoining(cluster.layout, component)) return await startAsItIs(dataDir, component);
   } catch (error) {
-    const isHealed = healingsOf(cluster.layout)[component]?.at !== before; // the front may be quicker
+    const isHealed = healingsOf(cluster.layout)[component]?.at !== before; // the balancer may be quicker
     if (!isHealed && !replicasToHeal(cluster.layout).includes(component)) throw error;
     print(`${component} needs a new member, because its data is damaged or lost`);
   }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { print } from '../../base/print.ts';
 import type { IpFamily } from '../../base/ip-block.ts';
 import { resolve } from 'node:path';
 import { etcdVersion } from '../../store/etcd/options/version.ts';
@@ -146,7 +147,7 @@ function registerOwnReader(program: Command, { name, hidden, text, help, version
   command.action(async (args: string[]) => {
     const asks = await run(args);
     if (asks === 'help') process.stdout.write(help());
-    if (asks === 'version') process.stdout.write(`${version}\n`);
+    if (asks === 'version') print(version);
   });
 }
 
@@ -186,7 +187,7 @@ export function registerComponentCommands(program: Command): void {
     .description('report what works in the node around this process, which must be one for a trial')
     .action(async (families: IpFamily[]) => {
       const { runNodeTrial } = await import('../../cluster/runtime/node-trial.ts');
-      process.stdout.write(`${JSON.stringify(await runNodeTrial(families))}\n`);
+      print(JSON.stringify(await runNodeTrial(families)));
     });
   program
     .command('component <name>', { hidden: true })

@@ -1,8 +1,9 @@
 import { resolve } from 'node:path';
+import { print } from '../../base/print.ts';
 import { loadState } from '../../cluster/files.ts';
 import { recordCluster } from '../recording/record-cluster.ts';
 
 export async function record(dataDir: string, file: string): Promise<void> {
   await recordCluster(loadState(dataDir), resolve(file));
-  process.stdout.write(`${file} has the cluster with its history and logs. It contains the cluster's Secrets\n`);
+  print(`${file} has the cluster with its history and logs. It contains the cluster's Secrets`);
 }

@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
+import { print } from '../../base/print.ts';
 import { dataDirOf } from '../../cluster/project/find-folder.ts';
 import { withCluster } from '../choice/data-dir.ts';
 import type { ClusterPlace } from '../../cluster/project/find-folder.ts';
@@ -71,7 +72,7 @@ export function registerTestCommands(program: Command): void {
     .description("print the folder to set as KUBEBUILDER_ASSETS, so that controller-runtime's envtest uses Kuorum")
     .option('--controllers', 'also collect garbage and finish the deletion of namespaces')
     .action(({ controllers }: { controllers?: boolean }) => {
-      process.stdout.write(`${resolve(assetsFolder(), controllers ? 'controllers' : '')}\n`);
+      print(resolve(assetsFolder(), controllers ? 'controllers' : ''));
     });
   examples(
     envtest,

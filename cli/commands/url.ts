@@ -1,3 +1,4 @@
+import { print } from '../../base/print.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
@@ -74,7 +75,7 @@ export async function url(dataDir: string, service: string, namespace: string): 
   });
   try {
     const { urls, note } = await find(client, layout, service, namespace);
-    process.stdout.write(`${urls.join('\n')}\n`);
+    print(urls.join('\n'));
     if (note !== undefined) process.stderr.write(`kuorum: nothing answers there yet: ${note}\n`);
   } catch (error) {
     if (error instanceof UserError) throw error;

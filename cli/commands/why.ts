@@ -1,3 +1,4 @@
+import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
 import { counted } from '../../base/counted.ts';
 import { didYouMean } from '../../base/suggest.ts';
@@ -113,7 +114,7 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
     );
     const gaps = unread.length === 0 ? '' : ` Could not check ${someOf(unread.map(({ kind }) => kind))}.`;
     const text = [...texts, summary(diagnosis, scope, target) + gaps].join('\n\n');
-    process.stdout.write(`${flags.output === 'json' ? JSON.stringify({ ...diagnosis, unread }, null, 2) : text}\n`);
+    print(flags.output === 'json' ? JSON.stringify({ ...diagnosis, unread }, null, 2) : text);
     return diagnosis.problems.length > 0 ? 1 : 0;
   } finally {
     await client.close();

@@ -1,3 +1,4 @@
+import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import {
@@ -104,6 +105,6 @@ export async function doctor(options: DoctorOptions): Promise<void> {
     faults + warnings === 0 ? 'No problems found' : `${counted(faults, 'problem')}, ${counted(warnings, 'warning')}`;
   const text =
     output === 'json' ? JSON.stringify(findings, null, 2) : [...findings.map(linesOf), '', summary].join('\n');
-  process.stdout.write(`${text}\n`);
+  print(text);
   if (faults > 0) process.exitCode = 1;
 }

@@ -1,3 +1,4 @@
+import { print } from '../../base/print.ts';
 import { parseQuantity } from '../../api/meta/quantity.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
@@ -85,9 +86,8 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
     const history = await usageHistory(client, { range, namespace: of === 'nodes' ? '' : namespace });
     const present = history.silent.length > 0 ? await presentUse(client, of, namespace) : [];
     const rows = usageRows(history, present, of);
-    if (flags.output === 'json')
-      process.stdout.write(`${JSON.stringify({ periodSeconds: history.periodSeconds, rows })}\n`);
-    else if (rows.length > 0) process.stdout.write(`${table(rows, of === 'nodes' ? 'NODE' : 'POD', flags)}\n`);
+    if (flags.output === 'json') print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
+    else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));
     else process.stderr.write('kuorum: nothing was measured yet; nodes measure every 15 s\n');
   } catch (error) {
     if (error instanceof UserError) throw error;

@@ -3,7 +3,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 const pauseMsMin = 10;
 const pauseMsMax = 500;
 /** the limit of the last check, which may still be running when the time is up */
-const lastLookMs = 60_000;
+const lastCheckMs = 60_000;
 
 /** Calls `holds`, and rejects if it has no result by `endMs`, because a check can hang. */
 async function looked(what: string, holds: () => boolean | Promise<boolean>, endMs: number): Promise<boolean> {
@@ -29,7 +29,7 @@ export async function eventually(
   const endMs = systemClock.monotonicMs() + timeoutMs;
   for (;;) {
     const startMs = systemClock.monotonicMs();
-    if (await looked(what, holds, endMs + lastLookMs)) return;
+    if (await looked(what, holds, endMs + lastCheckMs)) return;
     const nowMs = systemClock.monotonicMs();
     if (nowMs > endMs) throw new Error(`not within ${timeoutMs} ms: ${what}`);
     // checks slow down the system that they wait for, so pause most of the time

@@ -153,7 +153,7 @@ function withPaths(config: ClusterConfig, folder: string): ClusterConfig {
   };
 }
 
-/** What a cluster.yaml says. */
+/** The settings of a cluster.yaml. */
 export interface Description {
   /** with defaults for all other keys, and absolute paths */
   readonly config: ClusterConfig;

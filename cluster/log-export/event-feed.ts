@@ -10,7 +10,7 @@ import type { Attributes, LogGroup } from './log-record.ts';
 
 /** Above this, the watch waits. */
 const waitingMax = 1000;
-const roomLookMs = 100;
+const roomCheckMs = 100;
 
 interface Noted {
   readonly revision: number;
@@ -107,7 +107,7 @@ export class EventFeed {
   async #note(event: Event, signal: AbortSignal): Promise<void> {
     const revision = revisionOf(event);
     if (revision <= this.#revision) return;
-    while (this.#waiting.length >= waitingMax) await sleep(roomLookMs, this.#clock, signal);
+    while (this.#waiting.length >= waitingMax) await sleep(roomCheckMs, this.#clock, signal);
     this.#waiting.push({ revision, group: eventLog(event) });
     this.#revision = revision;
   }

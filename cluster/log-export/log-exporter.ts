@@ -65,7 +65,7 @@ export class LogExporter {
   #found: readonly FoundLog[] = [];
   /** where the next batch begins, so that each log gets its turn */
   #turn = 0;
-  /** what did not arrive: records that the collector refused, and bytes and parts of files that were deleted unread */
+  /** the losses: records that the collector refused, and bytes and parts of files that were deleted unread */
   #lost = { records: 0, bytes: 0, parts: 0 };
   #warnedMs = -Infinity;
 

@@ -1,21 +1,23 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
-import { pemTls } from '../../wire/grpc/tls.ts';
+import { type ClientTls, pemTls } from '../../wire/grpc/tls.ts';
 import { readPair } from '../pki/cluster-pki.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 
-/** Calls a replica's store member, with the API server's certificate. Rejects with a GrpcError. */
+/** Returns the URL of a replica's store member, and the API server's certificate for it. */
+export function memberEndpoint({ pkiDir }: Layout, { clientPort }: ReplicaPlace): [url: string, tls: ClientTls] {
+  const ca = readFileSync(join(pkiDir, 'etcd-ca.crt'), 'utf8');
+  return [`https://127.0.0.1:${clientPort}`, pemTls({ ca, ...readPair(pkiDir, 'apiserver-etcd-client') })];
+}
+
+/** Calls a replica's store member with our own client, which `up` and `status` load fast. Rejects with a GrpcError. */
 export async function callMember<T>(
-  { pkiDir }: Layout,
-  { clientPort }: ReplicaPlace,
+  layout: Layout,
+  replica: ReplicaPlace,
   call: (client: GrpcClient) => Promise<T>,
 ): Promise<T> {
-  const ca = readFileSync(join(pkiDir, 'etcd-ca.crt'), 'utf8');
-  const client = new GrpcClient(
-    `https://127.0.0.1:${clientPort}`,
-    pemTls({ ca, ...readPair(pkiDir, 'apiserver-etcd-client') }),
-  );
+  const client = new GrpcClient(...memberEndpoint(layout, replica));
   try {
     return await call(client);
   } finally {

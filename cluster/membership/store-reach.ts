@@ -1,7 +1,8 @@
 import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
+import { GrpcJsClient } from '../../wire/grpc/grpc-js-client.ts';
 import type { Layout } from '../layout/layout.ts';
 import { stateOf } from '../processes/processes.ts';
-import { callMember } from './call-member.ts';
+import { memberEndpoint } from './call-member.ts';
 import { missingMajority } from './majority.ts';
 
 /** The client port of a member, on this machine or another one. */
@@ -9,7 +10,7 @@ export interface ReachedMember {
   /** identifies the member in the store's list */
   readonly peerUrl: string;
   /** rejects with a GrpcError */
-  call<T>(call: (client: GrpcClient) => Promise<T>): Promise<T>;
+  call<T>(call: (client: Pick<GrpcClient, 'unary'>) => Promise<T>): Promise<T>;
 }
 
 /** How a command reaches the members of a store. */
@@ -25,7 +26,13 @@ export const localReach = (layout: Layout): StoreReach => ({
   members: () =>
     layout.replicas
       .filter(({ name }) => stateOf(layout, name).state === 'running')
-      .map((replica) => ({ peerUrl: replica.peerUrl, call: (call) => callMember(layout, replica, call) })),
+      .map((replica) => ({
+        peerUrl: replica.peerUrl,
+        async call(call) {
+          const client = new GrpcJsClient(...memberEndpoint(layout, replica));
+          return call(client).finally(() => client.close());
+        },
+      })),
   obstacle() {
     const missing = missingMajority(layout);
     return missing && `${missing}; or, if their data is permanently lost, run \`kuorum down\` and \`kuorum recover\``;

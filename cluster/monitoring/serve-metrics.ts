@@ -20,7 +20,7 @@ import { MetricsAccess } from './metrics-access.ts';
 import { monitoringSocket } from '../layout/monitored-ports.ts';
 import type { MonitoredPart } from '../layout/monitored-ports.ts';
 
-const renewalLookMs = 60_000;
+const renewalCheckMs = 60_000;
 
 export type LoopMonitors = Readonly<Record<ControlLoopTask['loop'], LoopMonitor>>;
 
@@ -79,7 +79,7 @@ export async function serveMetrics(
   const removals = await Promise.all(
     servers.map(([part, server]) => listenUnix(server, monitoringSocket(layout, replica, part))),
   );
-  const cancel = systemClock.every(renewalLookMs, () => {
+  const cancel = systemClock.every(renewalCheckMs, () => {
     const renewed = pair.renewed();
     if (renewed !== undefined) for (const server of loops) setTrustingContext(server, renewed);
   });

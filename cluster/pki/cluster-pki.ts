@@ -149,7 +149,7 @@ export function dueCertificates(layout: Layout): string[] {
     return current !== undefined && !needsRenewal(current, new X509Certificate(authority.cert), subject);
   };
   const leaves = Object.entries(leavesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
-  // a full disk or a power failure may have spoiled the second file
+  // a full disk or a power failure may have damaged the second file
   const hasTokenKeys =
     existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;
   return hasTokenKeys ? leaves : [...leaves, 'sa'];

@@ -16,7 +16,7 @@ import type { RunState } from '../processes/processes.ts';
 /** `lost`: a voter whose log is gone. `heals`: its damaged member was removed, and the new one does not vote yet. `left`: its removal is complete. */
 export type Membership = ReplicaRole | 'lost' | 'heals' | 'left';
 
-/** What this machine has of a cluster. */
+/** The state of a cluster's parts on this machine. */
 export interface Observed {
   /** the configuration of the last start; undefined if there is no cluster */
   readonly stored: ClusterConfig | undefined;

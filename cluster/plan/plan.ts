@@ -100,7 +100,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   const layout = layoutDuring(config, found.places);
   const resize = resizeOf(layout, found);
   const surplus = surplusOf(layout, found);
-  /** what the steps after `save` find */
+  /** the state that the steps after `save` find */
   const observed: Observed = {
     ...found,
     members: { ...found.members, ...Object.fromEntries(resize.added.map((name) => [name, 'joins'])) },

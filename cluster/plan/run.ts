@@ -41,7 +41,7 @@ export interface RunOptions {
   readonly drainTimeoutMs?: number | undefined;
 }
 
-/** What the steps of one run share. */
+/** The shared state of the steps of one run. */
 export interface Run {
   readonly layout: Layout;
   readonly isNew: boolean;

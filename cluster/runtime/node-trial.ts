@@ -19,7 +19,7 @@ export interface RefusedRules {
   readonly reason: string;
 }
 
-/** What a node has found out about this machine. */
+/** The results of a node's checks of this machine. */
 export interface TrialReport {
   /** why an image cannot be mounted */
   readonly layersError?: string | undefined;

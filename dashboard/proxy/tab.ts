@@ -9,7 +9,7 @@ import type { Handler, Handlers } from './exchange.ts';
 const exchangesMax = 64;
 /** Above this, handlers wait until the page has read what it got. */
 const unreadBytesMax = 1024 * 1024;
-const drainLookMs = 20;
+const drainCheckMs = 20;
 
 interface Open {
   readonly abort: AbortController;
@@ -46,7 +46,7 @@ export class Tab {
 
   async #drained(signal: AbortSignal): Promise<void> {
     while (this.#socket.bufferedAmount > unreadBytesMax && !signal.aborted) {
-      await new Promise<void>((resolve) => void systemClock.after(drainLookMs, resolve));
+      await new Promise<void>((resolve) => void systemClock.after(drainCheckMs, resolve));
     }
   }
 

@@ -1,7 +1,7 @@
 /** Every Helm at hand installs, upgrades, tests, rolls back and removes a chart on a cluster. */
 import { join } from 'node:path';
 import t from 'tap';
-import { writeHelmChart } from '../testing/helm-chart.ts';
+import { writeHelmChart } from '../testing/peers/helm-chart.ts';
 import { kubectlBinaries, startCluster } from '../testing/local-cluster.ts';
 import { findPeer } from '../testing/peers.ts';
 import { createNamespace, ShellSession, untilLike } from '../testing/shell-session.ts';

@@ -16,7 +16,7 @@ import { WireClient } from '../parity/wire-client.ts';
 import type { ClientTls } from '../parity/wire-client.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import type { EtcdProcesses } from '../testing/etcd-process.ts';
-import { startKubeApiserver } from '../testing/kube-apiserver.ts';
+import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
 import { kubectlBinaries, pause } from '../testing/local-cluster.ts';
 import { findPeer, lacking } from '../testing/peers.ts';
 import { Rest } from '../testing/rest.ts';

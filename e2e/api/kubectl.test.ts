@@ -1,8 +1,8 @@
 import t from 'tap';
 import { kubectlBinaries, startCluster } from '../testing/local-cluster.ts';
-import { discoverySteps, objectSteps } from '../testing/kubectl-objects.ts';
-import { nodeSteps, podSteps } from '../testing/kubectl-workloads.ts';
-import { mainFlow } from '../testing/main-flow.ts';
+import { discoverySteps, objectSteps } from '../testing/cases/kubectl-objects.ts';
+import { nodeSteps, podSteps } from '../testing/cases/kubectl-workloads.ts';
+import { mainFlow } from '../testing/cases/main-flow.ts';
 import { createNamespace, ShellSession } from '../testing/shell-session.ts';
 import type { SessionOptions, Step } from '../testing/shell-session.ts';
 

@@ -80,7 +80,7 @@ const median = (values: readonly number[]): number =>
 interface Outage {
   /** without writes through the survivors */
   readonly ms: number;
-  /** what a write took before */
+  /** the duration of a write before */
   readonly writeMs: number;
   readonly reasons: readonly string[];
 }

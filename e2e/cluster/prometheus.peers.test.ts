@@ -9,8 +9,8 @@ import { eventually } from '../../client/testing/eventually.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../testing/local-cluster.ts';
 import { lacking } from '../testing/peers.ts';
-import { prometheusObjects } from '../testing/prometheus-pod.ts';
-import { dashboardQueries, prometheusFiles, renderStack } from '../testing/prometheus-stack.ts';
+import { prometheusObjects } from '../testing/peers/prometheus-pod.ts';
+import { dashboardQueries, prometheusFiles, renderStack } from '../testing/peers/prometheus-stack.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

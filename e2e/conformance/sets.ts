@@ -8,7 +8,7 @@ const ofCloudDriver = /\[Driver: (aws|azure-|cinder|gce|pd\.csi|vsphere|windows-
 
 /** A test belongs to the first set that takes it. The names of tests contain their labels. */
 const sets: Readonly<Record<string, (name: string) => boolean>> = {
-  /** what kind's own CI runs */
+  /** the specs that kind's own CI runs */
   kind: (name) => isUsual(name) && !isLong(name),
   node: (name) => name.includes('[NodeConformance]') && !name.includes('[Disruptive]'),
   'network-policy': (name) => name.includes('[Feature:NetworkPolicy]'),

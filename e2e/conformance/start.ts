@@ -15,6 +15,7 @@ import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
 import { anyDecimal, goDurationMs } from '../../base/go-duration.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
@@ -25,7 +26,7 @@ import { runInLanes } from './lanes.ts';
 import { obstacleOf } from './obstacles.ts';
 import { containerdClusterMissing, startContainerdCluster } from './containerd-cluster.ts';
 import { imagesLack } from './images.ts';
-import { addonPrograms } from '../testing/kubeadm-addons.ts';
+import { addonPrograms } from '../testing/peers/kubeadm-addons.ts';
 import { startOwnCluster } from './own-cluster.ts';
 import { areaOf, countOutcomes, hasRun, mergeOutcomes, parseReport, tableOf } from './report.ts';
 import type { TestOutcome } from './report.ts';
@@ -61,7 +62,6 @@ const withContainers = flags.containers || flags.hydrophone || sets !== undefine
 const onContainerd = flags.runtime === 'containerd';
 const { proxy = onContainerd ? 'kube-proxy' : 'kuorum', dns = onContainerd ? 'coredns' : 'kuorum' } = flags;
 const addons = (['kube-proxy', 'coredns'] as const).filter((name) => name === proxy || name === dns);
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const date = new Date(systemClock.nowMs()).toISOString().slice(0, 10);
 const out = flags.out ?? join(root, 'bench', 'results', sets ? 'beyond-conformance.json' : `conformance-${date}.json`);
@@ -102,7 +102,7 @@ async function runTests(
     const message = `e2e.test wrote no report: see ${log}`;
     if (run === undefined) throw new Error(message);
     // a test can crash its process, and the other lanes keep running
-    say(message);
+    print(message);
     process.exitCode = 1;
     return [];
   }
@@ -179,7 +179,7 @@ async function runOn(
   names: readonly string[],
   record: (outcomes: readonly TestOutcome[]) => void,
 ): Promise<void> {
-  say(`${names.length} tests; what e2e.test prints: ${logs}`);
+  print(`${names.length} tests; what e2e.test prints: ${logs}`);
   // Ctrl-C also reaches e2e.test, which writes its report and ends. Then the cluster stops
   let isInterrupted = false;
   const interrupt = (): void => void (isInterrupted = true);
@@ -197,7 +197,7 @@ async function runByHydrophone(): Promise<TestOutcome[]> {
   const folder = logs;
   const cluster = await startOwnCluster(addons, buildHydrophoneImages);
   try {
-    say(`what Hydrophone prints: ${join(folder, 'hydrophone.log')}`);
+    print(`what Hydrophone prints: ${join(folder, 'hydrophone.log')}`);
     const { kubeconfig } = cluster;
     const code = await runHydrophone({
       kubeconfig,
@@ -205,16 +205,16 @@ async function runByHydrophone(): Promise<TestOutcome[]> {
       lanes: Number(flags.lanes),
       focus: flags.focus || undefined,
     });
-    say(`Hydrophone ended with ${code}`);
+    print(`Hydrophone ended with ${code}`);
     return hydrophoneOutcomes(folder);
   } finally {
     await cluster.close();
   }
 }
 
-function print({ name, outcome, seconds, reason }: TestOutcome): void {
-  say(`${outcome.padEnd(7)} ${`${seconds ?? 0} s`.padStart(8)}  ${name}`);
-  if (reason !== undefined) say(`${' '.repeat(18)}${reason}`);
+function printOutcome({ name, outcome, seconds, reason }: TestOutcome): void {
+  print(`${outcome.padEnd(7)} ${`${seconds ?? 0} s`.padStart(8)}  ${name}`);
+  if (reason !== undefined) print(`${' '.repeat(18)}${reason}`);
 }
 
 /** Runs the selected tests, and writes the file after each batch. Resolves with the exit code. */
@@ -225,7 +225,7 @@ async function runSelected(program: string): Promise<number> {
   // tests without a result come first
   const names = wanted.sort((a, b) => Number(hasRun(a.outcome)) - Number(hasRun(b.outcome))).map(({ name }) => name);
   if (flags.list) {
-    for (const name of names) say(name);
+    for (const name of names) print(name);
     return 0;
   }
   const suite = execFileSync(program, ['--version'], { encoding: 'utf8' }).trim();
@@ -234,7 +234,7 @@ async function runSelected(program: string): Promise<number> {
   let hasFailed = false;
   const record = (outcomes: readonly TestOutcome[]): void => {
     const ran = outcomes.filter(({ outcome }) => hasRun(outcome)).map((each) => ({ ...each, ...place }));
-    ran.forEach(print);
+    ran.forEach(printOutcome);
     hasFailed ||= ran.some(({ outcome }) => outcome === 'failed');
     const byName = new Map(ran.map((each) => [each.name, each]));
     tests = tests.map((each) => byName.get(each.name) ?? each);
@@ -256,8 +256,8 @@ async function runSelected(program: string): Promise<number> {
       await cluster.close();
     }
   }
-  for (const row of tableOf(tests, sets ? setOf : areaOf)) say(row);
-  say(`written: ${out}`);
+  for (const row of tableOf(tests, sets ? setOf : areaOf)) print(row);
+  print(`written: ${out}`);
   return Number(hasFailed);
 }
 

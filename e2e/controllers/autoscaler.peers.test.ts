@@ -17,12 +17,12 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { autoscalerDefaults } from '../../controllers/manager/horizontal-pod-autoscaling/settings.ts';
 import { podOf } from '../../controllers/manager/horizontal-pod-autoscaling/testing/target.ts';
-import { AutoscalerCases } from '../testing/autoscaler-cases.ts';
-import type { AutoscalerCase } from '../testing/autoscaler-cases.ts';
-import { registerAdapter, startMetricsAdapter } from '../testing/metrics-adapter.ts';
-import type { PreparedAnswers } from '../testing/metrics-adapter.ts';
+import { AutoscalerCases } from '../testing/cases/autoscaler-cases.ts';
+import type { AutoscalerCase } from '../testing/cases/autoscaler-cases.ts';
+import { registerAdapter, startMetricsAdapter } from '../testing/peers/metrics-adapter.ts';
+import type { PreparedAnswers } from '../testing/peers/metrics-adapter.ts';
 import { lacking } from '../testing/peers.ts';
-import { startRealComponent } from '../testing/real-component.ts';
+import { startRealComponent } from '../testing/peers/real-component.ts';
 
 t.setTimeout(900_000); // for a file that hangs; busy machines are slow
 

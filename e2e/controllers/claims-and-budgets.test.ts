@@ -65,7 +65,7 @@ void t.test('a pod gets its claim for a device from a template, and leaves a dev
   await eventually('the claim is there', async () => (await list(refs.resourceClaims)).length === 1);
   const [{ metadata: { name = '' } = {} } = {}] = await list(refs.resourceClaims);
 
-  // what the scheduler does
+  // as the scheduler does
   const results = [{ request: 'r', driver, pool: 'n1', device: 'gpu-1' }];
   await claims.patch(name, 'merge', { status: { allocation: { devices: { results } } } }, 'default', 'status');
   const reserved = async () => (await claims.get(name, 'default')).status?.reservedFor?.[0]?.name;

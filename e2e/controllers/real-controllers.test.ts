@@ -1,5 +1,5 @@
 import t from 'tap';
-import { playRealControllers, realControllersMissing } from '../testing/real-controllers.ts';
+import { playRealControllers, realControllersMissing } from '../testing/peers/real-controllers.ts';
 
 t.setTimeout(600_000); // for a file that hangs; busy machines are slow
 

@@ -13,7 +13,7 @@ import {
   preemptionSteps,
   statefulSetSteps,
   volumeSteps,
-} from '../testing/workload-steps.ts';
+} from '../testing/cases/workload-steps.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const [kubectl] = kubectlBinaries();

@@ -5,7 +5,7 @@ import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
-import { startKubeApiserver } from '../testing/kube-apiserver.ts';
+import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
 import { findPeer, lacking } from '../testing/peers.ts';
 import { Rest } from '../testing/rest.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';

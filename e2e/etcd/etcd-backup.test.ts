@@ -14,7 +14,7 @@ import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { contentOf, fill } from '../../store/etcd/testing/test-content.ts';
 import { execute, kuorum } from '../testing/local-cluster.ts';
 import { freePort } from '../testing/ports.ts';
-import { etcdReleases, startRealEtcd } from '../testing/real-etcd.ts';
+import { etcdReleases, startRealEtcd } from '../testing/peers/real-etcd.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -112,7 +112,7 @@ void t.test('etcd3 on a store of three', async (t) => {
 
   await t.test('watchers: from now, from a revision, of a prefix, of deletions only', async (t) => {
     const all = await etcd.watch().prefix('w/').create();
-    // what etcd3's `ignore` is given is all that it lets through
+    // etcd3's `ignore` passes only the events that it is given
     const one = await etcd.watch().key('w/a').ignore('delete').create();
     const [allTold, oneTold] = [told(all), told(one)];
     const { header } = await etcd.put('w/a').value('1');
@@ -121,7 +121,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     await eventually('all is told', () => allTold.length === 3 && oneTold.length === 1, timeoutMs);
     t.strictSame(allTold, ['put w/a=1', 'put w/b=2', 'delete w/a']);
     t.strictSame(oneTold, ['delete w/a']);
-    // what has been may come with the first answer: nobody would listen yet to what `create` gives
+    // past events may come with the first answer, before the result of `create` has a listener
     const again = etcd.watch().prefix('w/').startRevision(header.revision).watcher();
     const againTold = told(again);
     await eventually('the past is told', () => againTold.length === 3, timeoutMs);

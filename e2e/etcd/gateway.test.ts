@@ -3,8 +3,8 @@ import { rmSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
-import { gatewayCases, malformedCases } from '../testing/gateway-cases.ts';
-import type { GatewayCase } from '../testing/gateway-cases.ts';
+import { gatewayCases, malformedCases } from '../testing/cases/gateway-cases.ts';
+import type { GatewayCase } from '../testing/cases/gateway-cases.ts';
 import { loneMember, startMember } from '../testing/one-member.ts';
 import { findPeer, lacking } from '../testing/peers.ts';
 

@@ -10,7 +10,7 @@ import { bytes, text, TestClient } from '../../store/etcd/testing/test-client.ts
 import { flagsOf } from '../testing/etcd-process.ts';
 import { execute, kuorum } from '../testing/local-cluster.ts';
 import { freePort } from '../testing/ports.ts';
-import { etcdReleases, startRealEtcd } from '../testing/real-etcd.ts';
+import { etcdReleases, startRealEtcd } from '../testing/peers/real-etcd.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
 

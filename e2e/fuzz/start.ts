@@ -3,6 +3,7 @@
  * broken connections of exec, attach and port-forward, take turns. `--only requests` or `--only streams` chooses one.
  */
 import { parseArgs } from 'node:util';
+import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
 import { FuzzSession, type Failure } from './session.ts';
 import { StreamSession } from './stream-session.ts';
@@ -39,8 +40,8 @@ let current = -1;
 let part = 'requests';
 /** An uncaught error of the product counts as a failure. */
 process.on('uncaughtException', (error) => {
-  process.stdout.write(
-    `\n# the process would have ended: ${error.stack}\n  replay: npm run fuzz -- --only ${part} --seed ${seed} --until ${current}\n`,
+  print(
+    `\n# the process would have ended: ${error.stack}\n  replay: npm run fuzz -- --only ${part} --seed ${seed} --until ${current}`,
   );
   failed++;
 });
@@ -51,13 +52,11 @@ const last = values.until === undefined ? Number(values.round) - 1 : Number(valu
 function conclude(problems: readonly string[], seen: object): void {
   for (const problem of problems) {
     failed++;
-    process.stdout.write(`\n# at the end of the ${part} of seed ${seed}: ${shown(problem)}\n`);
+    print(`\n# at the end of the ${part} of seed ${seed}: ${shown(problem)}`);
   }
   globalThis.gc?.();
   const memoryMb = (process.memoryUsage().heapUsed / 2 ** 20).toFixed(0);
-  process.stdout.write(
-    `\nseed ${seed}, ${part}: ${tried} tried, ${failed} failures, ${memoryMb} MB; ${JSON.stringify(seen)}\n`,
-  );
+  print(`\nseed ${seed}, ${part}: ${tried} tried, ${failed} failures, ${memoryMb} MB; ${JSON.stringify(seen)}`);
 }
 
 async function requests(): Promise<void> {

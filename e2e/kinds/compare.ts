@@ -1,4 +1,5 @@
 /** Prints the differences between our API server's answers and the real one's: `npm run one e2e/kinds/compare.ts [group ...]` */
+import { print } from '../../base/print.ts';
 import { allGroups, byServer } from './all-groups.ts';
 import { readAnswers } from './answers.ts';
 import { isKnownLine, knownDifference } from './known-differences.ts';
@@ -22,10 +23,7 @@ async function compare(send: Send, group: KindGroup): Promise<void> {
         ? [`no recorded answer; ours is ${found.status}`]
         : differences(found, real).filter((line) => !isKnownLine(line));
     if (lines.length === 0) same++;
-    else
-      process.stdout.write(
-        `\n# ${group.name}: ${found.title}${known ? ` (known: ${known})` : ''}\n  ${lines.join('\n  ')}\n`,
-      );
+    else print(`\n# ${group.name}: ${found.title}${known ? ` (known: ${known})` : ''}\n  ${lines.join('\n  ')}`);
   }
 }
 
@@ -34,4 +32,4 @@ for (const [settings, members] of byServer(groups)) {
     for (const group of members) await compare(send, group);
   }, settings);
 }
-process.stdout.write(`\n${same} of ${all} alike\n`);
+print(`\n${same} of ${all} alike`);

@@ -5,7 +5,7 @@ import { Agent, fetch } from 'undici';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { pause } from '../testing/local-cluster.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
-import { startKubeApiserver } from '../testing/kube-apiserver.ts';
+import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
 import { findPeer } from '../testing/peers.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';
 import { newestMinor } from '../../api/schema/features.ts';

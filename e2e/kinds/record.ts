@@ -1,4 +1,5 @@
 /** Records the real kube-apiserver's answers: `npm run one e2e/kinds/record.ts [group ...]` */
+import { print } from '../../base/print.ts';
 import { allGroups, byServer } from './all-groups.ts';
 import { writeAnswers } from './answers.ts';
 import { play } from './play.ts';
@@ -11,7 +12,7 @@ for (const [settings, members] of byServer(groups)) {
     for (const group of members) {
       const answers = await play(send, group);
       writeAnswers(group.name, answers);
-      process.stdout.write(`${group.name}: ${answers.length} answers\n`);
+      print(`${group.name}: ${answers.length} answers`);
     }
   }, settings);
 }

@@ -7,6 +7,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { print } from '../../base/print.ts';
 import type { ResourceFacts } from '../../api/schema/table.ts';
 import type { Send } from '../kinds/play.ts';
 import { withRealServer } from '../kinds/real-server.ts';
@@ -32,7 +33,7 @@ const line = (value: unknown): string => JSON.stringify(value);
 
 function writeList(name: string, items: readonly unknown[]): void {
   writeFileSync(`api/data/${name}.json`, `[\n${items.map(line).join(',\n')}\n]\n`);
-  process.stdout.write(`${name}: ${items.length}\n`);
+  print(`${name}: ${items.length}`);
 }
 
 const release = process.argv[2] ?? '';
@@ -49,14 +50,14 @@ writeFileSync(
     .map(([name, fact]) => `${line(name)}:${line(fact)}`)
     .join(',\n')}\n}\n`,
 );
-process.stdout.write(`kubernetes-types: ${Object.keys(types).length}\n`);
+print(`kubernetes-types: ${Object.keys(types).length}`);
 
 async function readApi(send: Send): Promise<void> {
   const known = JSON.parse(readFileSync('api/data/kubernetes-resources.json', 'utf8')) as ResourceFacts[];
   writeList('kubernetes-resources', [...(await readResources(send)), ...known.filter(alwaysServed)]);
   const descriptions = await readDescriptionData(send, (type) => !type.includes('beta') || Object.hasOwn(types, type));
   writeFileSync('apiserver/openapi/descriptions.generated.ts', descriptionModule(descriptions));
-  process.stdout.write(`descriptions: ${descriptions.texts.length}\n`);
+  print(`descriptions: ${descriptions.texts.length}`);
 }
 
 const emulated = { minor: Number(minor) };

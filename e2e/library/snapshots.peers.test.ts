@@ -60,7 +60,7 @@ async function change(cluster: library.RunningCluster, client: KubeClient, rando
     () => client.request('DELETE', `${inDefault}/configmaps/${name}`),
     () => sleep(random.below(400)),
   ];
-  // what is deleted may be gone already
+  // deleted objects may be gone already
   await actions[random.below(actions.length)]?.().catch(() => {});
 }
 

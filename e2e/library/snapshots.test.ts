@@ -85,7 +85,7 @@ void t.test('restore returns to a snapshot, and running programs see ordinary ev
       if (type === 'ADDED' || type === 'DELETED') seen.push(`${type} ${object.metadata?.name}`);
   })();
 
-  // what a failed test leaves: no pods, a book that its finalizer keeps, a namespace
+  // the leftovers of a failed test: no pods, a book that its finalizer keeps, a namespace
   await cluster.apply(web(0), { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'left' } });
   await client.request('DELETE', books);
   await eventually('no pods are left', async () => (await podsNow()).length === 0);

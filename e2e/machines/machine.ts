@@ -60,13 +60,6 @@ export class Machine {
     return { output: text.slice(0, text.length - whole.length).trim(), exitCode: Number(exitCode) };
   }
 
-  async logOut(): Promise<void> {
-    this.#printed = '';
-    this.#type('exit');
-    await this.#until(prompt, 60_000);
-    this.#printed = prompt;
-  }
-
   /** Shuts down as root from the login prompt. Resolves when the computer is off. */
   async shutDown(): Promise<void> {
     this.#type('root');

@@ -1,5 +1,6 @@
 /** Draws the picture of the dashboard in the README: `npm run picture`. It shows a shop with problems, in docs/pictures/dashboard.png. */
 import { chromium } from 'playwright-core';
+import { print } from '../../base/print.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
@@ -29,4 +30,4 @@ try {
   await dashboard.close();
   await server.stop();
 }
-process.stdout.write(`${picture}\n`);
+print(picture);

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { print } from '../../base/print.ts';
 import { picturedSession } from '../testing/documented-session.ts';
 import { freePortBlock } from '../testing/ports.ts';
 import { terminalSvg } from './terminal-svg.ts';
@@ -64,4 +65,4 @@ try {
   rmSync(home, { recursive: true, force: true });
 }
 writeFileSync(picture, terminalSvg(recorded, rows, columns));
-process.stdout.write(`${picture}: ${recorded.length} lines, ${(nowMs / 1000).toFixed(0)} s\n`);
+print(`${picture}: ${recorded.length} lines, ${(nowMs / 1000).toFixed(0)} s`);

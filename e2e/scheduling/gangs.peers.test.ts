@@ -9,7 +9,7 @@ import { systemRandom } from '../../base/random.ts';
 import { nodes, podGroups, pods } from '../../client/resources.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import { startScheduler } from '../../controllers/scheduler/scheduler.ts';
-import { startRealComponent } from '../testing/real-component.ts';
+import { startRealComponent } from '../testing/peers/real-component.ts';
 import { schedulerMissing } from './peer-scheduler.ts';
 import { randomGangs } from './random-gangs.ts';
 import type { RandomGangs } from './random-gangs.ts';

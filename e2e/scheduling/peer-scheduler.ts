@@ -7,7 +7,7 @@ import { eventually } from '../../client/testing/eventually.ts';
 import { readSchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { Profile } from '../../controllers/scheduler/profile.ts';
 import { findPeer, lacking } from '../testing/peers.ts';
-import { startRealComponent } from '../testing/real-component.ts';
+import { startRealComponent } from '../testing/peers/real-component.ts';
 import { configurationWith } from './configuration.ts';
 import { startRecordingExtender } from './extender.ts';
 import type { ScratchApi } from './scratch-api.ts';
@@ -27,7 +27,7 @@ export function schedulerMissing(): false | string {
 export interface Verdict {
   /** the nodes that pass all filters, sorted */
   readonly passed: readonly string[];
-  /** what the pod's status says if no node passes */
+  /** the pod's status message if no node passes */
   readonly message: string;
 }
 

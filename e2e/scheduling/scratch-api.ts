@@ -25,7 +25,7 @@ export class ScratchApi {
   readonly kubeconfig: string;
   stored = new StoredObjects();
   readonly client: KubeClient;
-  /** what a scheduler says about pods that fit nowhere, by uid */
+  /** a scheduler's messages about pods that fit nowhere, by uid */
   readonly #refused = new Map<string, string>();
   /** objects of the present cluster */
   #made: Made[] = [];

@@ -10,10 +10,10 @@ import { eventually } from '../../client/testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
-import { startKubeApiserver } from '../testing/kube-apiserver.ts';
+import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
 import { findPeer, lacking } from '../testing/peers.ts';
 import { startKuorum } from '../testing/local-cluster.ts';
-import { startRealComponent } from '../testing/real-component.ts';
+import { startRealComponent } from '../testing/peers/real-component.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';
 import type { Maker } from '../testing/maker.ts';
 

@@ -13,7 +13,7 @@ import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { TestClient } from '../../store/etcd/testing/test-client.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import { freePortBlock, kubectlBinaries, startKuorum } from './local-cluster.ts';
-import { mainFlow } from './main-flow.ts';
+import { mainFlow } from './cases/main-flow.ts';
 import { ShellSession, untilPrints } from './shell-session.ts';
 
 const [kubectl] = kubectlBinaries();

@@ -52,7 +52,7 @@ export interface WaitOptions extends TargetOptions {
 }
 
 /**
- * What to wait for:
+ * The condition to wait for:
  * - a condition in the object's status: `'Available'`, or `'Ready=False'`
  * - a part of the object: `{ status: { readyReplicas: 2 } }`. Lists must contain the elements, and `null` stands for absent fields
  * - a function. It is called after each change, and may also throw, for example an error of `node:assert`

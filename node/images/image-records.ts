@@ -22,7 +22,7 @@ const sameTimeMs = 2000;
 export class ImageRecords {
   readonly #folder: string;
   readonly #isDurable: boolean;
-  /** what `list` has read, until the folder changes. Kubelets list the images again and again */
+  /** the last result of `list`, until the folder changes. Kubelets list the images again and again */
   #known: { readonly records: ImageRecord[]; readonly changedNs: bigint } | undefined;
 
   /** `isDurable` means that records survive a power failure. */

@@ -9,9 +9,9 @@ const electionMs = 500;
 
 interface Case {
   readonly name: string;
-  /** what a member that lives on, and is not the old leader, tells of the change */
+  /** the report of a surviving member that is not the old leader */
   readonly reason: RegExp;
-  /** what the old leader tells, where it lives on */
+  /** the old leader's report, if it survives */
   readonly own?: RegExp;
   readonly happens: (group: ToyGroup, leader: ToyNode) => Promise<void> | void;
 }

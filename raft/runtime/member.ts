@@ -154,10 +154,6 @@ export class RaftMember implements RaftNode, TransportEvents {
     return { index, term: window.term(index), confState: this.#applier.confStateAt(index) };
   }
 
-  get peerPorts(): readonly number[] {
-    return this.#transport?.ports ?? [];
-  }
-
   get peerTraffic(): RaftNode['peerTraffic'] {
     return this.#transport?.traffic ?? new Map();
   }

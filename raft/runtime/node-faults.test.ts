@@ -103,7 +103,7 @@ void t.test(
     await eventually('the restore to begin', () => entered || undefined);
     t.strictSame((await readdir(join(late.dataDir, 'snap'))).length, 1);
     group.duringRestore = undefined;
-    // what the machine had done so far is lost with the process
+    // the machine's state is lost with the process
     const crashed = group.crash(id);
     late.machine.flush = () => {
       throw new Error('the process has ended');

@@ -49,7 +49,7 @@ for (const [name, shape] of Object.entries(shapes)) {
       const slow = checkLinearizability(new EtcdModel(history), timedOperations(history)).verdict;
       counts[slow === 'ok' ? 'valid' : 'invalid']++;
       if (fast === slow) continue;
-      // what leases and compaction allow is known to the search alone
+      // only the search knows the outcomes that leases and compaction allow
       const isAllowed = shape.leases === true && fast === 'ok';
       if (isAllowed) counts.onlySearch++;
       else {

@@ -2,7 +2,6 @@ import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { checkLinearizability } from './linearizability.ts';
 import type { Model, Timed } from './linearizability.ts';
-import { joined } from './partition.ts';
 
 type Key = string;
 interface RegisterOp {
@@ -10,7 +9,7 @@ interface RegisterOp {
   readonly write?: number;
   readonly read?: number;
 }
-/** Registers that start at 0; several in one state, so that partitioning makes a difference. */
+/** Registers that start at 0, several in one state. */
 const registers: Model<ReadonlyMap<Key, number>, RegisterOp> = {
   init: () => new Map(),
   step: (state, { key, write, read }) => {
@@ -22,10 +21,6 @@ const registers: Model<ReadonlyMap<Key, number>, RegisterOp> = {
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .reduce((sum, [key, value]) => sum * 31 + value * 7 + key.charCodeAt(0), 7) %
     2 ** 40,
-};
-const parted: typeof registers = {
-  ...registers,
-  partition: (operations) => joined(operations, ({ op }) => ({ keys: [op.key] })),
 };
 
 const w = (key: Key, write: number, call: number, end?: number): Timed<RegisterOp> => ({
@@ -70,7 +65,6 @@ const cases: Readonly<Record<string, { operations: Timed<RegisterOp>[]; verdict:
 void t.test('checkLinearizability on histories of registers', (t) => {
   for (const [name, { operations, verdict }] of Object.entries(cases)) {
     t.equal(checkLinearizability(registers, operations).verdict, verdict, name);
-    t.equal(checkLinearizability(parted, operations).verdict, verdict, `${name}, partitioned`);
   }
   t.end();
 });
@@ -107,8 +101,6 @@ void t.test('checkLinearizability agrees with trying every order on 3000 random 
     const { verdict } = checkLinearizability(registers, operations);
     counts[verdict]++;
     if (verdict !== should) t.equal(verdict, should, `seed ${seed}: ${JSON.stringify(operations)}`);
-    const apart = checkLinearizability(parted, operations).verdict;
-    if (apart !== should) t.equal(apart, should, `seed ${seed}, partitioned: ${JSON.stringify(operations)}`);
   }
   t.ok(counts.ok > 300 && counts.violation > 300, JSON.stringify(counts));
   t.end();
@@ -129,19 +121,5 @@ void t.test('checkLinearizability reports that its budget is used up', (t) => {
   const operations = Array.from({ length: 14 }, (_, i) => w('x', i + 1, 0, 100));
   operations.push(r('x', 99, 101, 102));
   t.equal(checkLinearizability(registers, operations, { stepsMax: 500 }).verdict, 'unknown');
-  t.end();
-});
-
-void t.test('joined groups operations that share keys, also through others', (t) => {
-  const groups = joined(
-    [['a'], ['b'], ['c', 'b'], ['d'], ['a']].map((keys) => keys),
-    (keys) => ({ keys }),
-  );
-  t.strictSame(groups, [[['a'], ['a']], [['b'], ['c', 'b']], [['d']]]);
-  const ranged = joined(
-    [{ keys: ['a'] }, { keys: ['c'] }, { keys: [], ranges: [['b', 'd'] as const] }, { keys: ['x'] }],
-    (x) => x,
-  );
-  t.equal(ranged.length, 3, 'a range joins the keys in it');
   t.end();
 });

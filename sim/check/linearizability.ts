@@ -1,7 +1,6 @@
 /**
  * Searches for an order of the operations that agrees with real time and that a model allows. It follows Wing & Gong ("Testing and
- * verifying concurrent objects"), with Lowe's memory of failed configurations, and the partitioning
- * (P-compositionality) that Porcupine uses.
+ * verifying concurrent objects"), with Lowe's memory of failed configurations.
  *
  *     client 1  |-- write 1 --|
  *     client 2       |-- read → 0 --|          the search tries each possible first operation:
@@ -28,8 +27,6 @@ export interface Model<S, O> {
    */
   position?(op: O): number | undefined;
   at?(state: S): number;
-  /** Splits the operations into independent groups, which are checked one by one. */
-  partition?(operations: readonly Timed<O>[]): readonly (readonly Timed<O>[])[];
 }
 
 export type Verdict<O> =
@@ -55,16 +52,7 @@ export function checkLinearizability<S, O>(
   operations: readonly Timed<O>[],
   options: SearchOptions = {},
 ): Verdict<O> {
-  const budget = options.stepsMax ?? stepsMaxDefault;
-  let steps = 0;
-  let undecided = false;
-  for (const part of model.partition?.(operations) ?? [operations]) {
-    const verdict = new Search(model, part, budget - steps).run();
-    steps += verdict.steps;
-    if (verdict.verdict === 'violation') return { ...verdict, steps };
-    if (verdict.verdict === 'unknown') undecided = true;
-  }
-  return { verdict: undecided ? 'unknown' : 'ok', steps };
+  return new Search(model, operations, options.stepsMax ?? stepsMaxDefault).run();
 }
 
 /** A call or a return in a list sorted by time. The search removes linearized operations, and puts them back when it steps back. */

@@ -1,7 +1,7 @@
 import { CorruptFileError } from '../../raft/runtime/disk-error.ts';
 import { MemberRemovedError } from '../../store/etcd/driver/membership.ts';
 import type { NodeId } from '../../raft/core/types.ts';
-import type { CrashOptions, Endpoint, LinkFaults, Place, SimClient, SimMember, SimWorld } from '../world/types.ts';
+import type { CrashOptions, Endpoint, LinkFaults, Place, SimClient, SimMember, Simulator } from '../simulator/types.ts';
 import type { RunStats } from './stats.ts';
 
 const restartAfterMs = 1000;
@@ -12,7 +12,7 @@ const supervisedEveryMs = 500;
  * again when the last fault ends.
  */
 export class FaultEnv {
-  readonly world: SimWorld;
+  readonly sim: Simulator;
   readonly stats: RunStats;
   readonly admin: SimClient;
   readonly clientNames: readonly string[];
@@ -32,24 +32,24 @@ export class FaultEnv {
   /** true if the phase of faults has ended, so that no fault may begin */
   over = false;
 
-  constructor(world: SimWorld, stats: RunStats, clientNames: readonly string[]) {
-    this.world = world;
+  constructor(sim: Simulator, stats: RunStats, clientNames: readonly string[]) {
+    this.sim = sim;
     this.stats = stats;
     this.clientNames = clientNames;
-    this.admin = world.client('admin');
+    this.admin = sim.client('admin');
   }
 
   /** Restarts members that ended by themselves, as a service manager does. Retires members that refuse their disk. */
   supervise(): void {
-    this.world.after(supervisedEveryMs, () => {
-      for (const member of this.world.cluster.members) this.#look(member);
+    this.sim.after(supervisedEveryMs, () => {
+      for (const member of this.sim.cluster.members) this.#look(member);
       this.supervise();
     });
   }
 
   /** the members that still belong to the cluster */
   get members(): readonly SimMember[] {
-    return this.world.cluster.members.filter(({ place }) => !this.retired.has(place));
+    return this.sim.cluster.members.filter(({ place }) => !this.retired.has(place));
   }
 
   get alive(): readonly SimMember[] {
@@ -60,7 +60,7 @@ export class FaultEnv {
   get voters(): readonly SimMember[] {
     const [newest] = this.alive.flatMap(({ status }) => status ?? []).sort((a, b) => b.applied - a.applied);
     const ids = newest?.confState.voters ?? [];
-    return this.world.cluster.members.filter(({ id, place }) => ids.includes(id) && !this.leaving.has(place));
+    return this.sim.cluster.members.filter(({ id, place }) => ids.includes(id) && !this.leaving.has(place));
   }
 
   any(pick: number, from: readonly SimMember[] = this.alive): SimMember | undefined {
@@ -69,7 +69,7 @@ export class FaultEnv {
 
   /** Returns the leader, or any member if there is none. */
   leader(pick: number): SimMember | undefined {
-    return this.world.cluster.leader() ?? this.any(pick);
+    return this.sim.cluster.leader() ?? this.any(pick);
   }
 
   /** Returns the members in an order that depends on `pick`. */
@@ -91,7 +91,7 @@ export class FaultEnv {
 
   snapshotOffered(to: NodeId): void {
     const [action] = this.#snapshotActions;
-    const member = this.world.cluster.members.find(({ id }) => id === to);
+    const member = this.sim.cluster.members.find(({ id }) => id === to);
     if (action === undefined || member === undefined || !this.alive.includes(member)) return;
     this.#snapshotActions.delete(action);
     action(member);
@@ -102,20 +102,20 @@ export class FaultEnv {
     const { place } = member;
     // the fault waited for its opportunity for too long
     if (this.over) return () => {};
-    this.world.cluster.crash(place, options);
+    this.sim.cluster.crash(place, options);
     this.#paused.delete(place);
     this.stats.add('crashes');
     return this.#holdDown(place);
   }
 
   stop(member: SimMember): () => void {
-    this.world.cluster.stop(member.place);
+    this.sim.cluster.stop(member.place);
     this.stats.add('stops');
     return this.#holdDown(member.place);
   }
 
   pause({ place }: SimMember): () => void {
-    const { cluster } = this.world;
+    const { cluster } = this.sim;
     const life = cluster.members[place]!.starts;
     this.#paused.set(place, (this.#paused.get(place) ?? 0) + 1);
     cluster.pause(place);
@@ -131,7 +131,7 @@ export class FaultEnv {
   }
 
   block(pairs: readonly (readonly [Endpoint, Endpoint])[]): () => void {
-    const { network } = this.world;
+    const { network } = this.sim;
     for (const [from, to] of pairs) {
       const key = `${from}>${to}`;
       const count = this.#blocks.get(key) ?? 0;
@@ -181,13 +181,13 @@ export class FaultEnv {
   retire(place: Place): void {
     if (this.retired.has(place)) return;
     this.retired.add(place);
-    this.world.trace('nemesis', () => `${this.world.cluster.members[place]!.name} stays down from now on`);
-    this.world.cluster.crash(place, { kind: 'process' });
+    this.sim.trace('nemesis', () => `${this.sim.cluster.members[place]!.name} stays down from now on`);
+    this.sim.cluster.crash(place, { kind: 'process' });
   }
 
   /** Ends all faults, and starts all members that did not retire. */
   healAll(): void {
-    const { cluster, network } = this.world;
+    const { cluster, network } = this.sim;
     this.over = true;
     network.heal();
     this.#snapshotActions.clear();
@@ -212,7 +212,7 @@ export class FaultEnv {
   }
 
   bringUp(place: Place): void {
-    const { cluster } = this.world;
+    const { cluster } = this.sim;
     const member = cluster.members[place]!;
     if (this.retired.has(place) || (this.#down.get(place) ?? 0) > 0) return;
     // kill a member that does not stop, as a service manager does
@@ -234,12 +234,12 @@ export class FaultEnv {
     for (const faults of this.#peerFaults) {
       for (const [field, value] of Object.entries(faults)) worst[field] = Math.max(worst[field] ?? 0, value);
     }
-    this.world.network.setPeerFaults(worst);
+    this.sim.network.setPeerFaults(worst);
   }
 
   #look(member: SimMember): void {
     const { place, life, error } = member;
-    const { nowMs } = this.world;
+    const { nowMs } = this.sim;
     if (this.retired.has(place) || (life !== 'failed' && (life !== 'down' || error === undefined))) {
       this.#failedSince.delete(place);
       return;
@@ -262,16 +262,16 @@ export class FaultEnv {
     this.stats.add('removed members ended');
     if (this.leaving.has(place)) return;
     const text = `${name} takes itself for removed, and nobody asked for that: ${error.message}`;
-    this.world.fail({ kind: 'check', timeMs: this.world.nowMs, place, error: new Error(text, { cause: error }) });
+    this.sim.fail({ kind: 'check', timeMs: this.sim.nowMs, place, error: new Error(text, { cause: error }) });
   }
 
   #refused({ place, name }: SimMember, error: CorruptFileError): void {
     this.retired.add(place);
     this.stats.add('damage refused by name');
-    this.world.trace('nemesis', () => `${name} stays down: ${error.message}`);
+    this.sim.trace('nemesis', () => `${name} stays down: ${error.message}`);
     if (this.rotten.has(place)) return;
     const text = `${name} finds damage, and nothing was damaged: ${error.message}`;
-    this.world.fail({ kind: 'check', timeMs: this.world.nowMs, place, error: new Error(text, { cause: error }) });
+    this.sim.fail({ kind: 'check', timeMs: this.sim.nowMs, place, error: new Error(text, { cause: error }) });
   }
 }
 

@@ -1,4 +1,11 @@
-import type { CrashOptions, DiskOperation, Endpoint, SimDiskControl, SimMember, UnsyncedFate } from '../world/types.ts';
+import type {
+  CrashOptions,
+  DiskOperation,
+  Endpoint,
+  SimDiskControl,
+  SimMember,
+  UnsyncedFate,
+} from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 import { addMember, removeMember, replaceMember } from './member-changes.ts';
 import type { FaultName, PlannedFault } from './schedule.ts';
@@ -66,7 +73,7 @@ function crashAtTrap(env: FaultEnv, member: SimMember, strength: number, countMa
     if (!env.alive.includes(member)) return;
     env.stats.add('crashes in a disk operation');
     up = env.crash(member, { kind: 'power' });
-    if (isOver) env.world.after(lateRestartMs, up);
+    if (isOver) env.sim.after(lateRestartMs, up);
   });
   return () => {
     isOver = true;
@@ -92,7 +99,7 @@ const crashAmidSnapshot: Fault = (env, planned) => {
     env.stats.add('snapshots met by a crash to come');
     if (pick < 0.5) member.disk.setSlowness(1 + 600 * pick);
     end = all([crashAtTrap(env, member, strength, 6), () => member.disk.setSlowness(1)]);
-    if (isOver) env.world.after(4 * lateRestartMs, end);
+    if (isOver) env.sim.after(4 * lateRestartMs, end);
   });
   return () => {
     isOver = true;
@@ -123,7 +130,7 @@ const leaderReset: Fault = (env, { pick }) => {
   if (leader === undefined) return undefined;
   const others = env.members.filter((member) => member !== leader);
   const end = env.separate([[leader], others]);
-  for (const other of others) env.world.network.reset(leader.place, other.place);
+  for (const other of others) env.sim.network.reset(leader.place, other.place);
   return end;
 };
 
@@ -170,10 +177,10 @@ const restartInARow: Fault = (env, { pick, atMs, untilMs }) => {
   const members = env.shuffled(pick);
   const shareMs = (untilMs - atMs) / members.length;
   for (const [i, member] of members.entries()) {
-    env.world.after(i * shareMs, () => {
+    env.sim.after(i * shareMs, () => {
       if (env.over || !env.alive.includes(member)) return;
       const up = env.stop(member);
-      env.world.after(shareMs * 0.7, up);
+      env.sim.after(shareMs * 0.7, up);
     });
   }
   return nothing;
@@ -195,7 +202,7 @@ function bitFlip(match: RegExp): Fault {
       return undefined;
     }
     env.rotten.add(member.place);
-    env.world.trace('nemesis', () => `a bit of ${path} on ${member.name} flips`);
+    env.sim.trace('nemesis', () => `a bit of ${path} on ${member.name} flips`);
     return up;
   };
 }
@@ -203,13 +210,13 @@ function bitFlip(match: RegExp): Fault {
 /** A snapshot's file exists only until it is in place, so this waits until a member starts to read one. */
 const flipInSnapshot: Fault = (env, planned) => {
   env.onSnapshotOffered(({ disk }) =>
-    disk.trap('read', 1, () => env.world.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),
+    disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),
   );
   return oneAlone(env, planned);
 };
 
 const transfer: Fault = (env, { pick }) => {
-  const leader = env.world.cluster.leader();
+  const leader = env.sim.cluster.leader();
   const target = env.any(pick);
   if (leader === undefined || target === undefined || target === leader) return undefined;
   const targetID = BigInt(`0x${target.id}`);
@@ -243,7 +250,7 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   duplicate: (env, { strength }) => env.peerFaults({ duplicate: 0.02 + 0.3 * strength }),
   reorder: (env, { strength }) => env.peerFaults({ reorder: 0.02 + 0.3 * strength }),
   delay: (env, { pick, strength }) => {
-    const { network } = env.world;
+    const { network } = env.sim;
     const [a, ...others] = env.shuffled(pick);
     if (a === undefined) return undefined;
     const delay = { latencyMinMs: 1 + 50 * strength, latencyMeanMs: 2 + 150 * strength ** 2 };
@@ -255,19 +262,19 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   clog: (env, { pick, atMs, untilMs }) => {
     const [a, b] = env.shuffled(pick);
     if (a === undefined || b === undefined) return undefined;
-    env.world.network.clog(a.place, b.place, untilMs - atMs);
+    env.sim.network.clog(a.place, b.place, untilMs - atMs);
     return nothing;
   },
   'connection breaks': (env, { strength }) => env.peerFaults({ breaks: 0.001 + 0.03 * strength ** 2 }),
   'connection reset': (env, { pick }) => {
     const [a, b] = env.shuffled(pick);
     if (a === undefined || b === undefined) return undefined;
-    env.world.network.reset(a.place, b.place);
+    env.sim.network.reset(a.place, b.place);
     return nothing;
   },
   'snapshot breaks': (env, { strength }) => {
-    env.world.network.setSnapshotBreaks(0.05 + 0.4 * strength);
-    return () => env.world.network.setSnapshotBreaks(0);
+    env.sim.network.setSnapshotBreaks(0.05 + 0.4 * strength);
+    return () => env.sim.network.setSnapshotBreaks(0);
   },
 
   'partition: leader alone': partition((members, env, { pick }) => {
@@ -295,8 +302,8 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   'one way: one link': oneLink,
 
   'clients lose messages': (env, { strength }) => {
-    env.world.network.setClientFaults({ loss: 0.01 + 0.1 * strength, breaks: 0.02 * strength });
-    return () => env.world.network.setClientFaults({ loss: 0, breaks: 0 });
+    env.sim.network.setClientFaults({ loss: 0.01 + 0.1 * strength, breaks: 0.02 * strength });
+    return () => env.sim.network.setClientFaults({ loss: 0, breaks: 0 });
   },
   'clients cut off': clientsCutOff,
 

@@ -1,5 +1,5 @@
 import type { Random } from '../../base/random.ts';
-import type { SimMember } from '../world/types.ts';
+import type { SimMember } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 import { eachAnswers } from './liveness.ts';
 import type { LivenessParts } from './liveness.ts';
@@ -28,14 +28,14 @@ export const progressBoundMs = (electionMs: number, slowestSyncMs: number): numb
   10 * electionMs + 5000 + 20 * slowestSyncMs;
 
 /** Returns the voters that may fail, mostly with the leader among them, and the majority that remains. */
-function divide({ world, env }: LivenessParts, random: Random): { minority: SimMember[]; majority: SimMember[] } {
+function divide({ sim, env }: LivenessParts, random: Random): { minority: SimMember[]; majority: SimMember[] } {
   const leader = env.leader(0);
   const voters = leader?.status?.confState.voters ?? [];
   const isSound = ({ id, place }: SimMember): boolean => voters.includes(id) && !env.rotten.has(place);
   const sound = env.shuffled(random.next()).filter(isSound);
   if (random.next() < 0.7) sound.sort((a, b) => Number(b === leader) - Number(a === leader));
   const minority = sound.splice(0, sound.length - Math.floor(voters.length / 2) - 1);
-  world.trace('nemesis', () => `the majority is ${sound.map(({ name }) => name).join(', ')}`);
+  sim.trace('nemesis', () => `the majority is ${sound.map(({ name }) => name).join(', ')}`);
   return { minority, majority: sound };
 }
 
@@ -44,8 +44,8 @@ function divide({ world, env }: LivenessParts, random: Random): { minority: SimM
  * answer reads and writes within the bound, and do so again. Returns false at a violation.
  */
 export function checkLastingFaults(parts: LivenessParts, electionMs: number): boolean {
-  const { world, env } = parts;
-  const random = world.random('lasting faults');
+  const { sim, env } = parts;
+  const random = sim.random('lasting faults');
   const { minority, majority } = divide(parts, random);
   const syncsMs = majority.map(() => pick(random, syncTimesMs));
   const faults = majority.map(({ name, disk }, i) => {
@@ -61,12 +61,12 @@ export function checkLastingFaults(parts: LivenessParts, electionMs: number): bo
     faults.push(`${member.name} is ${name}`);
   }
   const since = `lasting faults began (${faults.join(', ')})`;
-  world.trace('nemesis', () => since);
+  sim.trace('nemesis', () => since);
   const limitMs = progressBoundMs(electionMs, Math.max(...syncsMs));
   for (let round = 0; round < rounds; round++) {
-    if (!eachAnswers({ ...parts, since }, majority, limitMs) || !world.runFor(2 * electionMs)) return false;
+    if (!eachAnswers({ ...parts, since }, majority, limitMs) || !sim.runFor(2 * electionMs)) return false;
   }
-  world.trace('nemesis', () => 'the lasting faults end');
+  sim.trace('nemesis', () => 'the lasting faults end');
   env.healAll();
   return true;
 }

@@ -1,31 +1,31 @@
 /** A request to lead that reaches a process which slept: the leader that sent it has long gone on leading. */
 import t from 'tap';
-import { createWorld } from '../world/sim-world.ts';
-import { inMacroTask } from '../world/testing/settle.ts';
+import { createSimulator } from '../simulator/simulator.ts';
+import { inMacroTask } from '../simulator/testing/settle.ts';
 
 const sleepMs = 4000;
 
 void t.test('an aborted leadership transfer causes no election when its target resumes', async (t) => {
   const terms = await inMacroTask(() => {
-    const world = createWorld({ seed: 1, members: 3, member: { electionMs: 1000 } });
-    const { cluster } = world;
+    const sim = createSimulator({ seed: 1, members: 3, member: { electionMs: 1000 } });
+    const { cluster } = sim;
     cluster.startAll();
-    world.runUntil(() => cluster.leader() !== undefined && cluster.running.length === 3, 10_000);
-    world.runFor(2000);
+    sim.runUntil(() => cluster.leader() !== undefined && cluster.running.length === 3, 10_000);
+    sim.runFor(2000);
     const leader = cluster.leader()!;
     const target = cluster.members.find((member) => member !== leader)!;
     const before = leader.status?.term;
     cluster.pause(target.place);
     const targetID = BigInt(`0x${target.id}`);
-    world
+    sim
       .client('c')
       .call(leader.place, 'Maintenance/MoveLeader', { targetID })
       .catch(() => {});
-    world.runFor(sleepMs);
+    sim.runFor(sleepMs);
     const meanwhile = cluster.leader()?.status?.term;
     cluster.resume(target.place);
-    world.runFor(sleepMs);
-    return { before, meanwhile, after: cluster.leader()?.status?.term, failures: world.failures.length };
+    sim.runFor(sleepMs);
+    return { before, meanwhile, after: cluster.leader()?.status?.term, failures: sim.failures.length };
   });
   const { before } = terms;
   t.strictSame(terms, { before, meanwhile: before, after: before, failures: 0 });

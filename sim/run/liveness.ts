@@ -1,4 +1,4 @@
-import type { SimMember, SimWorld } from '../world/types.ts';
+import type { SimMember, Simulator } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 import { settleMembership } from './member-changes.ts';
 import { bytesOf } from './wire.ts';
@@ -33,7 +33,7 @@ const lookEveryMs = 100;
 const askLeasesEveryMs = 1000;
 
 export interface LivenessParts {
-  readonly world: SimWorld;
+  readonly sim: Simulator;
   readonly env: FaultEnv;
   readonly clients: readonly WorkloadClient[];
   readonly watchers: readonly WatcherClient[];
@@ -44,20 +44,15 @@ export interface LivenessParts {
 }
 
 /** Runs until a condition is true. Reports a violation if that takes too long. */
-function reaches(
-  { world, since }: LivenessParts,
-  limitMs: number,
-  holds: () => boolean,
-  whatNot: () => string,
-): boolean {
-  for (const endMs = world.nowMs + limitMs; ;) {
-    if (world.failures.length > 0) return false;
+function reaches({ sim, since }: LivenessParts, limitMs: number, holds: () => boolean, whatNot: () => string): boolean {
+  for (const endMs = sim.nowMs + limitMs; ;) {
+    if (sim.failures.length > 0) return false;
     if (holds()) return true;
-    if (world.nowMs >= endMs) break;
-    if (!world.runFor(lookEveryMs)) return false;
+    if (sim.nowMs >= endMs) break;
+    if (!sim.runFor(lookEveryMs)) return false;
   }
   const error = new Error(`${limitMs} ms after ${since} ${whatNot()}`);
-  world.fail({ kind: 'liveness', timeMs: world.nowMs, error });
+  sim.fail({ kind: 'liveness', timeMs: sim.nowMs, error });
   return false;
 }
 
@@ -87,18 +82,18 @@ const askAgainMs = 200;
 
 /** Checks that each member answers. Otherwise clients could succeed with some members while one never answers. */
 export function eachAnswers(parts: LivenessParts, members: readonly SimMember[], limitMs: number): boolean {
-  const { world, env } = parts;
+  const { sim, env } = parts;
   const open = new Set<string>();
   const ask = async (member: SimMember, [method, request]: (typeof questions)[number]): Promise<void> => {
     const what = `${method} at ${member.name}`;
     open.add(what);
-    while (open.has(what) && world.failures.length === 0) {
+    while (open.has(what) && sim.failures.length === 0) {
       const isAnswered = await env.admin.call(member.place, method, request, { timeoutMs: limitMs / 2 }).then(
         () => true,
         () => false,
       );
       if (isAnswered || member.status?.confState.learners.includes(member.id) === true) open.delete(what);
-      else await world.sleep(askAgainMs);
+      else await sim.sleep(askAgainMs);
     }
   };
   for (const member of members) for (const question of questions) void ask(member, question);
@@ -112,13 +107,13 @@ export function eachAnswers(parts: LivenessParts, members: readonly SimMember[],
 
 /** Checks that there is a leader, that every client makes progress, and that the members become equal. Returns false at a violation. */
 export function checkLiveness(parts: LivenessParts): boolean {
-  const { world, env, clients, bounds } = parts;
-  const fromMs = world.nowMs;
+  const { sim, env, clients, bounds } = parts;
+  const fromMs = sim.nowMs;
   return (
     reaches(
       parts,
       bounds.leaderMs,
-      () => world.cluster.leader() !== undefined,
+      () => sim.cluster.leader() !== undefined,
       () => `nobody leads: ${describeAll(parts)}`,
     ) &&
     reaches(
@@ -148,18 +143,18 @@ export function checkLiveness(parts: LivenessParts): boolean {
 
 /** Checks that all leases end when no client keeps them alive. */
 export function checkLeases(parts: LivenessParts): boolean {
-  const { world, env, bounds } = parts;
+  const { sim, env, bounds } = parts;
   let left: string | undefined = 'not known';
   let asked = false;
   const ask = async (): Promise<void> => {
     asked = true;
-    const at = world.cluster.leader();
+    const at = sim.cluster.leader();
     try {
       if (at === undefined) return;
       const answer = await env.admin.call<{ leases: { ID: bigint }[] }>(at.place, 'Lease/LeaseLeases', {});
       left = answer.leases.map(({ ID }) => String(ID)).join(', ');
     } finally {
-      await world.sleep(askLeasesEveryMs);
+      await sim.sleep(askLeasesEveryMs);
       asked = false;
     }
   };
@@ -176,11 +171,11 @@ export function checkLeases(parts: LivenessParts): boolean {
 
 /** Checks that the members become equal after the last write. Leases may still end, so it waits for a moment at which all are equal. */
 export function checkConvergence(parts: LivenessParts): boolean {
-  const { env, world, watchers, bounds } = parts;
+  const { env, sim, watchers, bounds } = parts;
   const equal = (): boolean => {
     const applied = env.members.map(({ status }) => status?.applied);
     if (new Set(applied).size !== 1 || applied[0] === undefined) return false;
-    const states = env.members.map(({ place }) => world.cluster.stateOf(place));
+    const states = env.members.map(({ place }) => sim.cluster.stateOf(place));
     return new Set(states.map((state) => state && `${state.revision}/${state.appliedIndex}`)).size === 1;
   };
   const converged = reaches(parts, bounds.convergeMs, equal, () => `members are not equal: ${describeAll(parts)}`);
@@ -196,13 +191,13 @@ export function checkConvergence(parts: LivenessParts): boolean {
         .join(', ')}`,
   );
   if (!answered) return false;
-  const hashes = env.members.map(({ place }) => world.cluster.stateOf(place)?.hash);
+  const hashes = env.members.map(({ place }) => sim.cluster.stateOf(place)?.hash);
   if (new Set(hashes).size > 1) {
     const text = `members applied the same and hold something else: ${hashes.join(', ')}`;
-    world.fail({ kind: 'check', timeMs: world.nowMs, error: new Error(text) });
+    sim.fail({ kind: 'check', timeMs: sim.nowMs, error: new Error(text) });
     return false;
   }
-  const revision = world.cluster.stateOf(env.members[0]!.place)!.revision;
+  const revision = sim.cluster.stateOf(env.members[0]!.place)!.revision;
   let asked = 0;
   return reaches(
     parts,

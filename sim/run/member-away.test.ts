@@ -1,7 +1,7 @@
 /** Found by seed 200670: what a member must do that was away while the membership changed. */
 import t from 'tap';
-import { createWorld } from '../world/sim-world.ts';
-import type { SimWorld } from '../world/types.ts';
+import { createSimulator } from '../simulator/simulator.ts';
+import type { Simulator } from '../simulator/types.ts';
 import { FaultEnv } from './fault-env.ts';
 import { addMember } from './member-changes.ts';
 import { RunStats } from './stats.ts';
@@ -20,39 +20,39 @@ const inMacroTask = (action: () => void): Promise<void> =>
     });
   });
 
-function joins(world: SimWorld): void {
-  const env = new FaultEnv(world, new RunStats(), []);
+function joins(sim: Simulator): void {
+  const env = new FaultEnv(sim, new RunStats(), []);
   env.retired.add(2);
   addMember(env);
-  const promoted = (): boolean => world.cluster.members[3]?.status?.confState.voters.length === 4;
-  if (!world.runUntil(() => promoted() && !env.membershipBusy, 20_000)) throw new Error('nobody joined');
+  const promoted = (): boolean => sim.cluster.members[3]?.status?.confState.voters.length === 4;
+  if (!sim.runUntil(() => promoted() && !env.membershipBusy, 20_000)) throw new Error('nobody joined');
 }
 
 void t.test('a member catches up from a leader that joined during its absence', (t) =>
   inMacroTask(() => {
-    const world = createWorld({ seed: 1, members: 3, member: { strictReconfigCheck: false } });
-    const { cluster } = world;
+    const sim = createSimulator({ seed: 1, members: 3, member: { strictReconfigCheck: false } });
+    const { cluster } = sim;
     cluster.startAll();
-    t.ok(world.runUntil(() => cluster.leader() !== undefined && cluster.running.length === 3, 10_000));
-    world.runFor(1000);
+    t.ok(sim.runUntil(() => cluster.leader() !== undefined && cluster.running.length === 3, 10_000));
+    sim.runFor(1000);
     cluster.crash(2);
-    joins(world);
-    const client = world.client('c');
+    joins(sim);
+    const client = sim.client('c');
     const targetID = BigInt(`0x${cluster.members[3]!.id}`);
     void client.call(cluster.leader()!.place, 'Maintenance/MoveLeader', { targetID });
     t.ok(
-      world.runUntil(() => cluster.leader()?.place === 3, 10_000),
+      sim.runUntil(() => cluster.leader()?.place === 3, 10_000),
       'the new member leads',
     );
     void client.call(3, 'KV/Put', { key: bytesOf('a'), value: bytesOf('1') });
-    world.runFor(1000);
+    sim.runFor(1000);
     cluster.start(2);
     const applied = (): number | undefined => cluster.members[2]!.status?.applied;
     t.ok(
-      world.runUntil(() => applied() === cluster.leader()?.status?.applied, 10_000),
+      sim.runUntil(() => applied() === cluster.leader()?.status?.applied, 10_000),
       `applied ${applied()}`,
     );
-    t.strictSame(world.failures, []);
+    t.strictSame(sim.failures, []);
     t.equal(cluster.stateOf(2)?.hash, cluster.stateOf(3)?.hash);
   }),
 );

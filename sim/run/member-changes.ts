@@ -1,6 +1,6 @@
-import { nameOf } from '../world/sim-cluster.ts';
-import { peerUrl } from '../world/sim-network.ts';
-import type { SimCallError, SimMember } from '../world/types.ts';
+import { nameOf } from '../simulator/sim-cluster.ts';
+import { peerUrl } from '../simulator/sim-network.ts';
+import type { SimCallError, SimMember } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 
 const nothing = (): void => {};
@@ -21,8 +21,8 @@ const idOf = (member: SimMember): bigint => BigInt(`0x${member.id}`);
 
 /** Returns the members as a quorum knows them, from the first member that answers. Undefined if none does. */
 export async function listMembers(env: FaultEnv, attempt: number): Promise<MemberList | undefined> {
-  const { world, admin, alive } = env;
-  const at = world.cluster.leader() ?? alive[attempt % Math.max(1, alive.length)];
+  const { sim, admin, alive } = env;
+  const at = sim.cluster.leader() ?? alive[attempt % Math.max(1, alive.length)];
   if (at === undefined) return undefined;
   const options = { timeoutMs: callTimeoutMs };
   try {
@@ -45,21 +45,21 @@ async function ask(
   request: object,
   done: (list: MemberList) => boolean,
 ): Promise<MemberList | undefined> {
-  const { world, admin, stats } = env;
+  const { sim, admin, stats } = env;
   for (let i = 0; i < attempts && !env.over; i++) {
     const before = await listMembers(env, i);
     if (before !== undefined && done(before)) return before;
-    const at = world.cluster.leader() ?? env.any((i * 0.37) % 1);
+    const at = sim.cluster.leader() ?? env.any((i * 0.37) % 1);
     if (at !== undefined && !env.over) {
       try {
         await admin.call(at.place, `Cluster/${method}`, request, { timeoutMs: callTimeoutMs });
-        world.trace('nemesis', () => `${method} done`);
+        sim.trace('nemesis', () => `${method} done`);
       } catch (error) {
-        world.trace('nemesis', () => `${method}: ${(error as SimCallError).message}`);
+        sim.trace('nemesis', () => `${method}: ${(error as SimCallError).message}`);
         stats.add(`${method} refused or lost`);
       }
     }
-    await world.sleep(pauseMs);
+    await sim.sleep(pauseMs);
   }
   return undefined;
 }
@@ -69,8 +69,8 @@ const withUrl = (list: MemberList, url: string): Listed | undefined =>
 
 /** Adds a member as an operator does: as a learner that starts, catches up and becomes a voter. */
 async function add(env: FaultEnv): Promise<boolean> {
-  const { world, stats } = env;
-  const { cluster } = world;
+  const { sim, stats } = env;
+  const { cluster } = sim;
   const place = cluster.members.length;
   const url = peerUrl(place);
   const request = { peerURLs: [url], isLearner: true };
@@ -85,7 +85,7 @@ async function add(env: FaultEnv): Promise<boolean> {
   cluster.addMember({ initialCluster });
   env.bringUp(place);
   stats.add('members added as learners');
-  await world.sleep(pauseMs);
+  await sim.sleep(pauseMs);
   const { ID } = withUrl(list, url)!;
   const isVoter = (found: MemberList): boolean => found.some((one) => one.ID === ID && !one.isLearner);
   if ((await ask(env, 'MemberPromote', { ID }, isVoter)) === undefined) return false;
@@ -94,13 +94,13 @@ async function add(env: FaultEnv): Promise<boolean> {
 }
 
 async function remove(env: FaultEnv, member: SimMember): Promise<boolean> {
-  const { world, stats } = env;
+  const { sim, stats } = env;
   const ID = idOf(member);
   env.leaving.add(member.place);
   const gone = (found: MemberList): boolean => found.every((one) => one.ID !== ID);
   if ((await ask(env, 'MemberRemove', { ID }, gone)) === undefined) return false;
   stats.add('members removed');
-  await world.sleep(4 * pauseMs);
+  await sim.sleep(4 * pauseMs);
   env.retire(member.place);
   env.rotten.delete(member.place);
   return true;
@@ -115,7 +115,7 @@ export function addMember(env: FaultEnv): (() => void) | undefined {
 /** Chooses the member to remove. A member that may never come back goes first, because otherwise too few would remain. */
 function victim(env: FaultEnv, pick: number): SimMember | undefined {
   const [rotten] = env.rotten;
-  return rotten === undefined ? env.any(pick, env.members) : env.world.cluster.members[rotten];
+  return rotten === undefined ? env.any(pick, env.members) : env.sim.cluster.members[rotten];
 }
 
 export function removeMember(env: FaultEnv, pick: number): (() => void) | undefined {
@@ -135,12 +135,12 @@ export function replaceMember(env: FaultEnv, pick: number): (() => void) | undef
   return nothing;
 }
 
-const canChange = (env: FaultEnv): boolean => env.world.cluster.leader() !== undefined && !env.membershipBusy;
+const canChange = (env: FaultEnv): boolean => env.sim.cluster.leader() !== undefined && !env.membershipBusy;
 
 /** Completes interrupted changes according to the cluster's own list. Returns false if no member can answer yet. */
 export async function settleMembership(env: FaultEnv): Promise<boolean> {
-  const { cluster } = env.world;
-  const list = await listMembers(env, Math.floor(env.world.nowMs));
+  const { cluster } = env.sim;
+  const list = await listMembers(env, Math.floor(env.sim.nowMs));
   if (list === undefined) return false;
   for (const { place } of cluster.members) {
     if (withUrl(list, peerUrl(place)) === undefined) env.retire(place);

@@ -20,32 +20,32 @@ export class Nemesis {
   }
 
   start(schedule: readonly PlannedFault[]): void {
-    const { world } = this.#env;
-    for (const planned of schedule) world.after(planned.atMs - world.nowMs, () => this.#begin(planned));
+    const { sim } = this.#env;
+    for (const planned of schedule) sim.after(planned.atMs - sim.nowMs, () => this.#begin(planned));
     this.#env.supervise();
   }
 
   /** Ends all faults now, and begins no further ones. */
   stop(): void {
     this.#over = true;
-    this.#env.world.trace('nemesis', () => 'all faults end');
+    this.#env.sim.trace('nemesis', () => 'all faults end');
     this.#env.healAll();
   }
 
   #begin(planned: PlannedFault): void {
     if (this.#over) return;
-    const { world, stats } = this.#env;
+    const { sim, stats } = this.#env;
     const end = faults[planned.fault](this.#env, planned);
     if (end === undefined) {
-      world.trace('nemesis', () => `${describeFault(planned)}: nothing to hit`);
+      sim.trace('nemesis', () => `${describeFault(planned)}: nothing to hit`);
       return;
     }
-    world.trace('nemesis', () => `${describeFault(planned)} begins`);
+    sim.trace('nemesis', () => `${describeFault(planned)} begins`);
     stats.fault(planned.fault);
     this.happened.push(planned);
-    world.after(planned.untilMs - world.nowMs, () => {
+    sim.after(planned.untilMs - sim.nowMs, () => {
       if (this.#over) return;
-      world.trace('nemesis', () => `${describeFault(planned)} ends`);
+      sim.trace('nemesis', () => `${describeFault(planned)} ends`);
       end();
     });
   }

@@ -39,7 +39,7 @@ export const usage = `Runs whole clusters in simulated time, each from one seed.
   --until T       the faults end after T simulated seconds
   --failures N    stop after N seeds with violations (10)
   --json          one line of JSON a seed
-  --summary FILE  writes version, seeds, simulated and processor seconds and violations there, as JSON
+  --summary FILE  writes version, seeds, simulated and CPU seconds and violations there, as JSON
 `;
 
 /** Throws an error with a text for the user if an option is invalid. */

@@ -12,7 +12,7 @@ export interface RunConfig {
   readonly clients: number;
   readonly watchers: number;
   readonly thinkMs: number;
-  readonly impatience: number;
+  readonly shortTimeoutShare: number;
   readonly weights: Weights;
   readonly heartbeatMs: number;
   readonly electionMs: number;
@@ -66,7 +66,7 @@ export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
     clients: options.clients ?? clients,
     watchers: between(random, 1, 3),
     thinkMs: pick(random, [300, 600, 1200, 2400, 4000]),
-    impatience: pick(random, [0, 0.05, 0.3]),
+    shortTimeoutShare: pick(random, [0, 0.05, 0.3]),
     weights: drawWeights(random),
     heartbeatMs,
     electionMs: heartbeatMs * pick(random, [5, 10, 10]),

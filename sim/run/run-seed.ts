@@ -1,9 +1,9 @@
 import type { EtcdMemberOptions } from '../../store/etcd/options/member-options.ts';
 import { checkHistory } from '../check/index.ts';
 import type { MemberState } from '../check/history.ts';
-import { CannotDrainError } from '../world/microtasks.ts';
-import { createWorld } from '../world/sim-world.ts';
-import type { SimFailure, SimWorld, TraceSink } from '../world/types.ts';
+import { CannotDrainError } from '../simulator/microtasks.ts';
+import { createSimulator } from '../simulator/simulator.ts';
+import type { SimFailure, Simulator, TraceSink } from '../simulator/types.ts';
 import { FaultEnv } from './fault-env.ts';
 import { checkLastingFaults } from './lasting-faults.ts';
 import { checkConvergence, checkLeases, checkLiveness, livenessBounds } from './liveness.ts';
@@ -41,7 +41,7 @@ const searchOperationsMax = (seed: number): number => (seed % 10 === 0 ? 2_000 :
 const answerMaxUnits = 30_000_000;
 const messageTypesCounted: ReadonlySet<string> = new Set(['snap', 'timeout-now']);
 
-/** Runs one seed and all checkers. Call it from a macro task: see world/microtasks.ts. */
+/** Runs one seed and all checkers. Call it from a macro task: see simulator/microtasks.ts. */
 export function runSeed(config: RunConfig, trace?: TraceSink): RunResult {
   const run = new Run(config, trace);
   run.guarded(() => run.run());
@@ -56,7 +56,7 @@ const memberOptions = (config: RunConfig): Partial<EtcdMemberOptions> => {
 
 class Run {
   readonly #config: RunConfig;
-  readonly #world: SimWorld;
+  readonly #sim: Simulator;
   readonly #stats = new RunStats();
   readonly #recorder: Recorder;
   readonly #env: FaultEnv;
@@ -69,7 +69,7 @@ class Run {
   constructor(config: RunConfig, trace: TraceSink | undefined) {
     this.#config = config;
     const { seed, members } = config;
-    this.#world = createWorld({
+    this.#sim = createSimulator({
       seed,
       members,
       member: memberOptions(config),
@@ -83,29 +83,29 @@ class Run {
         },
       },
     });
-    const world = this.#world;
+    const sim = this.#sim;
     this.#recorder = new Recorder(
-      () => world.nowUs,
-      (place, error) => world.fail({ kind: 'check', timeMs: world.nowMs, place, error }),
+      () => sim.nowUs,
+      (place, error) => sim.fail({ kind: 'check', timeMs: sim.nowMs, place, error }),
     );
     const names = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${prefix}${i}`);
     const clientNames = [...names('c', config.clients), ...names('w', config.watchers)];
-    this.#env = new FaultEnv(world, this.#stats, clientNames);
+    this.#env = new FaultEnv(sim, this.#stats, clientNames);
     this.#nemesis = new Nemesis(this.#env);
-    const parts = { world, recorder: this.#recorder, stats: this.#stats, places: () => this.#env.members };
+    const parts = { sim, recorder: this.#recorder, stats: this.#stats, places: () => this.#env.members };
     this.#clients = Array.from({ length: config.clients }, (_, i) => new WorkloadClient(parts, config, i));
     this.#watchers = Array.from({ length: config.watchers }, (_, i) => new WatcherClient(parts, i));
   }
 
   run(): void {
-    const world = this.#world;
+    const sim = this.#sim;
     const config = this.#config;
-    world.cluster.startAll();
+    sim.cluster.startAll();
     for (const client of this.#clients) this.#go(client.run());
     const knownRevision = (): number => Math.max(1, ...this.#clients.map((client) => client.knownRevision));
     for (const watcher of this.#watchers) this.#go(watcher.run(knownRevision));
     this.#nemesis.start(config.schedule);
-    if (!world.runFor(config.safetyMs)) return;
+    if (!sim.runFor(config.safetyMs)) return;
     this.#nemesis.stop();
     this.#faultsEndedAt = this.#recorder.time();
     this.#runLivenessPhase();
@@ -118,37 +118,37 @@ class Run {
     } catch (error) {
       if (error instanceof CannotDrainError) throw error;
       const cause = error instanceof Error ? error : new Error(String(error));
-      this.#world.fail({ kind: 'unhandled', timeMs: this.#world.nowMs, error: cause });
+      this.#sim.fail({ kind: 'unhandled', timeMs: this.#sim.nowMs, error: cause });
     }
   }
 
   result(): RunResult {
-    const world = this.#world;
-    for (const failure of world.failures) this.#violations.push(violationOf(failure));
+    const sim = this.#sim;
+    for (const failure of sim.failures) this.#violations.push(violationOf(failure));
     this.#checkHistory();
     this.#count();
     const { lastRevision } = this.#recorder;
     return {
       seed: this.#config.seed,
       violations: this.#violations,
-      simMs: world.nowMs,
-      events: world.eventsRun,
+      simMs: sim.nowMs,
+      events: sim.eventsRun,
       counts: this.#stats.counts,
-      fingerprint: [world.eventsRun, world.network.messagesSent, this.#recorder.time(), lastRevision].join('-'),
+      fingerprint: [sim.eventsRun, sim.network.messagesSent, this.#recorder.time(), lastRevision].join('-'),
       happened: this.#nemesis.happened,
     };
   }
 
   #runLivenessPhase(): void {
-    const world = this.#world;
+    const sim = this.#sim;
     const bounds = livenessBounds(this.#config.electionMs);
     const since = 'the faults had ended';
-    const parts = { world, env: this.#env, clients: this.#clients, watchers: this.#watchers, bounds, since };
+    const parts = { sim, env: this.#env, clients: this.#clients, watchers: this.#watchers, bounds, since };
     for (const client of this.#clients) client.probe();
     for (const watcher of this.#watchers) watcher.steady();
     if (!checkLiveness(parts) || !checkLastingFaults(parts, this.#config.electionMs)) return;
-    const leftMs = this.#config.totalMs - world.nowMs;
-    if (leftMs > 0 && !world.runFor(leftMs)) return;
+    const leftMs = this.#config.totalMs - sim.nowMs;
+    if (leftMs > 0 && !sim.runFor(leftMs)) return;
     if (!checkLiveness(parts)) return;
     for (const client of this.#clients) client.stop();
     if (checkLeases(parts)) checkConvergence(parts);
@@ -158,32 +158,32 @@ class Run {
   #go(task: Promise<void>): void {
     task.catch((error: unknown) => {
       const cause = error instanceof Error ? error : new Error(String(error));
-      this.#world.fail({ kind: 'unhandled', timeMs: this.#world.nowMs, error: cause });
+      this.#sim.fail({ kind: 'unhandled', timeMs: this.#sim.nowMs, error: cause });
     });
   }
 
   #checkHistory(): void {
     const { clockDriftMax } = this.#config;
-    const finished = this.#world.failures.length === 0;
+    const finished = this.#sim.failures.length === 0;
     const history = this.#recorder.history(finished ? this.#states() : [], 1 + clockDriftMax, this.#faultsEndedAt);
     const report = checkHistory(history, {
       searchOperationsMax: searchOperationsMax(this.#config.seed),
       ...(finished && { liveness: { recoveryMax: answerMaxUnits } }),
     });
     for (const { checker, text } of report.violations) {
-      this.#violations.push({ kind: checker, timeMs: this.#world.nowMs, text });
+      this.#violations.push({ kind: checker, timeMs: this.#sim.nowMs, text });
     }
   }
 
   #states(): MemberState[] {
     return this.#env.members.flatMap(({ place, name }) => {
-      const state = this.#world.cluster.stateOf(place);
+      const state = this.#sim.cluster.stateOf(place);
       return state === undefined ? [] : [{ member: name, ...state }];
     });
   }
 
   #count(): void {
-    const { cluster, network } = this.#world;
+    const { cluster, network } = this.#sim;
     const stats = this.#stats;
     const terms = cluster.members.map(({ view }) => view?.term ?? 0);
     stats.add('terms', Math.max(0, ...terms));
@@ -194,8 +194,8 @@ class Run {
       'member starts',
       cluster.members.reduce((sum, { starts }) => sum + starts, 0),
     );
-    stats.add('events', this.#world.eventsRun);
-    stats.add('simulated seconds', Math.round(this.#world.nowMs / 1000));
+    stats.add('events', this.#sim.eventsRun);
+    stats.add('simulated seconds', Math.round(this.#sim.nowMs / 1000));
   }
 }
 

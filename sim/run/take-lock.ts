@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import type { LeaseName } from '../check/history.ts';
-import type { Place, SimClient } from '../world/types.ts';
+import type { Place, SimClient } from '../simulator/types.ts';
 import { bytesOf, textOf } from './wire.ts';
 import type { WorkloadParts } from './workload.ts';
 
@@ -60,10 +60,10 @@ export async function takeLock(
   lease: LeaseName,
   random: Random,
 ): Promise<void> {
-  const { world, recorder, stats } = parts;
+  const { sim, recorder, stats } = parts;
   const name = random.next() < 0.5 ? 'lock' : 'election';
   const key = `${name}/${BigInt(lease).toString(16)}`;
-  const { name: member, starts } = world.cluster.members[place]!;
+  const { name: member, starts } = sim.cluster.members[place]!;
   recorder.begin(index, member, starts, {
     kind: 'txn',
     compare: [{ key, target: 'create', result: '=', operand: 0 }],
@@ -74,7 +74,7 @@ export async function takeLock(
   try {
     const giveBack = await services[name]({ parts, client, place, member, lease }, name);
     stats.add(`${name}s won`);
-    await world.sleep(random.below(heldMsMax));
+    await sim.sleep(random.below(heldMsMax));
     await giveBack();
   } catch {
     stats.add(`${name}s not won, or lost`);

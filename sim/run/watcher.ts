@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import type { WatchRequest as HistoryWatch } from '../check/history.ts';
-import type { SimClient, SimStream } from '../world/types.ts';
+import type { SimClient, SimStream } from '../simulator/types.ts';
 import type { OpenWatch } from './recorder.ts';
 import { RequestSource, defaultWeights } from './requests.ts';
 import { eventOf, watchMessage } from './wire.ts';
@@ -51,19 +51,19 @@ export class WatcherClient {
     this.name = `w${index}`;
     this.#parts = parts;
     this.#index = index;
-    this.#random = parts.world.random(`watcher ${this.name}`);
+    this.#random = parts.sim.random(`watcher ${this.name}`);
     this.#source = new RequestSource(this.#random, this.name, defaultWeights);
-    this.#client = parts.world.client(this.name);
+    this.#client = parts.sim.client(this.name);
   }
 
   async run(knownRevision: () => number): Promise<void> {
-    const { world, places } = this.#parts;
+    const { sim, places } = this.#parts;
     while (!this.#stopped) {
       const candidates = places();
       if (this.#subscriptions.length === 0) this.#subscribe(knownRevision());
       if (candidates.length > 0) await this.#watchAt(candidates[this.#random.below(candidates.length)]!.place);
       if (this.#stopped) return;
-      await world.sleep(retryPauseMs * (0.5 + this.#random.next()));
+      await sim.sleep(retryPauseMs * (0.5 + this.#random.next()));
       // sometimes begin new watches
       if (this.#random.next() < 0.3) this.#subscriptions = [];
     }
@@ -118,8 +118,8 @@ export class WatcherClient {
   }
 
   #watchAt(place: number): Promise<void> {
-    const { world, recorder } = this.#parts;
-    const { name } = world.cluster.members[place]!;
+    const { sim, recorder } = this.#parts;
+    const { name } = sim.cluster.members[place]!;
     return new Promise((resolve) => {
       const cancels: (() => void)[] = [];
       const end = (): void => {
@@ -136,13 +136,13 @@ export class WatcherClient {
       const stream = this.#client.stream<object, WireWatchResponse>(place, 'Watch/Watch', {
         onMessage: (response) => this.#onResponse(response),
         onEnd: (error) => {
-          world.trace(this.name, () => `stream to ${name} ended: ${error?.message ?? 'well'}`);
+          sim.trace(this.name, () => `stream to ${name} ended: ${error?.message ?? 'well'}`);
           end();
         },
       });
       this.#stream = stream;
       this.#createAll(stream, name);
-      cancels.push(world.after(this.#streamMs(), () => this.#steady || end()));
+      cancels.push(sim.after(this.#streamMs(), () => this.#steady || end()));
       cancels.push(this.#disturb(stream, 1500 + this.#random.below(3000)));
     });
   }
@@ -153,7 +153,7 @@ export class WatcherClient {
   }
 
   #createAll(stream: SimStream<object>, member: string): void {
-    const { recorder, stats, world } = this.#parts;
+    const { recorder, stats, sim } = this.#parts;
     for (const [i, subscription] of this.#subscriptions.entries()) {
       const id = i + 1;
       const request: HistoryWatch =
@@ -162,7 +162,7 @@ export class WatcherClient {
       subscription.record = recorder.watch(this.#index, member, request, resumes);
       stats.add(resumes === undefined ? 'watches' : 'watchesResumed');
       this.#byId.set(id, subscription);
-      world.trace(this.name, () => `watch ${subscription.record!.id} at ${member}: ${JSON.stringify(request)}`);
+      sim.trace(this.name, () => `watch ${subscription.record!.id} at ${member}: ${JSON.stringify(request)}`);
       stream.send({ createRequest: watchMessage(request, id) });
     }
     // while the watch still catches up: the answer must not overtake older events (etcd 15220)
@@ -170,13 +170,13 @@ export class WatcherClient {
   }
 
   #onResponse(response: WireWatchResponse): void {
-    const { world } = this.#parts;
-    world.trace(this.name, () => `← ${describeResponse(response)}`);
+    const { sim } = this.#parts;
+    sim.trace(this.name, () => `← ${describeResponse(response)}`);
     const of = this.#byId.get(response.watchId);
     if (response.watchId === noWatchId) {
       if (response.canceled) {
         const error = new Error(`a watch was refused: ${response.cancelReason}`);
-        world.fail({ kind: 'check', timeMs: world.nowMs, error });
+        sim.fail({ kind: 'check', timeMs: sim.nowMs, error });
         return;
       }
       for (const subscription of this.#byId.values()) {
@@ -238,16 +238,16 @@ export class WatcherClient {
 
   /** Sometimes requests progress, pauses reading, or cancels a watch. */
   #disturb(stream: SimStream<object>, everyMs: number): () => void {
-    const { world } = this.#parts;
+    const { sim } = this.#parts;
     let cancel = (): void => {};
     const again = (): void => {
-      cancel = world.after(everyMs, () => {
+      cancel = sim.after(everyMs, () => {
         const what = this.#steady ? 1 : this.#random.next();
         const [id] = this.#byId.keys();
         if (what < 0.4) stream.send({ progressRequest: {} });
         else if (what < 0.55) {
           stream.setReading(false);
-          world.after(500 + this.#random.below(1500), () => stream.setReading(true));
+          sim.after(500 + this.#random.below(1500), () => stream.setReading(true));
         } else if (what < 0.62 && id !== undefined) stream.send({ cancelRequest: { watchId: id } });
         again();
       });

@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import type { Kv, LeaseGrantResult, Outcome, Request } from '../check/history.ts';
-import type { SimCallError, SimClient, SimMember, SimWorld } from '../world/types.ts';
+import type { SimCallError, SimClient, SimMember, Simulator } from '../simulator/types.ts';
 import { RequestSource } from './requests.ts';
 import type { Drawn, Knowledge, Weights } from './requests.ts';
 import type { Recorder } from './recorder.ts';
@@ -15,11 +15,11 @@ export interface WorkloadOptions {
   readonly thinkMs: number;
   readonly weights: Weights;
   /** the chance that a client waits only a short time for an answer */
-  readonly impatience: number;
+  readonly shortTimeoutShare: number;
 }
 
 export interface WorkloadParts {
-  readonly world: SimWorld;
+  readonly sim: Simulator;
   readonly recorder: Recorder;
   readonly stats: RunStats;
   /** the members that a client may try; removed ones are not among them */
@@ -75,22 +75,22 @@ export class WorkloadClient {
     this.#options = options;
     this.index = index;
     this.name = `c${index}`;
-    this.#random = parts.world.random(`workload ${this.name}`);
+    this.#random = parts.sim.random(`workload ${this.name}`);
     this.#source = new RequestSource(this.#random, this.name, options.weights);
-    this.#client = parts.world.client(this.name);
+    this.#client = parts.sim.client(this.name);
     this.#place = this.#random.below(Math.max(1, parts.places().length));
   }
 
   async run(): Promise<void> {
-    const { world } = this.#parts;
+    const { sim } = this.#parts;
     while (!this.#stopped) {
-      await world.sleep(this.#thinkMs());
+      await sim.sleep(this.#thinkMs());
       if (this.#stopped) return;
       const drawn = this.#probing ? { request: this.#source.probe() } : this.#source.next(this.#known);
       const outcome = await this.#do(drawn);
       if (outcome.status === 'failed' || outcome.status === 'unknown') {
         this.#move();
-        await world.sleep(pauseAfterFailureMs * (0.5 + this.#random.next()));
+        await sim.sleep(pauseAfterFailureMs * (0.5 + this.#random.next()));
       } else if (this.#random.next() < 0.02) this.#move();
       if (outcome.status === 'ok' && outcome.response.kind === 'lease-grant') await this.#useLease(outcome.response);
       if (!this.#probing && this.#random.next() < overtakenChance) await this.#overtakeRead();
@@ -105,7 +105,7 @@ export class WorkloadClient {
     const key = this.#source.key();
     const read = { request: { kind: 'range', key } } as const;
     const before = this.#do(read, there);
-    await this.#parts.world.sleep(overtakenMs * this.#random.next() ** 2);
+    await this.#parts.sim.sleep(overtakenMs * this.#random.next() ** 2);
     const { status } = await this.#do({ request: { kind: 'put', key, value: this.#source.value() } });
     if (status === 'ok' && !this.#stopped) await this.#do(read, there);
     await before;
@@ -127,7 +127,7 @@ export class WorkloadClient {
   async #atTheBrink({ lease, ttlSeconds }: LeaseGrantResult): Promise<void> {
     const put = { kind: 'put', key: this.#source.key(), value: this.#source.value(), lease } as const;
     const written = await this.#do({ request: put });
-    await this.#parts.world.sleep(ttlSeconds * 1000 + this.#random.below(900));
+    await this.#parts.sim.sleep(ttlSeconds * 1000 + this.#random.below(900));
     if (written.status === 'ok' && !this.#probing && !this.#stopped)
       await this.#do({ request: { kind: 'lease-keep-alive', lease } });
   }
@@ -147,11 +147,11 @@ export class WorkloadClient {
   }
 
   async #do(drawn: Drawn, place = this.#place): Promise<Outcome> {
-    const { world, recorder, stats } = this.#parts;
+    const { sim, recorder, stats } = this.#parts;
     const { request } = drawn;
-    const member = world.cluster.members[place]!;
+    const member = sim.cluster.members[place]!;
     const finish = recorder.begin(this.index, member.name, member.starts, request);
-    world.trace(this.name, () => `→ ${member.name} ${JSON.stringify(request)}`);
+    sim.trace(this.name, () => `→ ${member.name} ${JSON.stringify(request)}`);
     let outcome: Outcome;
     try {
       const answer =
@@ -168,14 +168,14 @@ export class WorkloadClient {
     finish(outcome);
     stats.operation(request.kind, outcome.status);
     this.#learn(request, outcome);
-    if (outcome.status === 'ok') this.lastSuccessMs = world.nowMs;
-    world.trace(this.name, () => `← ${member.name} ${JSON.stringify(outcome)}`);
+    if (outcome.status === 'ok') this.lastSuccessMs = sim.nowMs;
+    sim.trace(this.name, () => `← ${member.name} ${JSON.stringify(outcome)}`);
     return outcome;
   }
 
   #call({ request, sorting, physical }: Drawn, place: number): Promise<WireAnswer> {
-    const impatient = this.#random.next() < this.#options.impatience;
-    const timeoutMs = impatient ? 100 + this.#random.below(1500) : callTimeoutMs;
+    const hasShortTimeout = this.#random.next() < this.#options.shortTimeoutShare;
+    const timeoutMs = hasShortTimeout ? 100 + this.#random.below(1500) : callTimeoutMs;
     const body = request.kind === 'compact' ? { ...message(request), physical } : message(request, sorting);
     const metadata: Record<string, string> = this.#random.next() < 0.1 ? { hasleader: 'true' } : {};
     return this.#client.call<WireAnswer>(place, methods[request.kind], body, { timeoutMs, metadata });
@@ -183,7 +183,7 @@ export class WorkloadClient {
 
   /** Sends one keep-alive on a new stream. */
   #keepAlive(request: Request): Promise<WireAnswer> {
-    const { world } = this.#parts;
+    const { sim } = this.#parts;
     return new Promise((resolve, reject) => {
       const settle = (action: () => void): void => {
         cancelTimeout();
@@ -195,7 +195,7 @@ export class WorkloadClient {
         onEnd: (error) =>
           settle(() => reject(error ?? callError('the keep-alive stream ended without an answer', 14, true))),
       });
-      const cancelTimeout = world.after(keepAliveTimeoutMs, () =>
+      const cancelTimeout = sim.after(keepAliveTimeoutMs, () =>
         settle(() => reject(callError('no answer to a keep-alive', 4, true))),
       );
       stream.send(message(request));
@@ -204,9 +204,9 @@ export class WorkloadClient {
 
   #checkSorting({ request, sorting }: Drawn, answer: WireAnswer, place: number): void {
     if (sorting === undefined || isSorted(answer.kvs ?? [], sorting)) return;
-    const { world } = this.#parts;
+    const { sim } = this.#parts;
     const error = new Error(`the answer to ${JSON.stringify(request)} is not sorted by ${JSON.stringify(sorting)}`);
-    world.fail({ kind: 'check', timeMs: world.nowMs, place, error });
+    sim.fail({ kind: 'check', timeMs: sim.nowMs, place, error });
   }
 
   #learn(request: Request, outcome: Outcome): void {
@@ -242,7 +242,7 @@ export class WorkloadClient {
     if (this.#probing) return this.#probes++ === 0 ? probeFirstMs : probeEveryMs;
     const { thinkMs } = this.#options;
     const draw = this.#random.next();
-    if (draw < meetChance) return meetEveryMs - (this.#parts.world.nowMs % meetEveryMs);
+    if (draw < meetChance) return meetEveryMs - (this.#parts.sim.nowMs % meetEveryMs);
     // sometimes a burst
     return draw < meetChance + 0.2 ? 0 : thinkMs * 2 * this.#random.next();
   }

@@ -10,7 +10,7 @@ const b = keyBytes;
 const noBytes = new Uint8Array(0);
 
 /** u may read r, write w, both rw; root may all. Lease 1 holds w, lease 2 holds w and x, lease 3 nothing. */
-function world(user = 'u'): Access {
+function setUp(user = 'u'): Access {
   const store = new AuthStore();
   for (const name of ['root', 'u']) store.userAdd({ name, password: () => noBytes, noPassword: false });
   store.userGrantRole('root', 'root');
@@ -70,15 +70,15 @@ for (const [name, op, allowed] of operations) {
     else t.throws(action, denied, what);
   };
   void t.test(`a user ${name}: ${allowed ? 'permitted' : 'denied'}, alone and in a transaction`, (t) => {
-    const access = world();
+    const access = setUp();
     check(t, 'alone', () => single(access, op));
     check(t, 'in the branch taken', () => access.txn(txn([op])));
     check(t, 'in the other branch', () => access.txn(txn([], [op])));
-    t.doesNotThrow(() => world('root').txn(txn([op])), 'root may');
+    t.doesNotThrow(() => setUp('root').txn(txn([op])), 'root may');
     t.end();
   });
   void t.test(`CVE-2026-33343: in nested transactions a user ${name}: ${allowed ? 'permitted' : 'denied'}`, (t) => {
-    const access = world();
+    const access = setUp();
     const places: Record<string, TxnRequest> = {
       'success of success': txn([nested(txn([op]))]),
       'failure of success': txn([nested(txn([], [op]))]),
@@ -91,7 +91,7 @@ for (const [name, op, allowed] of operations) {
 }
 
 void t.test('CVE-2026-33343: comparisons are reads, in nested transactions too', (t) => {
-  const access = world();
+  const access = setUp();
   t.doesNotThrow(() => access.txn(txn([], [], ['r'])));
   t.throws(() => access.txn(txn([], [], ['w'])), denied);
   t.throws(() => access.txn(txn([nested(txn([], [], ['w']))])), denied);
@@ -99,10 +99,10 @@ void t.test('CVE-2026-33343: comparisons are reads, in nested transactions too',
 });
 
 void t.test('the keys of a lease', (t) => {
-  t.doesNotThrow(() => world().leaseKeys(1n, 'write'));
-  t.throws(() => world().leaseKeys(1n, 'read'), denied);
-  t.throws(() => world().leaseKeys(2n, 'write'), denied);
-  t.doesNotThrow(() => world('root').leaseKeys(2n, 'write'));
-  t.throws(() => world('').leaseKeys(2n, 'write'), AuthError);
+  t.doesNotThrow(() => setUp().leaseKeys(1n, 'write'));
+  t.throws(() => setUp().leaseKeys(1n, 'read'), denied);
+  t.throws(() => setUp().leaseKeys(2n, 'write'), denied);
+  t.doesNotThrow(() => setUp('root').leaseKeys(2n, 'write'));
+  t.throws(() => setUp('').leaseKeys(2n, 'write'), AuthError);
   t.end();
 });

@@ -157,7 +157,7 @@ class LogModel {
   readonly log = new RecordLog({ slotsMin: 2, slotsMax: 16, bytesMin: 32, bytesMax: 256 });
   readonly #random;
   readonly #keys = new Map<string, Held>();
-  /** what each key has, oldest first */
+  /** the records of each key, oldest first */
   readonly #wanted = new Map<string, StoredValue[]>();
   #all: StoredValue[] = [];
   #revision = 1;
@@ -178,7 +178,7 @@ class LogModel {
     this.#keys.get(this.log.name(from))!.moved(from, to);
   }
 
-  /** what is wrong; undefined: nothing */
+  /** the fault, if any */
   fault(): string | undefined {
     const wanted = this.#all
       .filter(({ modRevision }) => modRevision >= this.#first)

@@ -21,7 +21,11 @@ const channelOptions = {
 };
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-const errorOf = ({ code, details }: StatusObject): GrpcError => new GrpcError(code as number as GrpcCode, details);
+/** The library reports some lost connections as "Call cancelled", and callers retry only if a server is unavailable. */
+const errorOf = ({ code, details }: StatusObject): GrpcError =>
+  details === 'Call cancelled'
+    ? new GrpcError(grpcCode.unavailable, 'connection lost')
+    : new GrpcError(code as number as GrpcCode, details);
 
 async function connect(url: string, tls: ClientTls | undefined) {
   const { default: grpc } = await import('@grpc/grpc-js');

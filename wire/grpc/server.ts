@@ -89,7 +89,7 @@ export interface HttpRequest {
   readonly path: string;
   /** lower-case names, first value */
   header(name: string): string | undefined;
-  /** the parts of the body as they arrive. The client can send more only when you read them; see `wholeBody` */
+  /** the parts of the body as they arrive. The client can send more only when you read them */
   readonly parts: AsyncIterable<Uint8Array>;
   /** aborted when the client disconnects */
   readonly signal: AbortSignal;

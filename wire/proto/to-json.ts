@@ -1,6 +1,6 @@
 /**
  * Writes a message, as load.ts decodes it, as JSON in the way etcd's gateway does: fields by their proto names and in
- * their order, what has its default left out, bytes in base64, 64-bit integers as strings, enums by name.
+ * their order, without those that have their default, bytes in base64, 64-bit integers as strings, enums by name.
  */
 import protobuf from 'protobufjs';
 import { protoNameOf } from './from-json.ts';

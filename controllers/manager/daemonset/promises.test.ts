@@ -12,7 +12,7 @@ const effects = [undefined, undefined, undefined, 'NoSchedule', 'NoExecute'];
 const serves = (pod: Pod): boolean => isPodActive(pod) && isPodReady(pod);
 
 /** A DaemonSet whose user, nodes and pods do what they like. */
-class World {
+class Simulation {
   readonly log: string[] = [];
   readonly #random: Random;
   #nodes: Node[] = nodeNames.map((name) => ({ metadata: { name }, spec: {} }));
@@ -128,25 +128,25 @@ class World {
 
 function faultOf(seed: number): string | undefined {
   const random = seededRandom(seed);
-  const world = new World(random);
-  const explain = (fault: string): string => `seed ${seed}: ${fault}\n${world.log.join('\n')}`;
+  const simulation = new Simulation(random);
+  const explain = (fault: string): string => `seed ${seed}: ${fault}\n${simulation.log.join('\n')}`;
   for (let step = 0; step < 60; step++) {
     const chance = random.below(30);
-    if (chance === 0) world.changeStrategy();
-    else if (chance === 1) world.update();
-    else if (chance < 4) world.taint();
-    else if (chance < 16) world.live(true);
+    if (chance === 0) simulation.changeStrategy();
+    else if (chance === 1) simulation.update();
+    else if (chance < 4) simulation.taint();
+    else if (chance < 16) simulation.live(true);
     else {
-      const fault = world.sync();
+      const fault = simulation.sync();
       if (fault) return explain(fault);
     }
   }
   for (let round = 0; round < 60; round++) {
-    const fault = world.sync();
+    const fault = simulation.sync();
     if (fault) return explain(fault);
-    world.live(false);
+    simulation.live(false);
   }
-  return world.isRolledOut ? undefined : explain('the update does not come to its end');
+  return simulation.isRolledOut ? undefined : explain('the update does not come to its end');
 }
 
 void t.test('a DaemonSet keeps its promises in random histories, and finally rolls out', (t) => {

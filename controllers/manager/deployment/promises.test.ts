@@ -19,7 +19,7 @@ interface Model {
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, n) => total + n, 0);
 
 /** A Deployment whose ReplicaSets follow late, whose pods break by chance, and whose user changes everything at any time. */
-class World {
+class Simulation {
   readonly models: Model[] = [];
   readonly log: string[] = [];
   readonly #random: Random;
@@ -157,31 +157,31 @@ class World {
 /** Why a promise was broken in the run of this seed. */
 function faultOf(seed: number): string | undefined {
   const random = seededRandom(seed);
-  const world = new World(random);
-  const explain = (fault: string): string => `seed ${seed}: ${fault}\n${world.log.join('\n')}`;
+  const simulation = new Simulation(random);
+  const explain = (fault: string): string => `seed ${seed}: ${fault}\n${simulation.log.join('\n')}`;
   for (let step = 0; step < 60; step++) {
     const chance = random.below(40);
-    if (chance === 0) world.scale();
-    else if (chance === 1) world.changeBounds();
-    else if (chance < 4) world.update(random.below(2) === 0);
-    else if (chance === 4) world.rollBack();
-    else if (chance === 5) world.pause(random.below(3) === 0);
+    if (chance === 0) simulation.scale();
+    else if (chance === 1) simulation.changeBounds();
+    else if (chance < 4) simulation.update(random.below(2) === 0);
+    else if (chance === 4) simulation.rollBack();
+    else if (chance === 5) simulation.pause(random.below(3) === 0);
     else if (chance < 20) {
-      const fault = world.sync();
+      const fault = simulation.sync();
       if (fault) return explain(fault);
     } else {
-      const model = world.models[random.below(world.models.length)];
-      if (model) world.follow(model, true);
+      const model = simulation.models[random.below(simulation.models.length)];
+      if (model) simulation.follow(model, true);
     }
   }
-  world.pause(false);
-  world.update(false);
+  simulation.pause(false);
+  simulation.update(false);
   for (let round = 0; round < 100; round++) {
-    const fault = world.sync();
+    const fault = simulation.sync();
     if (fault) return explain(fault);
-    for (const model of world.models) world.follow(model, false);
+    for (const model of simulation.models) simulation.follow(model, false);
   }
-  return world.isRolledOut ? undefined : explain('a good version is not rolled out in the end');
+  return simulation.isRolledOut ? undefined : explain('a good version is not rolled out in the end');
 }
 
 void t.test('a Deployment keeps its promises in random histories, and finally rolls out a good version', (t) => {

@@ -20,7 +20,7 @@ const timeOf = (ms: number): string => new Date(ms).toISOString();
 class Death extends Error {}
 
 /** A Job whose pods end by chance and are deleted by others, and whose controller may die between any two writes. */
-class World {
+class Simulation {
   readonly log: string[] = [];
   readonly #random: Random;
   #job: Job;
@@ -31,7 +31,7 @@ class World {
   #backoff: Backoff = noBackoff;
   /** pods that ran after the last creation */
   #sideBySide = 0;
-  /** what really happened, by uid or by index */
+  /** the true outcomes, by uid or by index */
   readonly #succeeded = new Set<string | number>();
 
   constructor(random: Random) {
@@ -183,24 +183,24 @@ class World {
 
 function faultOf(seed: number): string | undefined {
   const random = seededRandom(seed);
-  const world = new World(random);
-  const explain = (fault: string): string => `seed ${seed}: ${fault}\n${world.log.join('\n')}`;
+  const simulation = new Simulation(random);
+  const explain = (fault: string): string => `seed ${seed}: ${fault}\n${simulation.log.join('\n')}`;
   for (let step = 0; step < 40; step++) {
     const chance = random.below(20);
-    if (chance === 0) world.change();
-    else if (chance < 10) world.live(true);
+    if (chance === 0) simulation.change();
+    else if (chance < 10) simulation.live(true);
     else {
-      const fault = world.sync(random.below(3) === 0 ? random.below(8) : Infinity);
+      const fault = simulation.sync(random.below(3) === 0 ? random.below(8) : Infinity);
       if (fault) return explain(fault);
     }
   }
-  world.resume();
+  simulation.resume();
   for (let round = 0; round < 40; round++) {
-    const fault = world.sync();
+    const fault = simulation.sync();
     if (fault) return explain(fault);
-    world.live(false);
+    simulation.live(false);
   }
-  return world.isComplete ? undefined : explain('the Job does not complete');
+  return simulation.isComplete ? undefined : explain('the Job does not complete');
 }
 
 void t.test('a Job counts each success once and completes, even if its controller dies', (t) => {

@@ -4,7 +4,7 @@ import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { changed } from '../watch.ts';
 import { plannedStatus } from './plan.ts';
-import { QuotaUsage, secondLookMs } from './quota-usage.ts';
+import { QuotaUsage, secondCheckMs } from './quota-usage.ts';
 
 /**
  * Counts the use of quotas: when a quota is new or changed, when a counted object is deleted or needs less, and periodically.
@@ -25,7 +25,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       const status = plannedStatus(quota, await usage.count(quota));
       if (status === undefined) return undefined;
       await context.client.resource(resourceQuotas).updateStatus({ ...quota, status });
-      return { requeueAfterMs: secondLookMs };
+      return { requeueAfterMs: secondCheckMs };
     },
   });
   // Both stop at once, because a running count may wait for a first list that will not come.

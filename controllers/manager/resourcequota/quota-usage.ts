@@ -16,7 +16,7 @@ import { CountedResources } from './counted-resources.ts';
 import { countedResource } from './plan.ts';
 
 /** We count again after this time, because our caches may lag behind admission. */
-export const secondLookMs = 2_000;
+export const secondCheckMs = 2_000;
 
 /** Counts the objects that quotas limit. Wakes the quotas of a namespace when one of these is deleted or needs less. */
 export class QuotaUsage implements Source {
@@ -65,7 +65,7 @@ export class QuotaUsage implements Source {
       if (!evaluator?.matching(Object.keys(quota.status?.hard ?? {})).length) continue;
       this.#enqueue(keyOf(quota));
       // the quota's change by admission may arrive after the deletion, so check again later
-      this.#enqueue(keyOf(quota), secondLookMs);
+      this.#enqueue(keyOf(quota), secondCheckMs);
     }
   }
 
@@ -98,7 +98,7 @@ export class QuotaUsage implements Source {
       return await this.#counted.list(group, resource, namespace);
     } catch (error) {
       this.#context.log.debug({ group, resource, error: messageOf(error) }, 'could not list the objects of a quota');
-      this.#enqueue(keyOf(quota), secondLookMs);
+      this.#enqueue(keyOf(quota), secondCheckMs);
       return undefined;
     }
   }

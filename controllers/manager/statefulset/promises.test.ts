@@ -10,7 +10,7 @@ const serves = (pod: Pod): boolean => isPodActive(pod) && isPodReady(pod);
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? '';
 
 /** A StatefulSet that is scaled and updated while its pods come, break and go. */
-class World {
+class Simulation {
   readonly log: string[] = [];
   readonly #random: Random;
   #set: StatefulSet = { metadata: { name: 's' }, spec: { template: {}, selector: {} } };
@@ -110,26 +110,26 @@ class World {
 
 function faultOf(seed: number): string | undefined {
   const random = seededRandom(seed);
-  const world = new World(random);
-  const explain = (fault: string): string => `seed ${seed}: ${fault}\n${world.log.join('\n')}`;
+  const simulation = new Simulation(random);
+  const explain = (fault: string): string => `seed ${seed}: ${fault}\n${simulation.log.join('\n')}`;
   for (let step = 0; step < 80; step++) {
     const chance = random.below(40);
-    if (chance === 0) world.scale();
-    else if (chance === 1) world.changeStrategy();
-    else if (chance === 2) world.update();
-    else if (chance < 20) world.live(true);
+    if (chance === 0) simulation.scale();
+    else if (chance === 1) simulation.changeStrategy();
+    else if (chance === 2) simulation.update();
+    else if (chance < 20) simulation.live(true);
     else {
-      const fault = world.sync();
+      const fault = simulation.sync();
       if (fault) return explain(fault);
     }
   }
-  world.changeStrategy(0);
+  simulation.changeStrategy(0);
   for (let round = 0; round < 60; round++) {
-    const fault = world.sync();
+    const fault = simulation.sync();
     if (fault) return explain(fault);
-    world.live(false);
+    simulation.live(false);
   }
-  return world.isRolledOut ? undefined : explain('the update does not come to its end');
+  return simulation.isRolledOut ? undefined : explain('the update does not come to its end');
 }
 
 void t.test('a StatefulSet keeps its promises in random histories, and finally rolls out', (t) => {

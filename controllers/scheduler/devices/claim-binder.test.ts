@@ -50,7 +50,7 @@ void t.test('a pod gets its devices written into the claim, and leaves the claim
   const released = [{ $patch: 'delete', uid }];
   await eventually('the claim is free', () => isDeepStrictEqual(claimNow().status?.reservedFor, released));
   store.delete(pods, 'default', 'gone', undefined);
-  // what an API server makes of the patch
+  // applies the patch like an API server
   store.patch(resourceClaims, 'default', 'gpu', { status: { reservedFor: [] } }, 'status');
   create('a');
   await eventually('the pod is bound', () => isBound('a'));

@@ -9,7 +9,7 @@ interface Case {
   readonly scheduled?: number;
   readonly tried: number;
   readonly refusal?: string;
-  /** what the first and the last pod say */
+  /** the messages of the first and the last pod */
   readonly says?: readonly [string, string];
 }
 

@@ -57,7 +57,7 @@ const post = (title: string, fields: object): KindCase =>
   apps.create(title, { ...type, ...fields }, '?fieldManager=poster');
 const metadataOnly = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
 
-/** What operators such as Flux, Argo CD and Crossplane do with their custom resources. */
+/** Requests of operators such as Flux, Argo CD and Crossplane for their custom resources. */
 export const operatorGroup: KindGroup = {
   name: 'operators',
   managedFields: true,

@@ -35,7 +35,7 @@ function runtime() {
   const clock = new ManualClock();
   const calls: string[] = [];
   const ends = new Map<string, () => void>();
-  /** what continues until it is ended by name */
+  /** calls that continue until they are ended by name */
   const call = (method: string, request: { containerId: string; timeout: number; cmd?: string[] }) => {
     const name = method === 'ExecSync' ? `hook ${request.containerId}` : request.containerId;
     calls.push(method === 'ExecSync' ? name : `${name} ${request.timeout} s`);

@@ -150,10 +150,6 @@ export class PodWorkers {
     this.#queue.add(uid);
   }
 
-  wakeAfter(uid: string, delayMs: number): void {
-    this.#queue.addAfter(uid, delayMs);
-  }
-
   #record(uid: string): PodRecord {
     const known = this.#records.get(uid);
     if (known) return known;

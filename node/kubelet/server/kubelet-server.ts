@@ -27,7 +27,7 @@ type Handler = (request: KubeletRequest) => void | Promise<void>;
 
 const headersTimeoutMs = 10_000;
 const connectionsMax = 1_000;
-const renewalLookMs = 10_000;
+const renewalCheckMs = 10_000;
 
 const podList = async ({ options, response }: KubeletRequest): Promise<void> =>
   answerJson(response, { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: await options.pods() });
@@ -105,7 +105,7 @@ export class KubeletServer {
 
   /** Uses a renewed certificate from now on. Owners of servers that only `accept` call this themselves. */
   followCertificate(): void {
-    this.#stopLooking = this.#options.clock.every(renewalLookMs, () => this.#renew());
+    this.#stopLooking = this.#options.clock.every(renewalCheckMs, () => this.#renew());
   }
 
   /** Serves a connection from another listener. Its local port identifies the node. */

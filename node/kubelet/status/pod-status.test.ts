@@ -83,7 +83,7 @@ void t.test('an ephemeral container has a status, but does not affect the pod’
   const status = podStatus({
     pod: pod(debugged),
     observed: observed(containers),
-    // what a failed start leaves behind: there is no other try that it would announce
+    // the leftover of a failed start: there is no other try that it would announce
     record: record({ waiting: new Map([['debug', { reason: 'RunContainerError', message: '', retryAtMs: 0 }]]) }),
     probes: () => allWell,
     runtimeName: 'test',

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 export type TableName = 'raw' | 'mangle' | 'nat' | 'filter';
 
-/** table → chain → its rules. A chain comes after those to which its rules lead. */
+/** table → chain → its rules. A chain comes after those to which its rules jump. */
 export type IptablesRules = Readonly<Record<TableName, ReadonlyMap<string, readonly string[]>>>;
 
 /** The name that tells our rules from those of others. */

@@ -39,7 +39,6 @@ export class RaftInvariants {
   #greatestTerm: Term = 0;
   /** votes up to this term are unknown or forgotten */
   #votesUnknownTo: Term = Number.MAX_SAFE_INTEGER;
-  #forgottenTo: LogIndex = 0;
   /** the members by the index from which they apply, in ascending order */
   readonly #configurations: { readonly index: LogIndex; readonly members: Members }[] = [];
   readonly reads = new ReadChecks(() => this.maxCommitted);
@@ -106,7 +105,6 @@ export class RaftInvariants {
       }
     }
     const known = this.#committed[entry.index];
-    if (known === undefined && entry.index <= this.#forgottenTo) return;
     if (known === undefined) {
       throw new InvariantViolation('state-machine safety', `${id} applies ${nameOf(entry)}, which no leader committed`);
     }
@@ -120,16 +118,6 @@ export class RaftInvariants {
   appliedUpTo(id: NodeId, index: LogIndex): void {
     const member = this.#members.get(id);
     if (member) member.appliedEntry = index;
-  }
-
-  /** Forgets entries below `index` that are in no member's log, so that long simulations stay small. */
-  forgetBelow(index: LogIndex): void {
-    for (const { view } of this.#members.values()) index = Math.min(index, view.firstIndex - 1);
-    for (let i = index - 1; i >= 0 && this.#entries[i] !== undefined; i--) {
-      this.#entries[i] = undefined;
-      this.#committed[i] = undefined;
-    }
-    this.#forgottenTo = Math.max(this.#forgottenTo, index - 1);
   }
 
   #votesOf(term: Term): Map<NodeId, NodeId> {
@@ -231,7 +219,7 @@ export class RaftInvariants {
     const records = (this.#entries[index] ??= []);
     const known = records.find(({ term }) => term === entry.term);
     if (known === undefined) {
-      if (!given && index > this.#forgottenTo && (view.role !== 'leader' || entry.term !== view.term)) {
+      if (!given && (view.role !== 'leader' || entry.term !== view.term)) {
         throw new InvariantViolation('log matching', `${view.id} holds ${nameOf(entry)}, which no leader made`);
       }
       const record = { term: entry.term, type: entry.type, data: entry.data, previousTerm };
@@ -327,7 +315,7 @@ export class RaftInvariants {
       const known = this.#committed[i];
       if (known === undefined && leads) {
         this.#committed[i] = record;
-      } else if (known === undefined && i > this.#forgottenTo) {
+      } else if (known === undefined) {
         throw new InvariantViolation('state-machine safety', `${view.id} commits ${i}, which no leader committed`);
       } else if (known !== undefined && known !== record) {
         const text = `${view.id} commits entry ${i} of term ${record.term}, but that of term ${known.term} is committed`;
@@ -343,7 +331,7 @@ export class RaftInvariants {
   /** A snapshot must represent committed entries. */
   #checkSnapshot(member: MemberShadow, view: MemberView): void {
     const index = view.firstIndex - 1;
-    if (index <= member.commit || index <= this.#forgottenTo) return;
+    if (index <= member.commit) return;
     const term = view.termAt(index);
     const known = this.#committed[index]?.term;
     if (known === term || (known === undefined && index <= this.maxCommitted)) return;

@@ -258,7 +258,7 @@ void t.test(
       cut();
       await eventually('both lanes made again', () => made >= before + 2 || undefined);
       await eventually('connection', () => a.transport.isUp('b') || undefined);
-      // who stood still for a while cannot say whether the peer was quick enough
+      // a process that was paused cannot say whether the peer was quick enough
       if (stall.end() < 100) {
         t.strictSame(a.seen.closed, []);
         calm++;

@@ -32,10 +32,10 @@ write('ed', generateKeyPairSync('ed25519'));
 writeFileSync(file('hmac'), 'a secret that is long enough for 512 bits, as those methods want it to be: yes');
 writeFileSync(file('broken'), 'no key');
 
-const world = { nowMs: systemClock.nowMs() };
+const fixture = { nowMs: systemClock.nowMs() };
 const open = (text: string): Promise<TokenProvider> =>
   openTokens(text, {
-    clock: { ...systemClock, nowMs: () => world.nowMs },
+    clock: { ...systemClock, nowMs: () => fixture.nowMs },
     random: systemRandom,
     ttlMs: 1,
     appliedIndex: () => 0,
@@ -66,9 +66,9 @@ for (const [name, option] of methods) {
     t.equal(await tokens.owner(`${head}.${body}.`, 7), undefined, 'without a signature');
     const none = Buffer.from(JSON.stringify({ alg: 'none' })).toString('base64url');
     t.equal(await tokens.owner(`${none}.${forged}.`, 7), undefined, 'by no method');
-    world.nowMs += 89_000;
+    fixture.nowMs += 89_000;
     t.match(await other.owner(token, 7), { user: 'ü' });
-    world.nowMs += 2000;
+    fixture.nowMs += 2000;
     t.equal(await tokens.owner(token, 7), undefined, 'over');
     t.equal(await other.owner(token, 7), undefined, 'over, though it was remembered');
   });

@@ -4,19 +4,19 @@ import { systemRandom } from '../../../base/random.ts';
 import { SimpleTokens } from './simple-tokens.ts';
 
 function make() {
-  const world = { nowMs: 0, applied: 10, caughtUp: 0 };
+  const fixture = { nowMs: 0, applied: 10, caughtUp: 0 };
   const tokens = new SimpleTokens({
-    clock: { ...systemClock, monotonicMs: () => world.nowMs },
+    clock: { ...systemClock, monotonicMs: () => fixture.nowMs },
     random: systemRandom,
     ttlMs: 300_000,
-    appliedIndex: () => world.applied,
+    appliedIndex: () => fixture.applied,
     catchUp: async () => {
       await Promise.resolve();
-      world.caughtUp++;
-      world.applied = 20;
+      fixture.caughtUp++;
+      fixture.applied = 20;
     },
   });
-  return { tokens, world };
+  return { tokens, fixture };
 }
 
 void t.test('simple tokens are 16 random letters and the index of their entry', (t) => {
@@ -28,13 +28,13 @@ void t.test('simple tokens are 16 random letters and the index of their entry', 
 });
 
 void t.test('each use extends a token’s life', async (t) => {
-  const { tokens, world } = make();
+  const { tokens, fixture } = make();
   tokens.given('u', 'a.1');
-  world.nowMs = 299_999;
+  fixture.nowMs = 299_999;
   t.same(await tokens.owner('a.1', 4), { user: 'u', revision: 4 });
-  world.nowMs += 299_999;
+  fixture.nowMs += 299_999;
   t.match(await tokens.owner('a.1', 4), { user: 'u' });
-  world.nowMs += 300_000;
+  fixture.nowMs += 300_000;
   t.equal(await tokens.owner('a.1', 4), undefined);
 });
 
@@ -50,14 +50,14 @@ void t.test('a deleted user’s tokens are invalid, and others stay valid', asyn
 });
 
 void t.test('an unknown token waits once for the store, and an invalid one never', async (t) => {
-  const { tokens, world } = make();
+  const { tokens, fixture } = make();
   tokens.given('u', 'a.15');
   t.match(await tokens.owner('a.15', 1), { user: 'u' });
-  t.equal(world.caughtUp, 1);
+  t.equal(fixture.caughtUp, 1);
   t.equal(await tokens.owner('made-up.99', 1), undefined);
-  t.equal(world.caughtUp, 2);
+  t.equal(fixture.caughtUp, 2);
   for (const text of ['', 'a', '.', 'a.', 'a.b', 'a.1.2', 'a.-1', `a.${'9'.repeat(30)}`]) {
     t.equal(await tokens.owner(text, 1), undefined, JSON.stringify(text));
   }
-  t.equal(world.caughtUp, 2);
+  t.equal(fixture.caughtUp, 2);
 });

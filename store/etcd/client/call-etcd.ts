@@ -13,7 +13,7 @@ function methodNamed(method: string): ProtoMethod {
 }
 
 export async function callEtcd<Res>(
-  client: GrpcClient,
+  client: Pick<GrpcClient, 'unary'>,
   method: string,
   message: object,
   timeoutMs: number,

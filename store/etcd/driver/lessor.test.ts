@@ -8,7 +8,7 @@ function make() {
   let nowMs = 0;
   let advance = (_byMs: number): void => {};
   const leases = new Map<bigint, Lease>();
-  const world = {
+  const fixture = {
     term: undefined as number | undefined,
     confirmed: true,
     revoked: [] as string[],
@@ -22,14 +22,14 @@ function make() {
     clock: { ...systemClock, monotonicMs: () => nowMs, every: () => () => {}, onAdvance },
     log: silentLog,
     leases: () => leases,
-    leadingTerm: () => world.term,
+    leadingTerm: () => fixture.term,
     confirm: async () => {
       await Promise.resolve();
-      if (!world.confirmed) throw new Error('no quorum');
+      if (!fixture.confirmed) throw new Error('no quorum');
     },
     revoke: (id, { term, renewals }) => {
-      world.revoked.push(`${id} term ${term} renewals ${renewals}`);
-      return world.outcome;
+      fixture.revoked.push(`${id} term ${term} renewals ${renewals}`);
+      return fixture.outcome;
     },
   });
   const grant = (id: bigint, ttl: number): void => {
@@ -39,7 +39,7 @@ function make() {
   };
   return {
     lessor,
-    world,
+    fixture,
     leases,
     grant,
     pass: (ms: number) => void (nowMs += ms),
@@ -48,86 +48,86 @@ function make() {
 }
 
 void t.test('the leader revokes only expired leases', async (t) => {
-  const { lessor, world, grant, pass } = make();
-  world.term = 3;
+  const { lessor, fixture, grant, pass } = make();
+  fixture.term = 3;
   grant(1n, 5);
   grant(2n, 60);
   pass(4999);
   await lessor.check();
-  t.same([world.revoked, lessor.remainingS(1n), lessor.remainingS(2n)], [[], 0, 55]);
+  t.same([fixture.revoked, lessor.remainingS(1n), lessor.remainingS(2n)], [[], 0, 55]);
   pass(1);
   await lessor.check();
-  t.same(world.revoked, ['1 term 3 renewals 0']);
+  t.same(fixture.revoked, ['1 term 3 renewals 0']);
   t.equal(lessor.remainingS(1n), undefined);
 });
 
 void t.test('a follower, or a leader without a quorum, revokes nothing (etcd PR 17425)', async (t) => {
-  const { lessor, world, grant, pass } = make();
+  const { lessor, fixture, grant, pass } = make();
   grant(1n, 5);
   pass(9000);
   await lessor.check();
-  world.term = 3;
-  world.confirmed = false;
+  fixture.term = 3;
+  fixture.confirmed = false;
   await lessor.check();
-  world.confirmed = true;
+  fixture.confirmed = true;
   const checking = lessor.check();
-  world.term = 4;
+  fixture.term = 4;
   await checking;
-  t.same(world.revoked, [], 'nor one whose term ended while it asked');
+  t.same(fixture.revoked, [], 'nor one whose term ended while it asked');
 });
 
 void t.test('a leader that a quorum confirms renews a lease without the log', async (t) => {
-  const { lessor, world, leases, grant, pass } = make();
+  const { lessor, fixture, leases, grant, pass } = make();
   grant(1n, 5);
   pass(3000);
   t.equal(await lessor.renew(1n), undefined, 'a follower leaves it to the log');
-  world.term = 3;
+  fixture.term = 3;
   t.equal(await lessor.renew(1n), 5);
   t.equal(lessor.remainingS(1n), 5);
   const renewing = lessor.renew(1n);
-  world.term = 4;
+  fixture.term = 4;
   t.equal(await renewing, undefined, 'deposed while it asked');
   const late = lessor.renew(1n);
   leases.delete(1n);
   t.equal(await late, 0, 'revoked before it was confirmed (etcd 20271)');
-  world.confirmed = false;
+  fixture.confirmed = false;
   await t.rejects(lessor.renew(1n), /no quorum/);
 });
 
 void t.test('a lease ends or is renewed, never both', async (t) => {
-  const { lessor, world, leases, grant, pass } = make();
-  world.term = 3;
+  const { lessor, fixture, leases, grant, pass } = make();
+  fixture.term = 3;
   grant(1n, 5);
   pass(5000);
   const [renewed] = await Promise.all([lessor.renew(1n), lessor.check()]);
-  t.same([renewed, world.revoked], [5, []], 'renewed while the leader asked whether it may end it');
+  t.same([renewed, fixture.revoked], [5, []], 'renewed while the leader asked whether it may end it');
   pass(5000);
-  world.outcome = Promise.reject(new Error('timed out'));
+  fixture.outcome = Promise.reject(new Error('timed out'));
   await lessor.check();
-  t.equal(world.revoked.length, 1);
+  t.equal(fixture.revoked.length, 1);
   t.equal(await lessor.renew(1n), undefined, 'its end may be in the log: the log has to say');
   lessor.started({ ...leases.get(1n)!, renewals: 1 });
   t.equal(await lessor.renew(1n), 5, 'a renewal in the log came before it');
 });
 
 void t.test('a new leader restarts every lease', async (t) => {
-  const { lessor, world, grant, pass } = make();
+  const { lessor, fixture, grant, pass } = make();
   grant(1n, 5);
   pass(4000);
   lessor.extendAll();
-  world.term = 4;
+  fixture.term = 4;
   pass(4000);
   await lessor.check();
-  t.same(world.revoked, []);
+  t.same(fixture.revoked, []);
   t.equal(lessor.remainingS(1n), 1);
 });
 
 void t.test('leases of objects follow a clock that a test advances, heartbeats do not', async (t) => {
-  const { lessor, world, grant, advance } = make();
-  world.term = 1;
+  const { lessor, fixture, grant, advance } = make();
+  fixture.term = 1;
   grant(1n, 3660);
   grant(2n, 15);
   advance(3_700_000);
   await lessor.check();
-  t.same([world.revoked, lessor.remainingS(2n)], [['1 term 1 renewals 0'], 15]);
+  t.same([fixture.revoked, lessor.remainingS(2n)], [['1 term 1 renewals 0'], 15]);
 });

@@ -152,7 +152,7 @@ void t.test('a disconnect and grpc-timeout end a call', async (t) => {
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
-/** what buffers hold, without those that are garbage */
+/** the bytes in buffers that are not garbage */
 function externalBytes(): number {
   collect();
   return process.memoryUsage().external;
@@ -192,7 +192,7 @@ void t.test(
 
 void t.test('invalid bodies do no harm (every path, 600 bodies by seed)', async (t) => {
   const random = seededRandom(23);
-  // what changes who is a member, or waits
+  // methods that change the membership, or wait
   const left = /cluster|enable|watch|lock\/lock|campaign|observe|defragment|snapshot|keepalive/;
   const paths = [...gatewayRoutes.keys()].filter((path) => !left.test(path)).map((path) => path.slice('/v3/'.length));
   const bits = [

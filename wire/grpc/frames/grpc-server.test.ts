@@ -9,7 +9,7 @@ import { seededRandom } from '../../../base/random.ts';
 import { findPeer, lacking } from '../../../e2e/testing/peers.ts';
 import { plainText } from '../plain-text.ts';
 import type { GrpcServerOptions, HttpHandler, Method } from '../server.ts';
-import { wholeBody } from '../whole-body.ts';
+import { wholeBody } from '../testing/whole-body.ts';
 import { errorCode, frameType, preface } from '../../http2/frame.ts';
 import { FrameReader } from '../../http2/frame-reader.ts';
 import { HpackDecoder, literalField } from '../../http2/hpack.ts';

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import t from 'tap';
 import { eventually } from '../../../client/testing/eventually.ts';
 import type { HttpHandler } from '../server.ts';
-import { wholeBody } from '../whole-body.ts';
+import { wholeBody } from '../testing/whole-body.ts';
 import { serveGrpc } from './grpc-server.ts';
 
 type Test = Pick<typeof t, 'teardown'>;

@@ -1,0 +1,62 @@
+import type { Overload } from '../environment.ts';
+import { EvaluationError } from '../errors.ts';
+import type { Frame } from './frame.ts';
+import type { Step } from './plan.ts';
+import type { CelType } from '../types.ts';
+import { CelList, CelMap, CelObject, CelOptional, runtimeType, type CelValue } from '../values.ts';
+
+/** True if the value matches the type. `isDeep` also checks a list's first element. */
+const matches = (value: CelValue, type: CelType, isDeep: boolean): boolean => {
+  switch (type.kind) {
+    case 'dyn':
+    case 'param':
+      return true;
+    case 'list':
+      return (
+        value instanceof CelList && (!isDeep || value.size === 0 || matches(value.get(0), type.parameters[0]!, true))
+      );
+    case 'map':
+      return value instanceof CelMap;
+    case 'struct':
+      return value instanceof CelObject || value instanceof CelMap;
+    case 'opaque':
+      if (type.name === 'optional_type') return value instanceof CelOptional;
+      return runtimeType(value).name === type.name;
+    default:
+      return runtimeType(value).kind === type.kind;
+  }
+};
+
+const noOverload = (name: string, args: readonly CelValue[]): EvaluationError => {
+  const types = args.map((arg) => runtimeType(arg).name).join(', ');
+  return new EvaluationError(`no such overload: ${name}(${types})`);
+};
+
+/** Evaluates the arguments. The call also costs something if one of them fails. */
+const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
+  try {
+    return operands.map((operand) => operand(frame));
+  } catch (error) {
+    if (error instanceof EvaluationError) frame.spend(1);
+    throw error;
+  }
+};
+
+/**
+ * Plans a call, which uses the first possible overload that matches the values. It counts the cost
+ * before the call, if it does not depend on the result. So an operation on two long lists never starts if it is too expensive.
+ */
+export const planCall = (name: string, overloads: readonly Overload[], operands: readonly Step[]): Step => {
+  const isAmbiguous = overloads.length > 1;
+  return (frame) => {
+    const args = argumentsOf(operands, frame);
+    const overload = overloads.find((one) => one.args.every((type, index) => matches(args[index]!, type, isAmbiguous)));
+    if (overload === undefined) throw noOverload(name, args);
+    const { cost, run } = overload;
+    const needsResult = cost !== undefined && cost.length > 1;
+    if (!needsResult) frame.spend(cost === undefined ? 1 : cost(args, null));
+    const result = run(...args);
+    if (needsResult) frame.spend(cost(args, result));
+    return result;
+  };
+};

@@ -1,0 +1,55 @@
+import type { Frame } from './frame.ts';
+import { CelOptional, type CelValue } from '../values.ts';
+
+export type Step = (frame: Frame) => CelValue;
+
+/**
+ * The compiled form of a node. `constant` is its value if that is known before the run.
+ *
+ * A path leads from a variable, or the result of a call, through fields and indexes: `self.ports[0].name`. In cel-go,
+ * each step costs one unit, and its end another one. The end costs nothing if the path continues, if it is an index, and in
+ * the branches of `?:`.
+ *
+ *     self.a         2      .a and the end; the variable itself costs nothing
+ *     x ? self.a : 1 2      x, .a
+ */
+export interface Plan {
+  readonly step: Step;
+  readonly path?: Step;
+  readonly endCost?: number;
+  readonly constant?: CelValue;
+}
+
+export const constantPlan = (constant: CelValue): Plan => ({ step: () => constant, constant });
+
+export const pathPlan = (path: Step, endCost: number): Plan => {
+  if (endCost === 0) return { step: path, path, endCost };
+  const step: Step = (frame) => {
+    frame.spend(endCost);
+    return path(frame);
+  };
+  return { step, path, endCost };
+};
+
+/** Returns the node's step as a part of a longer path. */
+export const partOf = ({ path, step }: Plan): Step => path ?? step;
+
+/** Adds a step to a path. An optional step without a value costs nothing. */
+export const pathOn = (
+  start: Plan,
+  isOptional: boolean,
+  select: (target: CelValue, frame: Frame) => CelValue,
+): Plan => {
+  const before = partOf(start);
+  const path: Step = (frame) => {
+    const target = before(frame);
+    if (!isOptional && !(target instanceof CelOptional)) {
+      frame.spend(1);
+      return select(target, frame);
+    }
+    const found = select(target, frame);
+    if (found !== CelOptional.none) frame.spend(1);
+    return found;
+  };
+  return pathPlan(path, start.endCost ?? 1);
+};

@@ -1,0 +1,165 @@
+/** A future event. `action` is undefined if it was cancelled. */
+export interface SimEvent {
+  timeUs: number;
+  /** breaks ties: the event that was planned first comes first */
+  sequence: number;
+  action: (() => void) | undefined;
+  life: Life | undefined;
+}
+
+/**
+ * One run of one process. Its events wait while the process is paused, and never happen after its end. So the
+ * async functions of a crashed member never continue.
+ */
+export class Life {
+  #alive = true;
+  #paused = false;
+  #waiting: SimEvent[] = [];
+  /** called when the process ends or resumes, for parts that hold something for it */
+  readonly #queue: EventQueue;
+
+  constructor(queue: EventQueue) {
+    this.#queue = queue;
+  }
+
+  get alive(): boolean {
+    return this.#alive;
+  }
+
+  get paused(): boolean {
+    return this.#paused;
+  }
+
+  end(): void {
+    this.#alive = false;
+    this.#waiting = [];
+  }
+
+  pause(): void {
+    this.#paused = true;
+  }
+
+  /** Runs all events that became due during the pause, in order. */
+  resume(): void {
+    this.#paused = false;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const event of waiting) this.#queue.again(event, 0);
+  }
+
+  /** Returns true if the event may run now. */
+  admits(event: SimEvent): boolean {
+    if (!this.#alive) return false;
+    if (!this.#paused) return true;
+    this.#waiting.push(event);
+    return false;
+  }
+}
+
+/** Virtual time: a binary heap of future events, and a faster list for immediate ones. Times are whole microseconds. */
+export class EventQueue {
+  #heap: SimEvent[] = [];
+  /** The events from `nowHead` to `nowTail` wait. The array is reused. */
+  readonly #now: SimEvent[] = [];
+  #nowHead = 0;
+  #nowTail = 0;
+  #sequence = 0;
+  #timeUs = 0;
+  #run = 0;
+
+  get timeUs(): number {
+    return this.#timeUs;
+  }
+
+  /** The number of events so far. */
+  get eventsRun(): number {
+    return this.#run;
+  }
+
+  /** Plans an event. `delayUs` is rounded up; 0 means after all other immediate events. */
+  plan(delayUs: number, life: Life | undefined, action: () => void): SimEvent {
+    const event: SimEvent = { timeUs: 0, sequence: 0, action, life };
+    this.again(event, delayUs);
+    return event;
+  }
+
+  /** Plans an event again. It must not be in the queue. */
+  again(event: SimEvent, delayUs: number): void {
+    event.sequence = ++this.#sequence;
+    if (delayUs <= 0) {
+      event.timeUs = this.#timeUs;
+      this.#now[this.#nowTail++] = event;
+      return;
+    }
+    event.timeUs = this.#timeUs + Math.ceil(delayUs);
+    this.#push(event);
+  }
+
+  /** Runs the next event until `untilUs`. If there is none, sets the time to `untilUs` and returns false. */
+  step(untilUs: number): boolean {
+    for (;;) {
+      const event = this.#take(untilUs);
+      if (event === undefined) {
+        if (untilUs !== Infinity) this.#timeUs = Math.max(this.#timeUs, untilUs);
+        return false;
+      }
+      const { action, life } = event;
+      if (action === undefined || (life !== undefined && !life.admits(event))) continue;
+      this.#run++;
+      action();
+      return true;
+    }
+  }
+
+  #take(untilUs: number): SimEvent | undefined {
+    // events of the heap that are due now were planned before the immediate ones
+    const first = this.#heap[0];
+    if (this.#nowHead < this.#nowTail && (first === undefined || first.timeUs > this.#timeUs)) {
+      const event = this.#now[this.#nowHead]!;
+      if (++this.#nowHead === this.#nowTail) {
+        this.#nowHead = 0;
+        this.#nowTail = 0;
+      }
+      return event;
+    }
+    if (first === undefined || first.timeUs > untilUs) return undefined;
+    this.#timeUs = first.timeUs;
+    return this.#pop();
+  }
+
+  #push(event: SimEvent): void {
+    const heap = this.#heap;
+    let at = heap.length;
+    heap.push(event);
+    while (at > 0) {
+      const parent = (at - 1) >> 1;
+      const above = heap[parent]!;
+      if (!isBefore(event, above)) break;
+      heap[at] = above;
+      at = parent;
+    }
+    heap[at] = event;
+  }
+
+  #pop(): SimEvent {
+    const heap = this.#heap;
+    const first = heap[0]!;
+    const last = heap.pop()!;
+    const size = heap.length;
+    if (size === 0) return first;
+    let at = 0;
+    for (;;) {
+      let child = 2 * at + 1;
+      if (child >= size) break;
+      if (child + 1 < size && isBefore(heap[child + 1]!, heap[child]!)) child++;
+      if (!isBefore(heap[child]!, last)) break;
+      heap[at] = heap[child]!;
+      at = child;
+    }
+    heap[at] = last;
+    return first;
+  }
+}
+
+const isBefore = (a: SimEvent, b: SimEvent): boolean =>
+  a.timeUs < b.timeUs || (a.timeUs === b.timeUs && a.sequence < b.sequence);

@@ -1,0 +1,23 @@
+import type { Log } from '../../base/log.ts';
+
+interface Notes {
+  note(who: string, what: () => string): void;
+}
+
+/** Writes the product's log to the trace. */
+export function traceLog(sim: Notes, who: string, bindings: object = {}): Log {
+  const write = (level: string) => (fields: object, message: string) =>
+    sim.note(who, () => `${level} ${message} ${textOf({ ...bindings, ...fields })}`);
+  return {
+    debug: write('debug'),
+    info: write('info'),
+    warn: write('warn'),
+    error: write('error'),
+    child: (more) => traceLog(sim, who, { ...bindings, ...more }),
+  };
+}
+
+const textOf = (fields: object): string =>
+  JSON.stringify(fields, (_, value: unknown) =>
+    typeof value === 'bigint' ? String(value) : value instanceof Error ? value.message : value,
+  );

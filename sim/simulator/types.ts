@@ -1,0 +1,286 @@
+/**
+ * The interface of the simulator for workload, faults and runner.
+ *
+ * One `Simulator` is one seed: a queue of events in virtual time, with a cluster, its network, disks and clients.
+ * Nothing in it reads the machine's clock or random numbers. All promises of the product resolve while
+ * events run, so each step is synchronous:
+ *
+ *     const sim = createSimulator({ seed: 7, members: 3 });
+ *     sim.cluster.startAll();
+ *     sim.runFor(5_000);                       // five simulated seconds
+ *     sim.cluster.crash(0);
+ *
+ * Call `run*` from a macro task (such as `setImmediate`), never inside a promise job: see microtasks.ts.
+ *
+ * Times are milliseconds of virtual time, with fractions down to microseconds.
+ */
+import type { Log } from '../../base/log.ts';
+import type { Random } from '../../base/random.ts';
+import type { Disk } from '../../raft/runtime/disk.ts';
+import type { Inspection } from '../../raft/core/inspection.ts';
+import type { Message, NodeId } from '../../raft/core/types.ts';
+import type { NodeStatus } from '../../raft/runtime/types.ts';
+import type { Backend } from '../../store/backend/backend.ts';
+import type { EtcdMemberOptions } from '../../store/etcd/options/member-options.ts';
+import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts';
+import type { EtcdMember } from '../../store/etcd/member/etcd-member.ts';
+
+/** The number of a member: 0, 1, 2, … in the order in which they were added. */
+export type Place = number;
+
+export interface SimulatorOptions {
+  /** a whole number that decides the entire run */
+  readonly seed: number;
+  /** default 3 */
+  readonly members?: number;
+  /** replaces the simulation's defaults (snapshotCount 200, catchUpEntries 50, otherwise etcd's) */
+  readonly member?: Partial<EtcdMemberOptions>;
+  /** checks Raft's invariants after every call into a core; default true */
+  readonly invariants?: boolean;
+  /** passes peer messages through the wire's codec, which is slower; by default in one seed of 8 */
+  readonly encodeMessages?: boolean;
+  /** no trace by default */
+  readonly trace?: TraceSink;
+  /** by default, the log goes into the trace if there is one */
+  readonly log?: Log;
+  /** for deliberate bugs and special disks: these functions may replace parts of a member at each start */
+  readonly decorate?: Decorators;
+}
+
+export interface Decorators {
+  disk?(disk: Disk, place: Place): Disk;
+  backend?(backend: Backend, place: Place): Backend;
+  /** returns the message to send, or false to lose it */
+  message?(message: Message, place: Place): Message | false;
+  /** returns the platform that the member gets */
+  platform?(platform: MemberPlatform, place: Place): MemberPlatform;
+}
+
+/** A line of the trace: time in microseconds, who ('world', 'n1', 'c3', 'n1>n2'), what. */
+export type TraceSink = (timeUs: number, who: string, what: string) => void;
+
+export interface Simulator {
+  readonly seed: number;
+  readonly nowMs: number;
+  readonly nowUs: number;
+  /** returns a random stream for the workload or the nemesis. The simulator's parts have their own, so a further draw changes nothing else */
+  random(name: string): Random;
+  /** runs `action` after the delay, independently of all members. Returns a function that cancels it */
+  after(delayMs: number, action: () => void): () => void;
+  /** for workload code only, because it resolves while events run */
+  sleep(delayMs: number): Promise<void>;
+  /** runs all events up to that time. At a failure it stops early and returns false */
+  runFor(durationMs: number): boolean;
+  /** runs until `condition` is true, the simulator fails, or `limitMs` has passed. Returns true if the condition is true */
+  runUntil(condition: () => boolean, limitMs: number): boolean;
+  /** runs one event. Returns false if there is none, or if the simulator has failed */
+  step(): boolean;
+  readonly eventsRun: number;
+  readonly cluster: SimCluster;
+  readonly network: SimNetworkControl;
+  /** returns a client with its own place in the network */
+  client(name: string): SimClient;
+  /** writes a line to the trace. Without a trace, it does not call `what` */
+  trace(who: string, what: () => string): void;
+  /** ends the run with a violation */
+  fail(failure: SimFailure): void;
+  /** the first failure, and others from the same event */
+  readonly failures: readonly SimFailure[];
+}
+
+export interface SimFailure {
+  /** 'invariant' is one of Raft's. 'member-failed' means that a member ended itself without a fault that allows this */
+  readonly kind: 'invariant' | 'member-failed' | 'unhandled' | 'check' | 'liveness';
+  readonly timeMs: number;
+  readonly place?: Place;
+  readonly error: Error;
+}
+
+/** A 'starting' member opens its files. A 'failed' one ended itself with `error`, and must be crashed or started again. */
+export type MemberLife = 'down' | 'starting' | 'running' | 'stopping' | 'failed';
+
+export interface SimMember {
+  readonly place: Place;
+  /** 16 hex digits */
+  readonly id: NodeId;
+  readonly name: string;
+  readonly life: MemberLife;
+  readonly paused: boolean;
+  /** the reason for 'failed', or for the failure of the last start */
+  readonly error: Error | undefined;
+  /** a new object for each start; undefined while the member does not run */
+  readonly etcd: EtcdMember | undefined;
+  /** the current state of the Raft core; undefined if there is none */
+  readonly view: Inspection | undefined;
+  readonly starts: number;
+  readonly clock: SimClockControl;
+  readonly disk: SimDiskControl;
+  readonly status: NodeStatus | undefined;
+}
+
+export interface SimCluster {
+  readonly members: readonly SimMember[];
+  /** returns the running member that believes to lead, with the highest term, unless it is paused */
+  leader(): SimMember | undefined;
+  /** all running members */
+  readonly running: readonly SimMember[];
+  startAll(): void;
+  /** starts a member from its disk. It does nothing if the member runs, and ends a failed one first */
+  start(place: Place): void;
+  /** ends a member's process at once. By default the power fails, so unsynced data may be lost */
+  crash(place: Place, options?: CrashOptions): void;
+  /** stops a member as SIGTERM does; it is 'stopping', and then 'down' */
+  stop(place: Place): void;
+  /** like SIGSTOP; `resume` is like SIGCONT */
+  pause(place: Place): void;
+  resume(place: Place): void;
+  /** adds a member with an empty disk, which can join with its option `initialCluster`. Returns its place, and does not start it */
+  addMember(options?: Partial<EtcdMemberOptions>): Place;
+  /** empties the disk of a member that is down */
+  wipe(place: Place): void;
+  /**
+   * Returns the content of a running member's store. Two members with equal revision and compactRevision must have the same
+   * hash. With equal appliedIndex, all fields must be equal. This reads the whole store.
+   */
+  stateOf(place: Place): StoreState | undefined;
+}
+
+export interface StoreState {
+  readonly revision: number;
+  readonly compactRevision: number;
+  readonly appliedIndex: number;
+  readonly hash: string;
+}
+
+export interface CrashOptions {
+  /** 'process' is like kill -9: the page cache survives. 'power' (default) loses unsynced data as the seed decides */
+  readonly kind?: 'process' | 'power';
+  /** random by default */
+  readonly unsynced?: UnsyncedFate;
+}
+
+/** The unsynced data that remains: nothing, everything, the first part up to any byte, or any of its blocks. */
+export type UnsyncedFate = 'lost' | 'kept' | 'torn' | 'scattered';
+
+export interface SimClockControl {
+  /** makes the whole clock faster by parts per million; 0 heals */
+  setDrift(ppm: number): void;
+  /** changes only the wall clock */
+  jump(byMs: number): void;
+}
+
+/** 'name' means to open, rename or remove a file. */
+export type DiskOperation = 'read' | 'write' | 'sync' | 'name';
+
+export interface SimDiskControl {
+  /** multiplies the latency of each operation; 1 heals */
+  setSlowness(factor: number): void;
+  /** makes the syncs of the next `forMs` take at least `latencyMs` */
+  slowSyncs(latencyMs: number, forMs: number): void;
+  /** while true, all operations hang */
+  setStuck(stuck: boolean): void;
+  /** while true, writes fail with ENOSPC */
+  setFull(full: boolean): void;
+  /** sets the chance that an operation fails; 0 heals. A member may end itself after such errors, so that counts as expected */
+  setErrors(chances: { readonly write?: number; readonly sync?: number; readonly read?: number }): void;
+  /** sets the chance that a write is incomplete */
+  setShortWrites(chance: number): void;
+  /**
+   * Runs `action` (such as a crash) during or right after the `count`-th operation of that kind from now on, because durability
+   * depends on these moments. There is one trap at a time. Returns a function that removes it.
+   */
+  trap(operation: DiskOperation, count: number, action: () => void): () => void;
+  /** Flips one bit in a file of a member that is down. Returns the file's path, or undefined if no file matches. */
+  flipBit(match?: RegExp): string | undefined;
+  /** the files, for checks and tests */
+  files(): readonly { readonly path: string; readonly size: number }[];
+  /** true if, since its last start, the member had a fault after which it may end itself */
+  readonly mayFail: boolean;
+}
+
+/** One end of a link: a member, or a client by its name. */
+export type Endpoint = Place | string;
+
+export interface LinkFaults {
+  /** the shortest latency of a frame. Most take up to about the mean, and a few far longer */
+  readonly latencyMinMs: number;
+  readonly latencyMeanMs: number;
+  /** the chance that a frame is lost once. It and all later ones then arrive after a retransmission (200 ms and more) */
+  readonly loss: number;
+  /** the chance that a frame breaks its connection */
+  readonly breaks: number;
+  /** the chance that a message arrives a second time, later and out of order */
+  readonly duplicate: number;
+  /** the chance that other messages overtake a message */
+  readonly reorder: number;
+  /** the chance that a message is lost without any other effect */
+  readonly drop: number;
+}
+
+export interface SimNetworkControl {
+  /** sets the faults of all links between members */
+  setPeerFaults(faults: Partial<LinkFaults>): void;
+  /** sets the faults of one direction; undefined means the general ones */
+  setLinkFaults(from: Place, to: Place, faults: Partial<LinkFaults> | undefined): void;
+  /** sets the faults of all links between clients and members */
+  setClientFaults(faults: Partial<LinkFaults>): void;
+  /** blocks one direction. Messages wait in buffers, and arrive late or are lost with their connection */
+  block(from: Endpoint, to: Endpoint): void;
+  unblock(from: Endpoint, to: Endpoint): void;
+  /** blocks all links between two groups, or with `oneWay` only those from the first to the second. Others still reach both groups */
+  partition(a: readonly Endpoint[], b: readonly Endpoint[], options?: { readonly oneWay?: boolean }): void;
+  /** holds all frames of a link for a while, and then delivers them in order */
+  clog(from: Place, to: Place, forMs: number): void;
+  /** breaks the connections between two members, as a router can do; both notice */
+  reset(a: Place, b: Place): void;
+  /** sets the chance that a chunk breaks its snapshot stream */
+  setSnapshotBreaks(chance: number): void;
+  /** ends all blocks, clogs and faults */
+  heal(): void;
+  readonly messagesSent: number;
+}
+
+/** The error of a failed call. */
+export interface SimCallError extends Error {
+  /** a gRPC code, see wire/grpc/server.ts: 14 (unavailable) for broken and refused connections, 4 for the client's time-out */
+  readonly code: number;
+  /** false if the request certainly never reached a handler */
+  readonly sent: boolean;
+}
+
+export interface CallOptions {
+  /** default 10,000 */
+  readonly timeoutMs?: number;
+  readonly metadata?: Readonly<Record<string, string>>;
+}
+
+export interface SimClient {
+  readonly name: string;
+  /**
+   * Calls a method, as in `call(0, 'KV/Put', { key, value })`. Requests may omit fields, but responses are complete.
+   * Rejects with a SimCallError. The promise settles within timeoutMs of virtual time.
+   */
+  call<Res = Record<string, unknown>>(
+    place: Place,
+    method: string,
+    request: object,
+    options?: CallOptions,
+  ): Promise<Res>;
+  /** opens a stream, such as 'Watch/Watch', 'Lease/LeaseKeepAlive' or 'Maintenance/Snapshot' */
+  stream<Req, Res>(place: Place, method: string, handlers: StreamHandlers<Res>, options?: CallOptions): SimStream<Req>;
+}
+
+export interface StreamHandlers<Res> {
+  onMessage(message: Res): void;
+  /** called once, unless the client cancels. The error is undefined after a normal end */
+  onEnd(error: SimCallError | undefined): void;
+}
+
+export interface SimStream<Req> {
+  send(request: Req): void;
+  /** ends the requests */
+  end(): void;
+  /** while false, answers wait at the server until its buffer is full */
+  setReading(reading: boolean): void;
+  cancel(): void;
+}
