@@ -12,14 +12,14 @@ for (const [name, change] of Object.entries(wrongAnswers)) {
     let [corrupted, missed, named] = [0, 0, 0];
     for (let seed = 1; seed <= 150 && missed < 3; seed++) {
       const random = seededRandom(seed);
-      const corrupted = corruptSurely(random, randomHistory(random, shape), change);
-      if (corrupted === undefined) continue;
+      const broken = corruptSurely(random, randomHistory(random, shape), change);
+      if (broken === undefined) continue;
       corrupted++;
-      const { violations } = checkHistory(corrupted.history, { searchOperationsMax: 0 });
-      if (violations.some(({ operations }) => operations.includes(corrupted.id))) named++;
+      const { violations } = checkHistory(broken.history, { searchOperationsMax: 0 });
+      if (violations.some(({ operations }) => operations.includes(broken.id))) named++;
       if (violations.length > 0) continue;
       missed++;
-      t.fail(`seed ${seed}: operation ${corrupted.id} was changed, nothing was found`);
+      t.fail(`seed ${seed}: operation ${broken.id} was changed, nothing was found`);
     }
     t.ok(corrupted > 20, `${corrupted} histories were changed`);
     t.equal(named, corrupted, 'the changed operation is named');
