@@ -81,4 +81,8 @@ void t.test('the proxy follows the API, and writes all rules again if the kernel
   await admin.request('PATCH', `${slices}/web-1`, { contentType, body: { endpoints: [pod('10.244.1.9', 'n')] } });
   await eventually('all is written into another table', hasWritten(/delete table ip kuorum-proxy-a/));
   t.ok(hasWritten(/add rule ip kuorum-proxy-b .* dnat to 10\.244\.1\.9:8080/)());
+
+  const labels = { 'service.kubernetes.io/headless': '' };
+  await admin.request('PATCH', `${slices}/web-1`, { contentType, body: { metadata: { labels } } });
+  await eventually('a headless slice does not count', async () => (await answerOf(healthPort)).code === 503);
 });

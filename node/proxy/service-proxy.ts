@@ -48,6 +48,8 @@ export interface ServiceProxy {
 }
 
 const serviceNameLabel = 'kubernetes.io/service-name';
+/** Clients of headless Services choose a pod themselves. */
+const notHeadless = '!service.kubernetes.io/headless';
 const [bySlice, byAddress] = ['service', 'address'];
 const unusedWithinMs = 5000;
 const checkMs = 50;
@@ -74,7 +76,7 @@ class Proxy implements ServiceProxy {
     this.#health = new HealthServers(log);
     this.#factory = new InformerFactory(client, { log });
     this.#services = this.#factory.informer(services, { transform: withoutManagers });
-    this.#slices = this.#factory.informer(endpointSlices, { transform: withoutManagers });
+    this.#slices = this.#factory.informer(endpointSlices, { labelSelector: notHeadless, transform: withoutManagers });
     this.#nodes = this.#factory.informer(nodes);
     this.#slices.addIndex(bySlice, (slice) => [serviceOf(slice)]);
     this.#slices.addIndex(byAddress, ({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses));
@@ -98,7 +100,7 @@ class Proxy implements ServiceProxy {
     const all = (): void => this.#services.lister.list().forEach((service) => touch(keyOf(service)));
     const each = <T>(act: (object: T) => void) => ({
       added: act,
-      updated: (_before: T, after: T) => act(after),
+      updated: (before: T, after: T) => [before, after].forEach(act), // a slice can move to another Service
       deleted: act,
     });
     this.#services.addHandlers(each((service) => touch(keyOf(service))));
@@ -119,7 +121,7 @@ class Proxy implements ServiceProxy {
   }
 
   async untilUnused(address: string): Promise<void> {
-    const slices = (): EndpointSlice[] => this.#slices.lister.byIndex(byAddress, address).filter(isBalanced);
+    const slices = (): EndpointSlice[] => this.#slices.lister.byIndex(byAddress, address);
     if (slices().length === 0) return;
     const isWanted = ({ addresses, conditions }: Endpoint): boolean =>
       addresses.includes(address) && conditions?.ready !== false && conditions?.terminating !== true;
@@ -198,10 +200,6 @@ function withoutManagers<T extends KubeObject>(object: T): T {
   const { managedFields: _managedFields, ...metadata } = object.metadata ?? {};
   return { ...object, metadata };
 }
-
-/** False for headless Services, whose clients choose a pod themselves. */
-const isBalanced = ({ metadata }: EndpointSlice): boolean =>
-  metadata?.labels?.['service.kubernetes.io/headless'] === undefined;
 
 const serviceOf = ({ metadata }: EndpointSlice): string =>
   `${metadata?.namespace ?? ''}/${metadata?.labels?.[serviceNameLabel] ?? ''}`;
