@@ -369,5 +369,8 @@ void t.test('users cannot grant rights that they lack', async (t) => {
   });
   await t.rejects(check(roles, role('*')), { code: 403 }, 'all verbs are more than some');
   await t.rejects(check(bindings, bind('ClusterRole', 'cluster-admin')), { code: 403 });
-  await t.rejects(check(bindings, bind('ClusterRole', 'nope')), { code: 403 });
+  await t.rejects(check(bindings, bind('ClusterRole', 'nope')), {
+    code: 404,
+    message: `clusterroles.${rbac} "nope" not found`,
+  });
 });

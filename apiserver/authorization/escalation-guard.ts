@@ -1,7 +1,7 @@
 /** Prevents users from granting permissions that they lack. It checks each write of a role or binding. */
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
-import { newForbidden } from '../../api/meta/status.ts';
+import { newForbidden, newNotFound } from '../../api/meta/status.ts';
 import type { ClusterRole, PolicyRule, RoleBinding } from '../../api/types/rbac-v1.ts';
 import type { Authorizer } from './authorizer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -86,11 +86,8 @@ export class EscalationGuard {
       resource === 'clusterroles'
         ? await policy.clusterRoleRules(roleName)
         : await policy.roleRules(info.namespace, roleName);
-    const name = object.metadata?.name ?? '';
-    if (rules === undefined) {
-      throw newForbidden(info, name, `${resource}.${rbacGroup} ${goQuote(roleName)} not found`);
-    }
-    await this.#requireHeld(user, info, name, rules);
+    if (rules === undefined) throw newNotFound({ group: rbacGroup, resource }, roleName);
+    await this.#requireHeld(user, info, object.metadata?.name ?? '', rules);
   }
 
   async #may(user: User, info: RequestInfo, verb: string, resource: string, name: string): Promise<boolean> {
