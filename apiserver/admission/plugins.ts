@@ -28,6 +28,7 @@ import { nodeRestriction } from './plugins/node-restriction.ts';
 import { ownerReferencesPermissionEnforcement } from './plugins/owner-references-permission-enforcement.ts';
 import { persistentVolumeClaimResize } from './plugins/persistent-volume-claim-resize.ts';
 import { podNodeSelector } from './plugins/pod-node-selector.ts';
+import { podResizeValidator } from './plugins/pod-resize-validator.ts';
 import { podSecurity, type PodSecurityConfiguration } from './plugins/pod-security.ts';
 import { podTopologyLabels } from './plugins/pod-topology-labels.ts';
 import { priority } from './plugins/priority.ts';
@@ -108,6 +109,7 @@ export const pluginEntries: readonly PluginEntry[] = [
   on('DefaultIngressClass', ({ store }) => defaultIngressClass(store)),
   off('DenyServiceExternalIPs', () => denyServiceExternalIps),
   on('PodTopologyLabels', ({ store }) => podTopologyLabels(store)),
+  on('PodResizeValidator', ({ store }) => podResizeValidator(store)),
   on('MutatingAdmissionPolicy', (services) =>
     mutatingAdmissionPolicy(hooksOf(services, 'MutatingAdmissionPolicy'), services.authorizer),
   ),

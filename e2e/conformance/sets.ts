@@ -42,6 +42,10 @@ const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
   [/should enable privileged commands/, 'needs dummy network devices in the kernel'],
   [/should propagate mounts within defined scopes/, chosen('no process has the name `kubelet`')],
   [/should check kube-proxy urls/, chosen('the proxy in the nodes of `kuorum up` has no ports for health and metrics')],
+  [
+    /RuntimeClass with scheduling with taints|pod overhead is accounted for/,
+    chosen('the runtime has no handler named `test-handler`'),
+  ],
   [/should proxy logs on node/, chosen('kubelets do not serve /logs')],
   [/NativeHistograms/, chosen('metrics have no native histograms')],
 ];

@@ -10,6 +10,7 @@ import { limitPodHardAntiAffinityTopology } from './limit-pod-hard-anti-affinity
 import { namespaceAutoProvision, namespaceExists } from './namespace-exists.ts';
 import { ownerReferencesPermissionEnforcement } from './owner-references-permission-enforcement.ts';
 import { podNodeSelector } from './pod-node-selector.ts';
+import { podResizeValidator } from './pod-resize-validator.ts';
 import { podTopologyLabels } from './pod-topology-labels.ts';
 import { admissionRequest, admit } from '../testing/admission-request.ts';
 
@@ -116,5 +117,22 @@ void t.test('OwnerReferencesPermissionEnforcement', async (t) => {
   const updated = admissionRequest('pods', owned, { user, old: { metadata: { name: 'p' } } });
   await t.rejects(admit(plugin(may('update deployments/finalizers')), updated), {
     message: `pods "p" is forbidden: cannot set an ownerRef on a resource you can't delete: , <nil>`,
+  });
+});
+
+void t.test('PodResizeValidator', async (t) => {
+  const node = { metadata: { name: 'n' }, status: { allocatable: { cpu: '2', memory: '1Gi' } } };
+  const resize = (cpu: string, nodeName = 'n'): Promise<void> => {
+    const resized = pod({ nodeName, containers: [{ name: 'c', resources: { requests: { cpu } } }] });
+    const request = admissionRequest('pods', { ...resized, metadata: { name: 'p', generation: 2 } });
+    const change = { operation: 'UPDATE', subresource: 'resize', old: pod() } as const;
+    return admit(podResizeValidator(storeWith('nodes', node)), { ...request, ...change });
+  };
+  await t.resolves(resize('2'));
+  await t.resolves(resize('3', ''), 'a pod without a node');
+  await t.rejects(resize('1', 'gone'), { code: 403, message: 'node "gone" not found' });
+  await t.rejects(resize('3'), {
+    message: `pods "p" is forbidden: node didn't have enough allocatable resources: cpu, requested: 3000, allocatable: 2000`,
+    status: { details: { causes: [{ reason: 'NodeCapacity' }] } },
   });
 });

@@ -64,6 +64,7 @@ export interface PodRecord {
   readonly podResources: Map<string, ResourceRequirements>;
   /** why its containers do not get the requested resources now */
   resizePending: ResizePending | undefined;
+  resizeWaitsSinceMs?: number;
   /** the paths on this host of the mounted volumes, by name */
   volumes: ReadonlyMap<string, string>;
   /** the groups that its persistent volumes give to its containers */

@@ -1,5 +1,5 @@
-import { containerFieldPath } from '../../../api/pods/pod-references.ts';
 import { parseTime } from '../../../api/meta/time.ts';
+import { tellOfBackoff } from '../status/backoff-events.ts';
 import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -26,7 +26,9 @@ import { newRecord, noteEdits } from '../plan/pod-record.ts';
 import type { Failure, PodRecord } from '../plan/pod-record.ts';
 import { podStatus } from '../status/pod-status.ts';
 import type { StatusInput } from '../status/pod-status.ts';
-import { allocatedPod, asksForResize, memoryInUse } from '../plan/resize.ts';
+import { heldBy, othersAtTurnOf } from '../plan/resize-order.ts';
+import type { Holder } from '../plan/resize-order.ts';
+import { asksForResize, memoryInUse } from '../plan/resize.ts';
 import type { ResizePending } from '../plan/resize.ts';
 import type { ProbeManager } from '../probes/probe-manager.ts';
 import { statusPatch } from '../status/status-patch.ts';
@@ -175,10 +177,7 @@ export class PodWorkers {
       this.#admit(record, pod, observed);
     }
     this.#enforceDeadline(record, pod);
-    const grows = !isFinal(pod.status) && asksForResize({ pod, record }, observed);
-    record.resizePending = grows
-      ? (this.#options.resizePending(pod, this.#others(record)) ?? (await memoryInUse({ pod, record }, observed, cri)))
-      : undefined;
+    await this.#checkResize(record, pod, observed);
     const isEnding =
       pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isFinal(pod.status);
     const status = podStatus(await this.#statusInput(record, pod, observed, isEnding));
@@ -223,19 +222,28 @@ export class PodWorkers {
   }
 
   /** Returns the pods that use resources of the node. */
-  #others(record: PodRecord): Pod[] {
+  #others(record: PodRecord): Holder[] {
     return [...this.#records.values()]
       .filter((other) => other.admitted && other !== record && !other.finished && !other.failure && !other.deleted)
-      .flatMap((other) =>
-        other.pod && !isFinal(other.pod.status) ? [allocatedPod(other.pod, other.resizePending)] : [],
-      );
+      .filter((other): other is PodRecord & Holder => other.pod !== undefined && !isFinal(other.pod.status));
+  }
+
+  async #checkResize(record: PodRecord, pod: Pod, observed: ObservedPod): Promise<void> {
+    const { resizePending, cri, clock } = this.#options;
+    const others = (): Pod[] =>
+      othersAtTurnOf({ ...record, pod }, this.#others(record), (...pods) => !resizePending(...pods));
+    const grows = !isFinal(pod.status) && asksForResize({ pod, record }, observed);
+    record.resizePending = grows
+      ? (resizePending(pod, others()) ?? (await memoryInUse({ pod, record }, observed, cri)))
+      : undefined;
+    record.resizeWaitsSinceMs = record.resizePending && (record.resizeWaitsSinceMs ?? clock.nowMs());
   }
 
   /** Checks the admission of a new pod. Pods that ran before the kubelet's start are not checked again. */
   #admit(record: PodRecord, pod: Pod, observed: ObservedPod): void {
     const ranBefore = observed.sandboxes.length > 0 || isFinal(pod.status) || pod.metadata?.deletionTimestamp;
     record.startTime = pod.status?.startTime ?? rfc3339(this.#options.clock.nowMs());
-    if (!ranBefore) record.failure = this.#options.admit(pod, this.#others(record));
+    if (!ranBefore) record.failure = this.#options.admit(pod, this.#others(record).map(heldBy));
     record.admitted = true;
     if (record.failure)
       this.#options.recorder.event(pods, pod, 'Warning', record.failure.reason, record.failure.message);
@@ -286,7 +294,7 @@ export class PodWorkers {
     const patch = statusPatch(pod.status, status);
     // a deleted pod may have come back with its uid, and this is not its status
     if (patch === undefined || record.deleted) return;
-    this.#tellOfBackoff(pod, status);
+    tellOfBackoff(this.#options.recorder, pod, status);
     if (status.phase === 'Running' && pod.status?.phase === 'Pending') {
       const { clock, activity } = this.#options;
       activity?.podStarts.observe(Math.max(0, clock.nowMs() - Date.parse(record.startTime ?? '')) || 0);
@@ -306,17 +314,6 @@ export class PodWorkers {
     } catch (error) {
       if (!isNotFound(error) && !isConflict(error)) throw error;
       // the pod is gone or replaced, and the watch will report it
-    }
-  }
-
-  #tellOfBackoff(pod: Pod, status: PodStatus): void {
-    const before = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
-    for (const { name, state } of [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])]) {
-      if (state?.waiting?.reason !== 'CrashLoopBackOff') continue;
-      if (before.find((known) => known.name === name)?.state?.waiting?.reason === 'CrashLoopBackOff') continue;
-      const what = `${name} in pod ${pod.metadata?.name}_${pod.metadata?.namespace}(${pod.metadata?.uid})`;
-      const message = `Back-off restarting failed container ${what}`;
-      this.#options.recorder.event(pods, pod, 'Warning', 'BackOff', message, containerFieldPath(pod, name));
     }
   }
 

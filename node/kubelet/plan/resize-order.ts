@@ -1,0 +1,36 @@
+import { qosClassOf } from '../../../api/pods/qos-class.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { PodRecord } from './pod-record.ts';
+import { allocatedPod } from './resize.ts';
+
+/** A pod that holds resources of the node. */
+export type Holder = Pick<PodRecord, 'resizePending' | 'resizeWaitsSinceMs'> & { readonly pod: Pod };
+
+/** Returns the pod with the resources that it holds now. */
+export const heldBy = ({ pod, resizePending }: Holder): Pod => allocatedPod(pod, resizePending);
+
+const priorityOf = ({ pod }: Holder): number => pod.spec?.priority ?? 0;
+const isGuaranteed = ({ pod }: Holder): number => Number(qosClassOf(pod) === 'Guaranteed');
+const sinceOf = ({ resizeWaitsSinceMs }: Holder): number => resizeWaitsSinceMs ?? Number.MAX_SAFE_INTEGER;
+
+const byTurn = (a: Holder, b: Holder): number =>
+  priorityOf(b) - priorityOf(a) || isGuaranteed(b) - isGuaranteed(a) || sinceOf(a) - sinceOf(b);
+
+/**
+ * Returns the other pods with the resources that they hold when `own` has its turn to grow. Deferred resizes get free room by
+ * priority, then Guaranteed pods first, then by their time of waiting.
+ */
+export function othersAtTurnOf(
+  own: Holder,
+  others: readonly Holder[],
+  fits: (pod: Pod, beside: readonly Pod[]) => boolean,
+): Pod[] {
+  const held = new Map(others.map((other) => [other, heldBy(other)]));
+  const ownNow = allocatedPod(own.pod, { reason: 'Deferred', message: '' });
+  const earlier = others.filter((other) => other.resizePending?.reason === 'Deferred' && byTurn(other, own) < 0);
+  for (const other of earlier.toSorted(byTurn)) {
+    const beside = [...held].flatMap(([holder, pod]) => (holder === other ? [] : [pod]));
+    if (fits(other.pod, [ownNow, ...beside])) held.set(other, other.pod);
+  }
+  return [...held.values()];
+}
