@@ -13,6 +13,7 @@ import { ChaosCluster } from './cluster/chaos-cluster.ts';
 import { Sampler } from './cluster/sampler.ts';
 import { FaultRunner } from './faults/fault-runner.ts';
 import type { FaultRecord, FaultRunnerOptions } from './faults/fault-runner.ts';
+import { injectors } from './faults/injectors.ts';
 import { Load } from './load/load.ts';
 import { WebLoad } from './load/web-load.ts';
 import { availabilityOf, outagesByFault, throughputOf, tooLong } from './report/availability.ts';
@@ -110,7 +111,9 @@ async function torment(options: ChaosOptions, cluster: ChaosCluster, startedAt: 
   sampler.start();
   const onSkipped: FaultRunnerOptions['onSkipped'] = ({ number, fault }, reason) =>
     progress(`${' '.repeat(9)}  ${String(number).padStart(4)}  ${fault} left out: ${reason}`);
-  const runner = new FaultRunner({ cluster, sampler, load, web, nowMs, onFault: options.onFault, onSkipped });
+  const inject: FaultRunnerOptions['inject'] = (planned, victims) =>
+    injectors[planned.fault]({ cluster, load, web, victims, planned });
+  const runner = new FaultRunner({ cluster, sampler, inject, nowMs, onFault: options.onFault, onSkipped });
   try {
     await sleep(warmUpMs, systemClock, signal);
     const plan = planFaults(scenario, cluster.names.length, seededRandom(seed));

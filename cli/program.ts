@@ -10,6 +10,7 @@ import { registerTestCommands } from './commands/test-commands.ts';
 import { registerHabitCommands } from './commands/habit-commands.ts';
 import { registerImageCommands } from './commands/image-commands.ts';
 import { registerMembershipCommands } from './commands/membership-commands.ts';
+import { registerShakeCommand } from './commands/shake-command.ts';
 import { closest } from '../base/suggest.ts';
 import { version } from '../base/version.ts';
 
@@ -49,6 +50,7 @@ export function createProgram(): Command {
   registerTestCommands(program);
   registerChaosCommand(program);
   registerBenchCommand(program);
+  registerShakeCommand(program);
   registerHabitCommands(program);
   suggestFlags(program);
   return program;

@@ -22,11 +22,11 @@ const parts = {
   'apiserver-thread.cjs': 'apiserver/thread-program/thread-main.ts',
   'control-loops.cjs': 'cluster/control-loops/thread.ts',
   'log-export.cjs': 'cluster/log-export/thread.ts',
-  'library.cjs': 'library/start-cluster.ts',
+  'library.cjs': 'library/library.ts',
 };
 /** The types of the package's library: these files as one. */
 const libraryTypes = {
-  from: ['types.ts', 'testkit/types.ts'].map((file) => join(root, 'library', file)),
+  from: ['types.ts', 'testkit/types.ts', 'shake-types.ts'].map((file) => join(root, 'library', file)),
   to: join(dist, 'library.d.cts'),
 };
 const notices = join(dist, 'THIRD-PARTY-NOTICES.txt');

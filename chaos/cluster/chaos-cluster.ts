@@ -96,6 +96,11 @@ export class ChaosCluster {
     return cluster;
   }
 
+  /** Takes a cluster that runs already. Its replicas have no links of ours and no fault points. */
+  static async of(layout: Layout, progress: ChaosClusterOptions['progress']): Promise<ChaosCluster> {
+    return new ChaosCluster(layout, await PeerNetwork.start({ replicas: [] }), progress);
+  }
+
   async #start(plan: Plan, { hasLoopDisks, mixWith, progress }: ChaosClusterOptions): Promise<void> {
     if (mixWith !== undefined) {
       progress(`preparing ${mixWith}`);

@@ -20,6 +20,11 @@ export class NodeNetwork {
     this.#apiPort = layout.config.port;
   }
 
+  /** False if the node simulates its pods, or does not run. */
+  get exists(): boolean {
+    return this.#first.pid !== undefined;
+  }
+
   /** Drops all packets between the node and the others. The API and the kubelet reach each other through the node's loopback, so that is cut, too. */
   async cut(): Promise<void> {
     const ports = `{ ${this.#apiPort}, ${kubeletPort} }`;

@@ -1,14 +1,12 @@
-import { sleep } from '../../base/clock.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { Sampler } from '../cluster/sampler.ts';
-import type { Load } from '../load/load.ts';
-import type { WebLoad } from '../load/web-load.ts';
 import { faultKindOf } from '../scenario/fault-kinds.ts';
 import type { FaultName } from '../scenario/fault-kinds.ts';
 import type { PlannedFault } from '../scenario/fault-plan.ts';
 import { NotNowError } from './injector.ts';
-import { injectors } from './injectors.ts';
+import type { Injected } from './injector.ts';
 
 export interface FaultRecord {
   readonly number: number;
@@ -25,9 +23,9 @@ export interface FaultRecord {
 export interface FaultRunnerOptions {
   readonly cluster: ChaosCluster;
   readonly sampler: Sampler;
-  readonly load: Load;
-  /** absent if the cluster has no nodes */
-  readonly web?: WebLoad;
+  readonly inject: (planned: PlannedFault, victims: readonly string[]) => Promise<Injected>;
+  /** ends the faults that last, and the plan */
+  readonly signal?: AbortSignal;
   readonly nowMs: () => number;
   readonly onFault: (record: FaultRecord) => void;
   /** called if a planned fault was impossible at its time */
@@ -51,18 +49,22 @@ export class FaultRunner {
   }
 
   async run(plan: Iterable<PlannedFault>, untilMs: number): Promise<void> {
-    const { nowMs } = this.#options;
+    const { nowMs, signal } = this.#options;
     for (const planned of plan) {
       const { hits, alone = hits === 'all' } = faultKindOf(planned.fault);
       if (alone || !planned.overlaps || this.#inFlight.length > 1) await this.#quiet();
-      await sleep(planned.gapMs);
-      if (nowMs() + planned.durationMs > untilMs) break;
+      await this.#sleep(planned.gapMs);
+      if (signal?.aborted || nowMs() + planned.durationMs > untilMs) break;
       const strike = this.#strike(planned);
       this.#inFlight.push(strike);
       void strike.then(() => (this.#inFlight = this.#inFlight.filter((one) => one !== strike)));
       if (alone) await strike;
     }
     await this.#quiet();
+  }
+
+  async #sleep(ms: number): Promise<void> {
+    if (ms > 0) await sleep(ms, systemClock, this.#options.signal).catch(() => {});
   }
 
   async #quiet(): Promise<void> {
@@ -95,8 +97,9 @@ export class FaultRunner {
   }
 
   async #strike(planned: PlannedFault): Promise<void> {
-    const { cluster, sampler, load, web, nowMs, onFault, onSkipped } = this.#options;
+    const { cluster, sampler, inject, nowMs, onFault, onSkipped, signal } = this.#options;
     await this.#untilAllServe();
+    if (signal?.aborted && this.records.length > 0) return;
     const victims = this.#victims(planned);
     if (victims.length === 0) {
       onSkipped(planned, 'it would leave no majority');
@@ -107,8 +110,8 @@ export class FaultRunner {
     const leaderHit = victims.includes(sampler.leader ?? '');
     const fromMs = nowMs();
     try {
-      const injected = await injectors[planned.fault]({ cluster, load, web, victims, planned });
-      await sleep(Math.max(0, planned.durationMs - (nowMs() - fromMs)));
+      const injected = await inject(planned, victims);
+      await this.#sleep(planned.durationMs - (nowMs() - fromMs));
       const problem = await injected.heal();
       const { number, fault } = planned;
       const { detail } = injected;

@@ -69,15 +69,26 @@ export interface FaultSummary {
 /** A fault may have its effect after its end, when a replica returns and disturbs the others. */
 const aftermathMs = 2000;
 
+/** A silence counts for one fault only: of those around it, the one whose start is nearest to its own. */
+function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecord | undefined {
+  const distance = ({ fromMs }: FaultRecord): number => Math.abs(fromMs - gap.fromMs);
+  const around = faults.filter(({ fromMs, toMs }) => gap.toMs > fromMs && gap.fromMs < toMs + aftermathMs);
+  return around.sort((a, b) => distance(a) - distance(b))[0];
+}
+
 export function outagesByFault(faults: readonly FaultRecord[], done: readonly Done[], endMs: number): FaultSummary[] {
   const all = [...gaps(acknowledgedAt(done, endMs))];
   const byKind = new Map<string, { lengths: number[]; leaderHits: number }>();
-  for (const { fault, fromMs, toMs, leaderHit } of faults) {
-    const during = all.filter((gap) => gap.toMs > fromMs && gap.fromMs < toMs + aftermathMs);
-    const longest = during.reduce((most, gap) => Math.max(most, lengthOf(gap)), 0);
+  const longestOf = new Map<FaultRecord | undefined, number>();
+  for (const gap of all) {
+    const cause = causeOf(gap, faults);
+    longestOf.set(cause, Math.max(longestOf.get(cause) ?? 0, lengthOf(gap)));
+  }
+  for (const record of faults) {
+    const { fault, leaderHit } = record;
     const kind = byKind.get(fault) ?? { lengths: [], leaderHits: 0 };
     byKind.set(fault, kind);
-    kind.lengths.push(longest);
+    kind.lengths.push(longestOf.get(record) ?? 0);
     if (leaderHit) kind.leaderHits++;
   }
   return [...byKind]

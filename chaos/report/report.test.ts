@@ -50,6 +50,17 @@ void t.test('outagesByFault returns the longest silence during or shortly after 
   t.end();
 });
 
+void t.test('outagesByFault counts a silence once, although a second fault begins in it', (t) => {
+  const kill = sampleFaults[0]!;
+  const second = { ...kill, fault: 'pause', fromMs: kill.fromMs + 1000 } as const;
+  const lengths = outagesByFault([kill, second], sampleCalls, 10_000).map(({ fault, longestMs }) => [fault, longestMs]);
+  t.strictSame(lengths, [
+    ['kill', 1300],
+    ['pause', 100],
+  ]);
+  t.end();
+});
+
 void t.test('throughputOf returns calls per second, with the remaining time in the last bucket', (t) => {
   t.strictSame(throughputOf(sampleCalls, 600).rates, [8, 11]);
   t.end();

@@ -53,6 +53,13 @@ export const scenarios = {
     overlapChance: 0,
     gapMs: [2000, 4000],
   },
+  failover: {
+    text: 'kill, stop, pause and cut off replicas, mostly the leader',
+    weights: { kill: 4, stop: 1, pause: 2, partition: 2 },
+    leaderChance: 0.8,
+    overlapChance: 0,
+    gapMs: [2000, 4000],
+  },
   pause: {
     text: 'suspend replicas, so that they keep their connections but do not respond',
     weights: { pause: 1 },

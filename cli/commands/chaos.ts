@@ -3,6 +3,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { print } from '../../base/print.ts';
 import { systemRandom } from '../../base/random.ts';
+import { commandReport, verdictOf } from '../../chaos/command/command-report.ts';
+import type { Entry } from '../../chaos/command/command-report.ts';
+import { runWithCommand } from '../../chaos/command/run-with-command.ts';
 import type { FaultRecord } from '../../chaos/faults/fault-runner.ts';
 import { htmlReport } from '../../chaos/report/html-report.ts';
 import { textReport } from '../../chaos/report/text-report.ts';
@@ -11,45 +14,24 @@ import { runChaos } from '../../chaos/run-chaos.ts';
 import type { ChaosOptions, ChaosOutcome } from '../../chaos/run-chaos.ts';
 import { scenarioNames } from '../../chaos/scenario/scenarios.ts';
 import type { ScenarioName } from '../../chaos/scenario/scenarios.ts';
+import { hasCluster } from '../../cluster/files.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { colors as pc } from '../colors.ts';
-
-/** The exit code if the test could not run. 1 means violations. */
-const couldNotRun = 2;
+import { couldNotRun, refuse, timeOf, wholeNumber } from './fault-flags.ts';
 
 export interface ChaosFlags {
-  readonly scenario: string;
-  readonly duration: string;
+  readonly scenario?: string;
+  readonly duration?: string;
   readonly seed?: string;
-  readonly replicas: string;
-  readonly clients: string;
-  readonly period: string;
+  readonly replicas?: string;
+  readonly clients?: string;
+  readonly period?: string;
   readonly auth?: boolean;
   readonly mixWith?: string;
+  readonly runtime?: string;
   readonly report?: string;
   readonly dataDir?: string;
-}
-
-const refuse = (text: string): never => {
-  throw new UserError(text, couldNotRun);
-};
-
-const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-
-function timeOf(flag: string, text: string, minMs: number, maxMs: number): number {
-  const [, amount, unit = ''] = /^(\d+)(ms|s|m|h)$/.exec(text) ?? [];
-  const ms = Number(amount) * (unitMs[unit] ?? NaN);
-  if (ms >= minMs && ms <= maxMs) return ms;
-  return refuse(
-    `${flag} must be a duration from ${minMs} ms to ${maxMs / 3_600_000} h, such as 30s or 5m, not "${text}"`,
-  );
-}
-
-function wholeNumber(flag: string, text: string, min: number, max: number): number {
-  const value = /^\d+$/.test(text) ? Number(text) : NaN;
-  if (value >= min && value <= max) return value;
-  return refuse(`${flag} must be a whole number from ${min} to ${max}, not "${text}"`);
 }
 
 function scenarioNamed(name: string): ScenarioName {
@@ -61,7 +43,7 @@ function dataDirFor(flags: ChaosFlags): string {
   if (flags.dataDir === undefined) return mkdtempSync(join(tmpdir(), 'kuorum-chaos-'));
   const dir = resolve(flags.dataDir);
   if (existsSync(dir) && readdirSync(dir).length > 0)
-    refuse(`${dir} is not empty. Each run creates a new cluster, so name an empty folder with --data-dir`);
+    refuse(`${dir} is not empty, and has no cluster. Name the folder of a running cluster, or an empty one`);
   return dir;
 }
 
@@ -81,13 +63,25 @@ function writeReport(dir: string, { result, checked }: ChaosOutcome): void {
   if (result.violations.length > 0) writeFileSync(join(dir, 'history.json'), JSON.stringify(checked.history));
 }
 
-function optionsOf(flags: ChaosFlags, signal: AbortSignal): ChaosOptions {
+const durationOf = (duration: string): number => timeOf('--duration', duration, 5000, 86_400_000);
+const seedOf = ({ seed }: ChaosFlags): number =>
+  seed === undefined ? 1 + systemRandom.below(999_999) : wholeNumber('--seed', seed, 0, 2 ** 31);
+
+function replicasOf({ replicas = '3' }: ChaosFlags): number {
+  const count = wholeNumber('--replicas', replicas, 1, 5);
+  return count % 2 === 1 ? count : refuse('--replicas must be 1, 3 or 5: one more replica survives no more failures');
+}
+
+function refuseFlags(flags: ChaosFlags, names: readonly (keyof ChaosFlags)[], where: string): void {
+  const name = names.find((one) => flags[one] !== undefined);
+  if (name !== undefined) refuse(`--${name.replace('W', '-w')} has no effect ${where}`);
+}
+
+function optionsOf(given: ChaosFlags, signal: AbortSignal): ChaosOptions {
+  const flags = { scenario: 'mixed', duration: '60s', clients: '5', period: '25ms', ...given };
+  refuseFlags(flags, ['runtime'], 'without a command');
   const scenario = scenarioNamed(flags.scenario);
-  const durationMs = timeOf('--duration', flags.duration, 5000, 86_400_000);
-  const seed =
-    flags.seed === undefined ? 1 + systemRandom.below(999_999) : wholeNumber('--seed', flags.seed, 0, 2 ** 31);
-  const replicas = wholeNumber('--replicas', flags.replicas, 1, 5);
-  if (replicas % 2 === 0) refuse('--replicas must be 1, 3 or 5: one more replica survives no more failures');
+  const [durationMs, seed, replicas] = [durationOf(flags.duration), seedOf(flags), replicasOf(flags)];
   const { auth = false, mixWith } = flags;
   const more = `${auth ? ' --auth' : ''}${mixWith === undefined ? '' : ` --mix-with ${shellQuote(mixWith)}`}`;
   const load = `--clients ${flags.clients} --period ${flags.period}${more}`;
@@ -108,7 +102,44 @@ function optionsOf(flags: ChaosFlags, signal: AbortSignal): ChaosOptions {
   };
 }
 
-export async function chaos(flags: ChaosFlags): Promise<void> {
+/** Runs the user's command under faults, or injects them into the user's cluster. Resolves with the exit code. */
+async function chaosForUser(command: readonly string[], flags: ChaosFlags, signal: AbortSignal): Promise<number> {
+  const { duration = command.length === 0 ? '60s' : undefined, runtime, report } = flags;
+  const exists = flags.dataDir !== undefined && hasCluster(flags.dataDir);
+  refuseFlags(flags, ['clients', 'period', 'auth', 'mixWith'], 'with a command or a running cluster');
+  if (exists) refuseFlags(flags, ['replicas', 'runtime'], 'on a running cluster');
+  const [scenario, seed] = [scenarioNamed(flags.scenario ?? 'failover'), seedOf(flags)];
+  const durationMs = duration === undefined ? Infinity : durationOf(duration);
+  const dataDir = flags.dataDir && (exists ? resolve(flags.dataDir) : dataDirFor(flags));
+  const place = exists ? dataDir! : { replicas: replicasOf(flags), runtime, dataDir };
+  if (report !== undefined) mkdirSync(report, { recursive: true });
+  const recordingFile = (): string => resolve(report ?? mkdtempSync(join(tmpdir(), 'kuorum-chaos-')), 'recording.tgz');
+  const colors = { fault: pc.yellow, workload: pc.cyan, command: String };
+  const onEntry = ({ atMs, source, text }: Entry): void =>
+    print(`${pc.dim(`${(atMs / 1000).toFixed(1).padStart(7)} s`)}  ${colors[source](`${source.padEnd(10)}${text}`)}`);
+  const progress = (line: string): void => print(pc.dim(line));
+  const result = await runWithCommand({
+    command,
+    scenario,
+    seed,
+    durationMs,
+    place,
+    recordingFile,
+    progress,
+    onEntry,
+    signal,
+  });
+  print(`\n${verdictOf(result)}`);
+  if (report !== undefined) {
+    writeFileSync(join(report, 'report.html'), commandReport(result));
+    writeFileSync(join(report, 'report.json'), `${JSON.stringify(result, null, 1)}\n`);
+    print(`Report: ${resolve(report, 'report.html')}`);
+  }
+  if (result.recording !== undefined) print(`To look into the cluster: kuorum replay ${shellQuote(result.recording)}`);
+  return result.isInterrupted ? couldNotRun : result.problems.length > 0 ? 1 : 0;
+}
+
+export async function chaos(command: readonly string[], flags: ChaosFlags): Promise<void> {
   const abort = new AbortController();
   // output to a closed terminal fails, but the cluster must still stop
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
@@ -116,6 +147,9 @@ export async function chaos(flags: ChaosFlags): Promise<void> {
     process.on(name, () =>
       abort.abort(new UserError(`interrupted by ${name} before anything was checked`, couldNotRun)),
     );
+  }
+  if (command.length > 0 || (flags.dataDir !== undefined && hasCluster(flags.dataDir))) {
+    process.exit(await chaosForUser(command, flags, abort.signal).catch((error: unknown) => refuse(messageOf(error))));
   }
   const options = optionsOf(flags, abort.signal);
   print(`${options.command}\nCluster data: ${options.dataDir}`);

@@ -183,6 +183,10 @@ export function registerComponentCommands(program: Command): void {
     .description('run a cluster for the library, which sends requests to this process')
     .action(async () => (await import('../../library/host.ts')).hostCluster(readFlags));
   program
+    .command('shake-rig', { hidden: true })
+    .description('run plans for `kuorum shake`, which sends them to this process')
+    .action(async () => (await import('../../chaos/shake/rig/serve-rig.ts')).serveRig());
+  program
     .command('try-node <families...>', { hidden: true })
     .description('report what works in the node around this process, which must be one for a trial')
     .action(async (families: IpFamily[]) => {

@@ -4,6 +4,7 @@ import type { Log } from '../../base/log.ts';
 import { socketIn } from '../../base/unix-socket.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { shutdownMs } from '../../node/kubelet/shutdown/plan-shutdown.ts';
+import { withoutDelays } from '../../node/simulator/without-delays.ts';
 import { familiesOf } from '../config/network-ranges.ts';
 import { marksOf } from '../config/node-groups.ts';
 import { kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
@@ -15,6 +16,9 @@ import { renewedPair } from '../pki/renewed-pair.ts';
 import { kubeletServerOf } from './kubelet-server-of.ts';
 import { serviceProxyOf } from './node-service-proxy.ts';
 import type { Part } from '../lifecycle/process-life.ts';
+
+/** For `kuorum shake`: all pods fit, and none makes a run wait. */
+const instantNode = { capacity: { cpu: '1000', memory: '10Ti', pods: '250' }, adaptPod: withoutDelays };
 
 /** Starts a node as a process in this machine's network: one with simulated pods, or with another runtime's containers. */
 async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletSettings, log: Log) {
@@ -29,6 +33,7 @@ async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletS
     clusterDns: settings.clusterDNS,
     ...(settings.clusterDomain !== '' && { clusterDomain: settings.clusterDomain }),
     dataDir: node.dir,
+    ...(process.env['KUORUM_INSTANT_PODS'] === '1' && instantNode),
   };
 }
 

@@ -42,6 +42,8 @@ export interface KubeletOptions {
   readonly podCidr?: string;
   /** replaces the machine's resources, by name */
   readonly capacity?: Readonly<Record<string, string>>;
+  /** returns the pod as this node runs it */
+  readonly adaptPod?: (pod: Pod) => Pod;
   /** the settings of the kubelet's port; absent for none */
   readonly server?: KubeletServerSettings;
   /** resolves when no Service sends new connections to a deleted pod. If absent, the kubelet does not wait for that */

@@ -174,7 +174,7 @@ class NodeKubelet implements Kubelet {
 
   #set(pod: Pod): void {
     if (isMirror(pod)) this.#services.staticPods.recheck();
-    else this.#workers.set(pod);
+    else this.#workers.set(this.#options.adaptPod?.(pod) ?? pod);
   }
 
   #gone(pod: Pod): void {

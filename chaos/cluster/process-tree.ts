@@ -1,0 +1,55 @@
+import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { hasProc } from '../../base/process-table.ts';
+
+/** A process may end at any time. Without /proc, nothing is known. */
+function orNothing<T>(read: () => T[]): T[] {
+  try {
+    return hasProc ? read() : [];
+  } catch {
+    return [];
+  }
+}
+
+const threadsOf = (pid: number): string[] =>
+  orNothing(() => readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}`));
+const textOf = (file: string): string => orNothing(() => [readFileSync(file, 'utf8')]).join();
+
+/** Returns the children of a process, and theirs. Each thread has its own. */
+export const descendantsOf = (pid: number): number[] =>
+  threadsOf(pid)
+    .flatMap((thread) => textOf(`${thread}/children`).match(/\d+/g)?.map(Number) ?? [])
+    .flatMap((child) => [child, ...descendantsOf(child)]);
+
+/** True if a thread of these processes computes, or waits for a processor or a disk. */
+export const isAnyRunnable = (pids: readonly number[]): boolean =>
+  pids.some((pid) => threadsOf(pid).some((thread) => /\) [RD] /.test(textOf(`${thread}/stat`))));
+
+/** Linux gives ports from here on to programs that ask for any. */
+const freePortsFrom = 32_768;
+const listening = '0A';
+
+/** True if one of these processes listens on a TCP port of its own choice. */
+export function listensOnFixedPort(pids: readonly number[]): boolean {
+  const files = pids.flatMap((pid) =>
+    orNothing(() => readdirSync(`/proc/${pid}/fd`).map((fd) => `/proc/${pid}/fd/${fd}`)),
+  );
+  const open = new Set(files.flatMap((file) => orNothing(() => [readlinkSync(file)])));
+  return ['tcp', 'tcp6']
+    .flatMap((table) => textOf(`/proc/self/net/${table}`).split('\n'))
+    .map((line) => line.trim().split(/\s+/))
+    .some(
+      ([, address = '', , state, , , , , , inode]) =>
+        state === listening && open.has(`socket:[${inode}]`) && parseInt(address.slice(-4), 16) < freePortsFrom,
+    );
+}
+
+/** A negative number is a process group. Processes that have ended are left out. */
+export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+  for (const pid of pids) {
+    try {
+      process.kill(pid, signal);
+    } catch {
+      // it has ended, or leads no group
+    }
+  }
+}

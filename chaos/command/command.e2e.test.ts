@@ -1,0 +1,35 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { kuorum, startCluster } from '../../e2e/testing/local-cluster.ts';
+import type { CommandResult } from './command-report.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+void t.test('kuorum chaos runs a command while it kills the leader of a running cluster, and heals it', async (t) => {
+  const cluster = await startCluster({ replicas: 1, nodes: 0 });
+  t.teardown(() => cluster.destroy());
+  const report = t.testdir();
+  const flags = ['--data-dir', cluster.dataDir, '--scenario', 'kill-leader', '--report', report];
+  const { code, stdout, stderr } = await kuorum(
+    ['chaos', ...flags, '--', 'sh', '-c', 'echo "<$KUBECONFIG>"; exit 3'],
+    400_000,
+  );
+  t.equal(code, 1, stdout + stderr);
+  const { timeline, problems } = JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')) as CommandResult;
+  const texts = (source: string): string[] =>
+    timeline.filter((entry) => entry.source === source).map(({ text }) => text);
+  t.strictSame(texts('fault'), ['kill replica-1 (leader)', 'replica-1 is back']);
+  t.strictSame(texts('command'), [`<${cluster.kubeconfig}>`]);
+  t.strictSame(problems, ['sh ended with exit code 3']);
+  t.match(readFileSync(join(report, 'report.html'), 'utf8'), 'kubeconfig&gt;');
+  t.ok(existsSync(join(report, 'recording.tgz')));
+  t.equal((await kuorum(['status', '--data-dir', cluster.dataDir])).code, 0);
+});
+
+void t.test('kuorum chaos refuses a scenario that loses data, and flags of its own load, with a command', async (t) => {
+  const disk = await kuorum(['chaos', '--scenario', 'disk', '--', 'true']);
+  t.match([disk.code, disk.stderr], [2, /the scenario disk does not work with a command/]);
+  const clients = await kuorum(['chaos', '--clients', '2', '--', 'true']);
+  t.match([clients.code, clients.stderr], [2, /--clients has no effect with a command/]);
+});

@@ -1,0 +1,75 @@
+import { isObject } from '../../../api/meta/clone.ts';
+import type { KubeObject } from '../../../client/types.ts';
+
+/** An object as JSON texts by path, such as `spec.ports[http].port` → `80`. */
+export type Fields = ReadonlyMap<string, string>;
+
+/** Fields that depend on the way to a state, or that the cluster chooses freely. */
+const bookkeeping = [
+  /^(apiVersion|kind)$/,
+  /^metadata\.(name|namespace|generateName|uid|resourceVersion|generation|creationTimestamp|managedFields)$/,
+  /^metadata\.annotations\.(kubectl\.kubernetes\.io\/last-applied|deployment\.kubernetes\.io\/|deprecated\.daemonset)/,
+  /^metadata\.labels\.pod-template-generation$/,
+  /^status\..+\.observedGeneration$/,
+];
+const bookkeepingOf: Readonly<Record<string, RegExp>> = {
+  Pod: /^status\.(?!phase|conditions$|conditions\[Ready\]($|\.status))|^status\.conditions\[(?!Ready\])/,
+  Service: /^(spec\.clusterIPs|spec\.healthCheckNodePort|status)$|\.nodePort$/,
+  Deployment: /^status\.conditions.*\.message$/,
+  PersistentVolumeClaim: /^status\.(?!phase)|^metadata\.annotations\.(pv|volume(\.beta)?)\.kubernetes\.io\//,
+  CustomResourceDefinition: /^status$|\.schema$/,
+};
+
+const times = [
+  /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d)?([.,]\d+)?( ?(Z|[+-]\d\d:?\d\d))?( [A-Z]{3,4})?( m=\+[\d.]+)?/,
+  /\b\d\d:\d\d:\d\d\b/,
+  // seconds to nanoseconds since 1970, from 2023 to 2039; 2 GiB is 2147483648
+  /\b(?!2147483648\b)(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?\b/,
+];
+const anyTime = new RegExp(times.map(({ source }) => source).join('|'), 'g');
+const word = /[a-z0-9]+(?:[.-]+[a-z0-9]+)*/g;
+
+/** Returns the key that tells a list's elements apart, as a name does for containers and a type for conditions. */
+const keyOf = (list: readonly unknown[]): string | undefined =>
+  ['name', 'type', 'mountPath'].find((key) => {
+    const names = list.map((item) => (isObject(item) ? item[key] : undefined));
+    return names.every((name) => typeof name === 'string') && new Set(names).size === names.length;
+  });
+
+/**
+ * Returns the fields by which runs are compared. Times become `<time>`, lists lose their order, and `aliases` replaces words that differ
+ * by chance, such as uids.
+ *
+ *     status: { conditions: [{ type: 'Ready', at: '2026-01-02T03:04:05Z' }] }   →   status.conditions[Ready].at = "<time>"
+ */
+export function fieldsOf(object: KubeObject, aliases: ReadonlyMap<string, string> = new Map()): Fields {
+  const fields = new Map<string, string>();
+  const own = bookkeepingOf[object.kind ?? ''];
+  const plain = (text: string): string =>
+    text
+      .replace(word, (found) => aliases.get(found) ?? aliases.get(found.replace(/^pvc-/, '')) ?? found)
+      .replace(anyTime, '<time>')
+      .replace(/kube-api-access-\w{5}/, 'kube-api-access');
+  const textOf = (value: unknown): string => plain(JSON.stringify(value));
+  const add = (path: string, value: unknown): void => {
+    if (value === null || value === undefined || own?.test(path) || bookkeeping.some((one) => one.test(path))) return;
+    if (path === 'status.observedGeneration')
+      fields.set(path, value === object.metadata?.generation ? 'current' : 'old');
+    else if (Array.isArray(value)) addList(path, value);
+    else if (!isObject(value)) fields.set(path, textOf(value));
+    else for (const [name, field] of Object.entries(value)) add(path ? `${path}.${plain(name)}` : name, field);
+  };
+  const addList = (path: string, list: readonly unknown[]): void => {
+    const key = keyOf(list);
+    const sorted = list.map((item) => ({ item, text: textOf(item) })).sort((a, b) => (a.text < b.text ? -1 : 1));
+    if (key !== undefined)
+      for (const item of list as Record<string, string>[]) add(`${path}[${plain(item[key]!)}]`, item);
+    else if (list.some(isObject)) sorted.forEach(({ item }, index) => add(`${path}[${index}]`, item));
+    else fields.set(path, `[${sorted.map(({ text }) => text).join(',')}]`);
+  };
+  add('', object);
+  return fields;
+}
+
+export const changedPaths = (a: Fields, b: Fields): string[] =>
+  [...new Set([...a.keys(), ...b.keys()])].filter((path) => a.get(path) !== b.get(path));

@@ -1,0 +1,32 @@
+import { UserError } from '../../../base/user-error.ts';
+
+/** Fields that are not compared. Without a path, the whole object is not. */
+export interface Ignored {
+  readonly id: RegExp;
+  readonly path?: RegExp;
+}
+
+const pattern = (glob: string): string => glob.replace(/[^\w*]/g, '\\$&').replaceAll('*', '.*');
+
+/** Reads lines such as `Database status.attempts` and `ConfigMap/cache-*`. `source` names their file in errors. */
+export function parseIgnored(lines: readonly string[], source: string): Ignored[] {
+  return lines.flatMap((line, index) => {
+    const [target = '', path, more] = line
+      .replace(/(^|\s)#.*/, '')
+      .trim()
+      .split(/\s+/);
+    if (target === '') return [];
+    // a path alone is a field of every kind
+    if (path === undefined && /^\.?(spec|status|metadata|data)\./.test(target))
+      return parseIgnored([`* ${target}`], source);
+    const [, kind, name = '*'] = /^([\w*]+)(?:\/(.+))?$/.exec(target) ?? [];
+    if (kind === undefined || more !== undefined) {
+      throw new UserError(`${source}:${index + 1}: write KIND[/NAME] [FIELD], such as "Database status.attempts"`);
+    }
+    const id = new RegExp(`^${pattern(kind)} (.+/)?${pattern(name)}$`, 'i');
+    return [{ id, ...(path !== undefined && { path: new RegExp(`^${pattern(path.replace(/^\./, ''))}($|[.[])`) }) }];
+  });
+}
+
+export const isIgnored = (rules: readonly Ignored[], id: string, path?: string): boolean =>
+  rules.some((rule) => rule.id.test(id) && (rule.path === undefined || (path !== undefined && rule.path.test(path))));

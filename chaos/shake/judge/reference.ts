@@ -1,0 +1,168 @@
+import { grouped } from '../../../base/grouped.ts';
+import type { KubeObject } from '../../../client/types.ts';
+import type { Act, Difference, Run } from '../run.ts';
+import type { Fields } from './fields.ts';
+import { isIgnored } from './ignored.ts';
+import type { Ignored } from './ignored.ts';
+import { idOf, namedOf, namingOf, stateOf } from './state.ts';
+import type { Naming, State } from './state.ts';
+
+/** What the operator does without faults. */
+export interface Reference {
+  readonly naming: Naming;
+  /** the kinds that the operator writes */
+  readonly written: ReadonlySet<string>;
+  /** for each step, the states in which clean runs have ended it */
+  readonly states: readonly (readonly State[])[];
+  /** `ID PATH` of fields that differ by chance: in their `value`, or also in their `presence` */
+  readonly chance: ReadonlyMap<string, 'value' | 'presence'>;
+  /** the acts of each clean run */
+  readonly acts: readonly (readonly Act[])[];
+  readonly ignored: readonly Ignored[];
+  /** the time within which the operator reacts to a step */
+  readonly reactionMs: number;
+}
+
+const textMax = 100;
+
+/** Returns the values of a field in all objects of one id. */
+const valuesOf = (group: readonly Fields[], path: string): string[] =>
+  group.flatMap((fields) => fields.get(path) ?? []).sort();
+const pathsOf = (...groups: (readonly Fields[])[]): Set<string> =>
+  new Set(groups.flat().flatMap((fields) => [...fields.keys()]));
+
+function learnChance(chance: Map<string, 'value' | 'presence'>, first: State, other: State): void {
+  for (const [id, group] of first) {
+    const otherGroup = other.get(id) ?? [];
+    if (otherGroup.length !== group.length) continue;
+    for (const path of pathsOf(group, otherGroup)) {
+      const [a, b] = [valuesOf(group, path), valuesOf(otherGroup, path)];
+      const key = `${id} ${path}`;
+      if (a.length !== b.length) chance.set(key, 'presence');
+      else if (a.join() !== b.join() && !chance.has(key)) chance.set(key, 'value');
+    }
+  }
+}
+
+/** The first two runs are complete. */
+export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): Reference {
+  const outcomes = runs.flatMap(({ steps }) => steps.filter((step) => step !== undefined));
+  const created = new Set(runs.flatMap((run) => run.created.map(({ name }) => name)));
+  const existing = (outcomes[0]?.objects ?? []).map((object) => namedOf(object).name);
+  const naming = namingOf(
+    runs.map((run) => run.created),
+    existing.filter((name) => !created.has(name)),
+  );
+  const written = new Set(runs.flatMap(({ writes }) => writes.map(({ kind }) => kind)));
+  const states = (runs[0]?.steps ?? []).map((_, step) =>
+    runs.flatMap(({ steps }) => (steps[step] ? [stateOf(steps[step].objects, naming, written)] : [])),
+  );
+  const chance = new Map<string, 'value' | 'presence'>();
+  for (const [first, ...others] of states) for (const other of others) learnChance(chance, first!, other);
+  for (const [id, path] of outcomes.flatMap(({ restless }) => restless)) chance.set(`${id} ${path}`, 'presence');
+  const reactionMs = Math.max(0, ...outcomes.map((outcome) => outcome.reactionMs));
+  return { naming, written, states, chance, acts: runs.map(({ acts }) => acts), ignored, reactionMs };
+}
+
+function shown(id: string, path: string, values: readonly string[]): string {
+  if (values.length === 0) return 'absent';
+  if (id.startsWith('Secret ') && path.startsWith('data.')) return 'a secret value';
+  const text = values.join(', ');
+  return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
+}
+
+type Ranked = Difference & { readonly rank: number };
+
+function fieldDifferences(
+  reference: Reference,
+  id: string,
+  got: readonly Fields[],
+  wanted: readonly Fields[],
+): Ranked[] {
+  return [...pathsOf(wanted, got)].flatMap((path) => {
+    const [is, should] = [valuesOf(got, path), valuesOf(wanted, path)];
+    const chance = reference.chance.get(`${id} ${path}`);
+    const isEqual = chance === 'value' ? is.length === should.length : is.join() === should.join();
+    if (isEqual || chance === 'presence' || isIgnored(reference.ignored, id, path)) return [];
+    const isStuck = path === 'metadata.deletionTimestamp' && is.length > should.length;
+    const text = isStuck
+      ? `${id} is deleted, but never goes away`
+      : `${id} has ${path} ${shown(id, path, is)} instead of ${shown(id, path, should)}`;
+    const rank = isStuck ? 1 : path.startsWith('status') ? 5 : path.startsWith('metadata') ? 4 : 2;
+    return [{ symptom: `${id} ${path}`, text, isFinal: false, rank }];
+  });
+}
+
+function countDifference(id: string, got: readonly Fields[], wanted: number, wasMade: boolean): Ranked {
+  const isStuck = got.some((fields) => fields.has('metadata.deletionTimestamp'));
+  const absent = wasMade ? 'is gone' : 'is never made';
+  const present = isStuck ? 'is deleted, but never goes away' : 'exists, although it should not';
+  const what = got.length === 0 ? absent : wanted === 0 ? present : `exists ${got.length} times instead of ${wanted}`;
+  const symptom = `${id} ${got.length < wanted ? 'fewer' : 'more'}`;
+  return {
+    symptom,
+    text: `${id} ${what}`,
+    isFinal: false,
+    isBehind: got.length === 0 && !wasMade,
+    rank: isStuck ? 0.5 : 1,
+  };
+}
+
+const actTexts = {
+  created: 'is created once more than without the fault',
+  deleted: 'is deleted, although it is still needed',
+  rekeyed: 'gets new values, although it keeps them without the fault',
+};
+
+function actDifferences(reference: Reference, acts: readonly Act[], steps: StepRange, wanted: State): Ranked[] {
+  const counts = (all: readonly Act[]): Map<string, Act[]> =>
+    grouped(
+      all.filter(({ step }) => step >= steps.from && step <= steps.to),
+      (act) => `${idOf(act, reference.naming)} ${act.what}`,
+    );
+  const usual = reference.acts.map(counts);
+  return [...counts(acts)].flatMap(([symptom, found]) => {
+    const { what } = found[0]!;
+    const id = idOf(found[0]!, reference.naming);
+    const most = Math.max(...usual.map((one) => one.get(symptom)?.length ?? 0));
+    const isRandom = [...reference.chance.keys()].some((key) => key.startsWith(`${id} data.`));
+    const isHarmful = { created: true, deleted: wanted.has(id), rekeyed: most === 0 && isRandom }[what];
+    if (found.length <= most || !isHarmful || isIgnored(reference.ignored, id)) return [];
+    const text = what === 'deleted' && most > 0 ? 'is deleted once more than without the fault' : actTexts[what];
+    return [{ symptom, text: `${id} ${text}`, isFinal: true, rank: 0 }];
+  });
+}
+
+/** The steps since the last comparison. */
+export interface StepRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Returns how a run differs from the reference at the end of a step, the likeliest cause first. */
+export function differencesOf(
+  reference: Reference,
+  steps: StepRange,
+  objects: readonly KubeObject[],
+  { acts, created }: Pick<Run, 'acts' | 'created'>,
+): Difference[] {
+  const { naming, written, ignored } = reference;
+  const state = stateOf(objects, naming, written);
+  const samples = reference.states[steps.to] ?? [];
+  const made = new Set(created.map((named) => idOf(named, naming)));
+  const ids = new Set([state, ...samples].flatMap((one) => [...one.keys()]));
+  const found = [...ids].flatMap((id) => {
+    if (isIgnored(ignored, id)) return [];
+    const got = state.get(id) ?? [];
+    const groups = samples.map((sample) => sample.get(id) ?? []);
+    const wanted = groups.find(({ length }) => length === got.length);
+    const own = wanted
+      ? fieldDifferences(reference, id, got, wanted)
+      : [countDifference(id, got, groups[0]?.length ?? 0, made.has(id))];
+    // the operator's own objects explain what the cluster has made of them
+    return own.map((one) => ({ ...one, rank: one.rank + (written.has(id.split(' ')[0]!) ? 0 : 2.5) }));
+  });
+  return [...actDifferences(reference, acts, steps, samples[0] ?? state), ...found]
+    .sort((a, b) => a.rank - b.rank || (a.symptom < b.symptom ? -1 : 1))
+    .map(({ rank: _, ...difference }) => difference);
+}

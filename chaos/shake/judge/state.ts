@@ -1,0 +1,96 @@
+import { grouped } from '../../../base/grouped.ts';
+import type { KubeObject } from '../../../client/types.ts';
+import type { Named } from '../run.ts';
+import { fieldsOf } from './fields.ts';
+import type { Fields } from './fields.ts';
+
+/** The objects of a cluster by id. Objects with generated names share an id. */
+export type State = ReadonlyMap<string, readonly Fields[]>;
+
+/** What clean runs have shown about names that the operator makes up itself. */
+export interface Naming {
+  /** names that all clean runs have */
+  readonly stable: ReadonlySet<string>;
+  /** the beginnings of the others, the longest first */
+  readonly prefixes: readonly string[];
+}
+
+export const noNaming: Naming = { stable: new Set(), prefixes: [] };
+
+/** The cluster derives these from other objects, so they count only if the operator writes them. */
+const derived =
+  /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|IPAddress|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle)$/;
+
+/** True for the locks of leader election: Leases, and the ConfigMaps and Endpoints of older clients. */
+export const isLock = ({ kind, metadata }: KubeObject): boolean =>
+  kind === 'Lease' ||
+  /KopfPeering$/.test(kind ?? '') ||
+  metadata?.annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined;
+
+/** False for objects that change all the time, and those that every cluster has. */
+export const matters = (object: KubeObject): boolean =>
+  object.kind !== undefined &&
+  object.kind !== 'Event' &&
+  !isLock(object) &&
+  !/^(system:|kubernetes$|kube-root-ca\.crt$|extension-apiserver-authentication$|kube-apiserver-legacy-)/.test(
+    object.metadata?.name ?? '',
+  );
+
+export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
+  const { name = '', namespace = '', generateName } = metadata;
+  // the pods of a StatefulSet have a generateName, too
+  const prefix = generateName?.slice(0, 58);
+  const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
+  return { kind, namespace, name: isGenerated ? `${prefix}*` : name };
+}
+
+export function nameIn({ stable, prefixes }: Naming, name: string): string {
+  const prefix = stable.has(name) ? undefined : prefixes.find((one) => name.startsWith(one));
+  return prefix === undefined ? name : `${prefix}*`;
+}
+
+/** `ConfigMap shop`, or `ConfigMap team/shop` outside the default namespace. */
+export const idOf = ({ kind, namespace, name }: Named, naming = noNaming): string =>
+  `${kind} ${namespace === '' || namespace === 'default' ? '' : `${namespace}/`}${nameIn(naming, name)}`;
+
+/** Returns the words that two names begin with: `backup-` for `backup-x7k2` and `backup-xq91`. */
+function commonStart(a: string, b: string): string {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length++;
+  return a.slice(0, length).replace(/[^.-]*$/, '');
+}
+
+/** Learns from the objects that each clean run has created. */
+export function namingOf(runs: readonly (readonly Named[])[], existing: readonly string[]): Naming {
+  const [first = [], second = []] = runs;
+  const inBoth = first.map(({ name }) => name).filter((name) => second.some((other) => other.name === name));
+  const stable = new Set([...inBoth, ...existing]);
+  const others = second.filter(({ name }) => !stable.has(name));
+  const prefixes = first.flatMap(({ kind, name }) => {
+    const starts = others.filter((other) => other.kind === kind).map((other) => commonStart(name, other.name));
+    return stable.has(name) ? [] : starts.sort((a, b) => b.length - a.length).slice(0, 1);
+  });
+  return { stable, prefixes: [...new Set(prefixes)].sort((a, b) => b.length - a.length) };
+}
+
+function aliasesOf(objects: readonly KubeObject[], naming: Naming): Map<string, string> {
+  const aliases = new Map<string, string>();
+  for (const object of objects) {
+    const named = namedOf(object);
+    const { metadata, spec, status } = object as KubeObject &
+      Record<'spec' | 'status', Record<string, unknown> | undefined>;
+    aliases.set(metadata?.uid ?? '', `<uid of ${idOf(named, naming)}>`);
+    if (!naming.stable.has(metadata?.name ?? '')) aliases.set(metadata?.name ?? '', nameIn(naming, named.name));
+    const address = { Pod: status?.['podIP'], Service: spec?.['clusterIP'] }[named.kind];
+    if (typeof address === 'string') aliases.set(address, `<address of ${idOf(named, naming)}>`);
+  }
+  return aliases;
+}
+
+/** `written` are the kinds that the operator writes. */
+export function stateOf(objects: readonly KubeObject[], naming: Naming, written: ReadonlySet<string>): State {
+  const aliases = aliasesOf(objects, naming);
+  const compared = objects.filter(({ kind = '' }) => written.has(kind) || !derived.test(kind));
+  const groups = grouped(compared, (object) => idOf(namedOf(object), naming));
+  return new Map([...groups].map(([id, group]) => [id, group.map((object) => fieldsOf(object, aliases))]));
+}

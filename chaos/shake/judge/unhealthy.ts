@@ -1,0 +1,34 @@
+import { simulateAnnotation } from '../../../api/pods/simulation.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { KubeObject } from '../../../client/types.ts';
+import { idOf, namedOf } from './state.ts';
+
+function podProblem({ metadata, spec, status = {} }: Pod): string | undefined {
+  const isScripted = Object.keys(metadata?.annotations ?? {}).some((key) => key.startsWith(simulateAnnotation));
+  const failed = status.conditions?.filter((condition) => condition.status !== 'True') ?? [];
+  const isReady = status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');
+  if (isScripted || isReady || status.phase === 'Succeeded' || spec?.schedulingGates) return undefined;
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  const reasons = [...containers.map(({ state }) => state?.waiting), ...failed];
+  return `is not ready: ${reasons.find((one) => one?.message)?.message ?? status.phase}`;
+}
+
+function problemOf(object: KubeObject): string | undefined {
+  const { kind, metadata, spec, status } = object as KubeObject &
+    Record<'spec' | 'status', Record<string, unknown> | undefined>;
+  // a volume is not the operator's, and may take its time
+  if (metadata?.deletionTimestamp !== undefined && kind !== 'PersistentVolume') {
+    return `is deleted, but stays; its finalizers are ${metadata.finalizers?.join(', ') ?? 'none'}`;
+  }
+  if (kind === 'Pod') return podProblem(object as Pod);
+  const [wanted, has] = [Number(spec?.['replicas']), Number(status?.['replicas'] ?? 0)];
+  const lacksPods = object.apiVersion === 'apps/v1' && spec?.['paused'] !== true && has < wanted;
+  return lacksPods ? `has ${has} of ${wanted} pods` : undefined;
+}
+
+/** Returns why a state cannot serve as a reference. Every fault would leave a broken state as broken as it is, and pass. */
+export const unhealthy = (objects: readonly KubeObject[]): string[] =>
+  objects.flatMap((object) => {
+    const problem = problemOf(object);
+    return problem === undefined ? [] : [`${idOf(namedOf(object))} ${problem}`];
+  });

@@ -1,0 +1,50 @@
+import { counted } from '../../base/counted.ts';
+import { escapeText } from '../../base/html-page.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import type { ShakeFinding, ShakePlan, ShakeResult } from '../../library/shake-types.ts';
+
+const differencesMax = 8;
+
+/** The lines below a finding's sentence. */
+export function findingDetails({ step, differences, recording, repeat }: ShakeFinding): string[] {
+  const more = differences.length - differencesMax;
+  return [
+    `Differences after ${step}:`,
+    ...differences.slice(0, differencesMax).map((text) => `  ${text}`),
+    ...(more > 0 ? [`  … and ${more} more`] : []),
+    `Look:    kuorum replay ${shellQuote(recording)} --history`,
+    `Repeat:  ${repeat}`,
+  ];
+}
+
+export function summary({ findings, plans, durationMs }: ShakeResult): string {
+  const count = (outcome: ShakePlan['outcome']): number => plans.filter((plan) => plan.outcome === outcome).length;
+  const times = plans.flatMap((plan) => plan.durationMs || []).sort((a, b) => a - b);
+  const outcomes = (['passed', 'failed', 'not reached', 'not run'] as const).filter((one) => count(one) > 0);
+  const median = `${((times[times.length >> 1] ?? 0) / 1000).toFixed(1)} s`;
+  return [
+    `${counted(plans.length, 'plan')} in ${Math.round(durationMs / 1000)} s, a median of ${median} each: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
+    findings.length === 0 ? 'No findings.' : `${counted(findings.length, 'finding')}:`,
+    ...findings.map(({ text, plans: ids }, index) => `  ${index + 1}. ${text} (${counted(ids.length, 'plan')})`),
+  ].join('\n');
+}
+
+/** XML has no way to write control characters. */
+const xml = (text: string): string => escapeText(text).replace(/[^\P{Cc}\n\t]/gu, '?');
+
+/** Returns a test case for each plan. */
+export function junitReport({ findings, plans, durationMs }: ShakeResult): string {
+  const cases = plans.map(({ id, text, outcome, durationMs: ms }) => {
+    const finding = findings.find((one) => one.plans.includes(id));
+    const body = finding
+      ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.text, ...findingDetails(finding)].join('\n'))}</failure>`
+      : outcome === 'passed'
+        ? ''
+        : `<skipped message="${outcome}"/>`;
+    return `    <testcase classname="${id.split(':')[0]}" name="${xml(id)}" time="${ms / 1000}">${body}</testcase>`;
+  });
+  const count = (pattern: RegExp): number => plans.filter(({ outcome }) => pattern.test(outcome)).length;
+  const counts = `tests="${plans.length}" failures="${count(/failed/)}" errors="0" skipped="${count(/^not/)}" time="${durationMs / 1000}"`;
+  const suite = [`  <testsuite name="kuorum shake" ${counts}>`, ...cases, '  </testsuite>'];
+  return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...suite, '</testsuites>', ''].join('\n');
+}

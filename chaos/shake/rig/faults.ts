@@ -1,0 +1,150 @@
+import { writeId } from '../judge/plans.ts';
+import type { Naming } from '../judge/state.ts';
+import type { Fault, WriteFault } from '../run.ts';
+import type { History } from './history.ts';
+import { failure } from './proxy.ts';
+import type { Answer, Proxy, Request } from './proxy.ts';
+import type { Attempt, Traffic } from './traffic.ts';
+
+export interface Stage {
+  readonly proxy: Proxy;
+  readonly history: History;
+  readonly traffic: Traffic;
+  readonly naming: Naming;
+  /** the store's revision at the end of each step */
+  readonly revisions: readonly number[];
+  /** kills the operator, and lets its leadership expire */
+  kill(): Promise<void>;
+  start(): void;
+  note(text: string): void;
+}
+
+type Send = () => Promise<{ readonly answer: Answer; readonly hasChanged: boolean }>;
+
+const storeTimeout = failure(500, '', 'etcdserver: request timed out');
+const tooMany = failure(429, 'TooManyRequests', 'Too many requests, please try again later.', { 'retry-after': '1' });
+
+/** Injects the one fault of a run. */
+export class Injector {
+  isInjected = false;
+  readonly #fault: Fault | undefined;
+  readonly #stage: Stage;
+  /** ends a fault that lasts until the operator is at rest */
+  #end: (() => unknown) | undefined;
+  #oldRevision: number | undefined;
+
+  constructor(fault: Fault | undefined, stage: Stage) {
+    this.#fault = fault;
+    this.#stage = stage;
+  }
+
+  get isLasting(): boolean {
+    return this.#end !== undefined;
+  }
+
+  /** True if the fault goes on in the next step. */
+  outlasts(step: number): boolean {
+    return this.isLasting && this.#fault !== undefined && 'lastStep' in this.#fault && step < this.#fault.lastStep;
+  }
+
+  async end(): Promise<void> {
+    const end = this.#end;
+    this.#end = undefined;
+    if (end !== undefined) this.#stage.note('the fault ends');
+    await end?.();
+  }
+
+  async beforeStep(step: number): Promise<void> {
+    const [fault, stage] = [this.#fault, this.#stage];
+    if (fault?.step !== step) return;
+    if (fault.type === 'stale' && fault.isFromStart) this.#lag(fault.resource);
+    if (fault.type === 'missed') {
+      stage.proxy.hold(() => true);
+      this.#begin(() => stage.proxy.expire());
+    }
+    if (fault.type === 'down') {
+      this.#begin(() => stage.start());
+      await stage.kill();
+    }
+  }
+
+  /** Resolves with true if the fault has begun, so that the step must come to rest again. */
+  async afterStep(step: number): Promise<boolean> {
+    const [fault, stage] = [this.#fault, this.#stage];
+    if (fault?.type !== 'old-state' || fault.step !== step) return false;
+    const { moment, of } = fault;
+    const turns = stage.traffic
+      .changesOf(moment.step)
+      .filter(({ isTurn, before, after }) => isTurn && (after ?? before)?.kind === of?.kind);
+    this.#oldRevision = moment.turn === undefined ? stage.revisions[moment.step] : turns[moment.turn - 1]?.revision;
+    if (this.#oldRevision === undefined) return false;
+    await stage.kill();
+    stage.proxy.hold((resource) => this.#isOld(resource));
+    this.#begin(() => {
+      this.#oldRevision = undefined;
+      stage.proxy.release();
+    });
+    stage.start();
+    return true;
+  }
+
+  /** Only a list at resourceVersion 0 may get an old answer. */
+  beforeRead({ info, resource, url: { searchParams: query } }: Request): void {
+    if (info.verb !== 'list' || query.get('resourceVersion') !== '0' || !this.#isOld(resource)) return;
+    query.set('resourceVersion', String(this.#oldRevision));
+    query.set('resourceVersionMatch', 'Exact');
+  }
+
+  async write(attempt: Attempt, send: Send): Promise<Answer | undefined> {
+    const [fault, { naming, traffic }] = [this.#fault, this.#stage];
+    if (this.isInjected || fault?.step !== attempt.step) return (await send()).answer;
+    if (fault.type === 'stale') this.#lag(fault.resource);
+    const isTarget =
+      'write' in fault &&
+      writeId(attempt, naming) === fault.write &&
+      traffic.writes.filter((write) => writeId(write, naming) === fault.write).length >= fault.occurrence - 1;
+    return isTarget ? this.#strike(fault.type, attempt, send) : (await send()).answer;
+  }
+
+  async #strike(type: WriteFault, { key }: Attempt, send: Send): Promise<Answer | undefined> {
+    const stage = this.#stage;
+    if (type === 'crash' || type === 'lost') {
+      const { answer, hasChanged } = await send();
+      if (!hasChanged || this.isInjected) return answer;
+      this.#begin();
+      if (type === 'lost') return storeTimeout;
+      await stage.kill();
+      stage.start();
+      return undefined;
+    }
+    if (type === 'second-leader') {
+      // the first leader is paused or cut off, and its write arrives when the second one has done its work
+      this.#begin(send);
+      await stage.kill();
+      stage.start();
+      return undefined;
+    }
+    this.#begin();
+    if (type !== 'conflict') return type === 'refused' ? storeTimeout : tooMany;
+    if (key !== undefined) await stage.history.touch(key);
+    return (await send()).answer;
+  }
+
+  #isOld(resource: string): boolean {
+    const [fault, { oldLists }] = [this.#fault, this.#stage.traffic];
+    if (fault?.type !== 'old-state' || this.#oldRevision === undefined) return false;
+    return fault.of === undefined ? oldLists.has(resource) : fault.of.resource === resource;
+  }
+
+  #lag(resource: string): void {
+    const { proxy } = this.#stage;
+    proxy.hold((one) => one === resource);
+    this.#begin(() => proxy.release());
+  }
+
+  #begin(end?: () => unknown): void {
+    this.isInjected = true;
+    this.#end = end;
+    this.#stage.note(`the fault "${this.#fault?.type}" begins at revision ${this.#stage.history.revision}`);
+  }
+}

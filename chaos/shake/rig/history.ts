@@ -1,0 +1,109 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { GrpcEtcdClient } from '../../../apiserver/storage/grpc-etcd-client.ts';
+import { prefixEnd } from '../../../apiserver/storage/etcd-client.ts';
+import type { KeyValue } from '../../../apiserver/storage/etcd-client.ts';
+import { sleep } from '../../../base/clock.ts';
+import type { KubeObject } from '../../../client/types.ts';
+import { readPair } from '../../../cluster/cluster.ts';
+import type { Layout } from '../../../cluster/files.ts';
+import { changedPaths, fieldsOf } from '../judge/fields.ts';
+import { isLock, matters } from '../judge/state.ts';
+
+export interface Change {
+  readonly key: string;
+  readonly revision: number;
+  readonly before: KubeObject | undefined;
+  readonly after: KubeObject | undefined;
+  /** the fields that differ; none if the object is new or gone */
+  readonly paths: readonly string[];
+  /** true if the object has come or gone, or its spec, finalizers or deletion have changed */
+  readonly isTurn: boolean;
+}
+
+const prefix = '/registry/';
+/** A run with more has no end. */
+export const changesMax = 20_000;
+
+function objectOf({ value }: KeyValue): KubeObject | undefined {
+  const text = Buffer.from(value).toString();
+  return text.startsWith('{') ? (JSON.parse(text) as KubeObject) : undefined;
+}
+
+/** Follows the store, and so sees all kinds in one order. */
+export class History {
+  /** the changes of this run, without those of times and bookkeeping */
+  changes: Change[] = [];
+  revision = 0;
+  readonly #store: GrpcEtcdClient;
+  readonly #objects = new Map<string, KubeObject>();
+
+  constructor({ pkiDir, replicas }: Layout) {
+    const tls = { ca: readFileSync(join(pkiDir, 'etcd-ca.crt'), 'utf8'), ...readPair(pkiDir, 'apiserver-etcd-client') };
+    this.#store = new GrpcEtcdClient({ servers: replicas.map(({ clientUrl }) => clientUrl), tls });
+  }
+
+  async start(): Promise<void> {
+    const { kvs, revision } = await this.#store.range({ key: prefix, rangeEnd: prefixEnd(prefix) });
+    for (const kv of kvs) this.#note(kv, objectOf(kv));
+    this.revision = revision;
+    this.#store.watch('/', revision + 1, {
+      events: (events, newest) => {
+        for (const { kv } of events) this.#note(kv, objectOf(kv));
+        this.revision = newest;
+      },
+      progress: (newest) => (this.revision = Math.max(this.revision, newest)),
+      closed: () => {},
+    });
+  }
+
+  /** Resolves when all earlier writes are known here. */
+  async catchUp(): Promise<void> {
+    const { revision } = await this.#store.range({ key: `${prefix}health`, countOnly: true });
+    for (let waitedMs = 0; this.revision < revision && waitedMs < 5000; waitedMs++) await sleep(1);
+  }
+
+  get objects(): KubeObject[] {
+    return [...this.#objects.values()].filter(matters);
+  }
+
+  /** Returns the objects of this name, by their keys. */
+  named(name: string, namespace: string): [string, KubeObject][] {
+    return [...this.#objects].filter(
+      ([, { metadata }]) => metadata?.name === name && (metadata.namespace ?? '') === namespace,
+    );
+  }
+
+  isLockNamed(name: string, namespace: string): boolean {
+    return this.named(name, namespace).some(([, object]) => isLock(object));
+  }
+
+  /** Gives an object a new resourceVersion, as any other client's write does. */
+  async touch(key: string): Promise<void> {
+    const [kv] = (await this.#store.range({ key })).kvs;
+    if (kv === undefined) return;
+    const guards = [{ key, modRevision: kv.modRevision }];
+    await this.#store.write({ guards, operations: [{ put: { key, value: kv.value } }] });
+  }
+
+  async remove(key: string): Promise<void> {
+    await this.#store.write({ guards: [], operations: [{ delete: { key } }] });
+  }
+
+  /** Drops the store's history, so that a recording shows only what follows. */
+  compact(): Promise<void> {
+    return this.#store.compact(this.revision);
+  }
+
+  #note({ key, modRevision: revision }: KeyValue, after: KubeObject | undefined): void {
+    const before = this.#objects.get(key);
+    if (after === undefined) this.#objects.delete(key);
+    else this.#objects.set(key, after);
+    if (!matters(after ?? before ?? {}) || this.changes.length >= changesMax) return;
+    const paths = before && after ? changedPaths(fieldsOf(before), fieldsOf(after)) : [];
+    if (before && after && paths.length === 0) return;
+    const isTurn =
+      paths.length === 0 || paths.some((path) => /^(spec|data|metadata\.(finalizers|deletionT))/.test(path));
+    this.changes.push({ key, revision, before, after, paths, isTurn });
+  }
+}

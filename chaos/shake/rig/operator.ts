@@ -1,0 +1,94 @@
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { descendantsOf, signalAll } from '../../cluster/process-tree.ts';
+
+export interface OperatorOptions {
+  readonly command: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  /** called before each start */
+  readonly prepare: () => void;
+  /** called if it ends by itself */
+  readonly onExit: () => void;
+}
+
+const logCharactersMax = 2 * 1024 * 1024;
+
+/** The operator's process, with all that it starts. */
+export class Operator {
+  /** how it has ended by itself in this run, other than with 0 */
+  failures: string[] = [];
+  readonly #options: OperatorOptions;
+  #process: ChildProcess | undefined;
+  #log = '';
+
+  constructor(options: OperatorOptions) {
+    this.#options = options;
+  }
+
+  get isRunning(): boolean {
+    return this.#process !== undefined;
+  }
+
+  get pids(): number[] {
+    const pid = this.#process?.pid;
+    return pid === undefined ? [] : [pid, ...descendantsOf(pid)];
+  }
+
+  start(): void {
+    const { command, env, prepare, onExit } = this.#options;
+    prepare();
+    const child = spawn(command[0]!, command.slice(1), { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#process = child;
+    for (const output of [child.stdout, child.stderr])
+      output.setEncoding('utf8').on('data', (text: string) => this.#write(text));
+    const ended = (how: string | undefined): void => {
+      if (this.#process !== child) return;
+      this.kill();
+      if (how !== undefined) this.failures.push(how);
+      this.note(`the operator ${how ?? 'has ended'}`);
+      onExit();
+    };
+    child.once('error', ({ code, message }: NodeJS.ErrnoException) =>
+      ended(`cannot be started: ${code === 'ENOENT' ? `${command[0]} is not found` : message}`),
+    );
+    child.once('exit', (code, signal) =>
+      ended(code === 0 ? undefined : `has ended with ${signal ?? `exit code ${code}`}`),
+    );
+  }
+
+  /** Sends SIGKILL to all its processes. */
+  kill(): void {
+    const { pids } = this;
+    this.#process = undefined;
+    // the group has orphans, and the tree has processes that left the group
+    signalAll(
+      pids.flatMap((pid) => [-pid, pid]),
+      'SIGKILL',
+    );
+  }
+
+  /** Adds a line to its output. */
+  note(text: string): void {
+    this.#write(`--- kuorum shake: ${text}\n`);
+  }
+
+  lastLines(count: number): string[] {
+    const lines = this.#log.split('\n').filter((line) => line.trim() !== '' && !line.startsWith('--- kuorum shake'));
+    return lines.slice(-count).map((line) => line.slice(0, 400));
+  }
+
+  saveLog(file: string): void {
+    writeFileSync(file, this.#log);
+  }
+
+  forget(): void {
+    this.#log = '';
+    this.failures = [];
+  }
+
+  #write(text: string): void {
+    this.#log += text;
+    if (this.#log.length > logCharactersMax) this.#log = this.#log.slice(-logCharactersMax / 2);
+  }
+}

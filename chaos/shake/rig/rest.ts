@@ -1,0 +1,84 @@
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { idOf, namedOf } from '../judge/state.ts';
+import type { Change, History } from './history.ts';
+import type { Traffic } from './traffic.ts';
+
+/** Each look at the threads costs CPU time, so a long quiet time has longer ticks. */
+const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quietMs / 4));
+/** The quiet time that a repeated request stands for. */
+const requestMs = 25;
+/** A program that never stops computing must not hold a run up for ever, so busy time counts a little. */
+const busyShare = 1 / 20;
+/** A field that changes this often in a step is a counter or a heartbeat. */
+const restlessFrom = 5;
+
+/**
+ * Measures for how long the operator and the cluster have been quiet. A plain timer would take a busy machine for a quiet operator, so:
+ *
+ *     a change, or a request that is new since the last change     back to 0
+ *     a request is under way, or a thread is runnable              time hardly counts
+ *     a repeated request                                           counts a little: the operator polls or retries
+ */
+export class Rest {
+  quietMs = 0;
+  /** the same, but never set back */
+  totalMs = 0;
+  /** the longest quiet time that a change has ended */
+  pauseMs = 0;
+  readonly #history: History;
+  readonly #traffic: Traffic;
+  readonly #isBusy: () => boolean;
+  readonly #fieldChanges = new Map<string, number>();
+  /** fields that have changed during the present quiet time */
+  readonly #restless = new Map<string, readonly [id: string, path: string]>();
+  #seen: { changes: number; new: number; repeated: number };
+  #quietSinceMs = systemClock.monotonicMs();
+
+  constructor(history: History, traffic: Traffic, isBusy: () => boolean) {
+    this.#history = history;
+    this.#traffic = traffic;
+    this.#isBusy = isBusy;
+    this.#seen = { changes: history.changes.length, ...traffic.counts };
+  }
+
+  get restless(): (readonly [id: string, path: string])[] {
+    return [...this.#restless.values()];
+  }
+
+  restart(): void {
+    this.quietMs = 0;
+    this.#quietSinceMs = systemClock.monotonicMs();
+    this.#restless.clear();
+  }
+
+  async tick(): Promise<void> {
+    const tickMs = tickMsAfter(this.quietMs);
+    await sleep(tickMs);
+    const { changes } = this.#history;
+    const [before, now] = [this.#seen, { changes: changes.length, ...this.#traffic.counts }];
+    this.#seen = now;
+    const hasChanged = changes.slice(before.changes).filter((change) => this.#counts(change)).length > 0;
+    if (hasChanged) {
+      this.pauseMs = Math.max(this.pauseMs, this.quietMs);
+      this.#traffic.forgetRequests();
+    }
+    const isActive = hasChanged || now.new > before.new;
+    const passedMs = tickMs * (isActive || this.#isBusy() ? busyShare : 1);
+    this.totalMs += hasChanged ? tickMs / 4 : passedMs;
+    if (isActive) return this.restart();
+    const countedMs = this.quietMs + passedMs + requestMs * (now.repeated - before.repeated);
+    this.quietMs = Math.min(countedMs, systemClock.monotonicMs() - this.#quietSinceMs);
+  }
+
+  /** False if a change touches only counters and heartbeats. */
+  #counts({ key, after, paths }: Change): boolean {
+    const settled = paths.filter((path) => {
+      const field = `${key} ${path}`;
+      const count = (this.#fieldChanges.get(field) ?? 0) + 1;
+      this.#fieldChanges.set(field, count);
+      if (count > restlessFrom) this.#restless.set(field, [idOf(namedOf(after!)), path]);
+      return count <= restlessFrom;
+    });
+    return paths.length === 0 || settled.length > 0;
+  }
+}

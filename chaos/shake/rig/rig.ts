@@ -1,0 +1,170 @@
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeYaml } from '../../../api/codec/yaml.ts';
+import type { TokenRequest } from '../../../api/types/authentication-v1.ts';
+import { sleep } from '../../../base/clock.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { discoverResources } from '../../../client/discovery.ts';
+import { serviceAccounts } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { adminClient, readPair } from '../../../cluster/cluster.ts';
+import { loadState } from '../../../cluster/files.ts';
+import type { Layout } from '../../../cluster/files.ts';
+import { startCluster } from '../../../library/start-cluster.ts';
+import type { RunningCluster, Snapshot } from '../../../library/types.ts';
+import type { Scenario, Step } from '../steps.ts';
+import { History } from './history.ts';
+import { Operator } from './operator.ts';
+import { descendantsOf, isAnyRunnable } from '../../cluster/process-tree.ts';
+import { Proxy } from './proxy.ts';
+import { withLocalWebhooks } from './webhooks.ts';
+
+export interface RigOptions {
+  readonly scenario: Scenario;
+  readonly command: readonly string[];
+  /** the cluster's own controllers, as in `--controllers` */
+  readonly controllers: string | undefined;
+}
+
+const administrator = { name: 'kuorum-shake', namespace: 'kube-system' };
+const allRights = [
+  { apiVersion: 'v1', kind: 'ServiceAccount', metadata: administrator },
+  {
+    apiVersion: 'rbac.authorization.k8s.io/v1',
+    kind: 'ClusterRoleBinding',
+    metadata: { name: administrator.name },
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+    subjects: [{ kind: 'ServiceAccount', ...administrator }],
+  },
+];
+const tokenSeconds = 30 * 86_400;
+
+/** A cluster with the scenario's setup, a proxy before it, and the operator. It serves one run at a time. */
+export class Rig {
+  readonly scenario: Scenario;
+  readonly history: History;
+  readonly proxy: Proxy;
+  readonly operator: Operator;
+  /** called if the operator ends by itself */
+  onExit: () => void = () => {};
+  readonly #cluster: RunningCluster;
+  readonly #layout: Layout;
+  readonly #client: KubeClient;
+  readonly #tls;
+  /** the operator's own files */
+  readonly #folder: string;
+  readonly #clusterPids = descendantsOf(process.pid);
+  #prepared: Snapshot | undefined;
+
+  private constructor(cluster: RunningCluster, { scenario, command }: RigOptions) {
+    const layout = loadState(cluster.dataDir);
+    const folder = join(cluster.dataDir, 'operator');
+    this.scenario = scenario;
+    this.#cluster = cluster;
+    this.#layout = layout;
+    this.#folder = folder;
+    this.#client = adminClient(layout, [cluster.server], 'kuorum-shake');
+    this.#tls = { ca: readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'), ...readPair(layout.pkiDir, 'apiserver') };
+    this.history = new History(layout);
+    this.proxy = new Proxy(cluster.server, this.#tls);
+    const env = {
+      ...process.env,
+      KUBECONFIG: join(folder, 'kubeconfig'),
+      KUBECACHEDIR: join(folder, 'cache'),
+      TMPDIR: join(folder, 'tmp'),
+      // in a pod, clients would prefer the cluster around it
+      KUBERNETES_SERVICE_HOST: undefined,
+      KUBERNETES_SERVICE_PORT: undefined,
+      KUORUM_INSTANT_PODS: undefined,
+    };
+    this.operator = new Operator({ command, env, prepare: () => this.#newFiles(), onExit: () => this.onExit() });
+  }
+
+  static async start(options: RigOptions): Promise<Rig> {
+    const { controllers } = options;
+    process.env['KUORUM_INSTANT_PODS'] = '1';
+    const cluster = await startCluster(controllers ? { flags: { 'kube-controller-manager': { controllers } } } : {});
+    const rig = new Rig(cluster, options);
+    const { setup } = options.scenario;
+    await cluster.apply(...allRights, ...setup.map((object) => withLocalWebhooks(object, setup, rig.#tls.ca)));
+    await rig.history.start();
+    // on a busy machine, the snapshot's own wait may end before the setup's pods run
+    for (let quiet = 0, ticks = 0; quiet < 8 && ticks < 1200; ticks++)
+      quiet = (await sleep(25), rig.isBusy) ? 0 : quiet + 1;
+    rig.#prepared = await cluster.snapshot();
+    await rig.#writeKubeconfig(await rig.proxy.listen());
+    return rig;
+  }
+
+  get isBusy(): boolean {
+    return this.proxy.underWay > 0 || isAnyRunnable(this.#clusterPids) || isAnyRunnable(this.operator.pids);
+  }
+
+  /** Returns the cluster to its setup. The operator must be gone. */
+  async reset(): Promise<void> {
+    await this.#cluster.restore(this.#prepared!);
+    await this.history.catchUp();
+    await this.history.compact();
+    this.history.changes = [];
+    this.operator.forget();
+    this.proxy.release();
+  }
+
+  async perform({ action, objects }: Step): Promise<void> {
+    const local = objects.map((object) => withLocalWebhooks(object, this.scenario.setup, this.#tls.ca));
+    if (action === 'apply') await this.#cluster.apply(...local);
+    for (const object of local) {
+      if (action === 'patch') await this.#cluster.patch(object, object);
+      if (action === 'delete') await this.#cluster.delete(object);
+    }
+    await this.history.catchUp();
+  }
+
+  /** Returns the kinds by their resources, such as `statefulsets.apps`. */
+  async kinds(): Promise<Map<string, string>> {
+    const { resources } = await discoverResources(this.#client);
+    return new Map(resources.map(({ resource, group, kind }) => [[resource, group].filter(Boolean).join('.'), kind]));
+  }
+
+  async record(file: string): Promise<void> {
+    this.operator.saveLog(join(this.#layout.logDir, 'operator.log'));
+    await this.#cluster.record(file);
+  }
+
+  async stop(): Promise<void> {
+    this.operator.kill();
+    await this.#cluster.stop();
+  }
+
+  /** Like a container, each start has an empty folder for temporary files. controller-runtime looks for its certificate there. */
+  #newFiles(): void {
+    const certificates = join(this.#folder, 'tmp', 'k8s-webhook-server', 'serving-certs');
+    rmSync(join(this.#folder, 'tmp'), { recursive: true, force: true, maxRetries: 3 });
+    mkdirSync(certificates, { recursive: true });
+    writeFileSync(join(certificates, 'tls.crt'), this.#tls.cert);
+    writeFileSync(join(certificates, 'tls.key'), this.#tls.key);
+  }
+
+  async #writeKubeconfig(server: string): Promise<void> {
+    const { account } = this.scenario;
+    const [namespace = administrator.namespace, name = administrator.name] = account?.split('/') ?? [];
+    const { status } = await this.#client
+      .resource(serviceAccounts)
+      .createSubresource<TokenRequest>(name, 'token', { spec: { expirationSeconds: tokenSeconds } }, namespace)
+      .catch((error: Error) =>
+        Promise.reject(new UserError(`the operator's ServiceAccount ${account}: ${error.message}`)),
+      );
+    const authority = Buffer.from(this.#tls.ca).toString('base64');
+    const context = { cluster: 'shake', user: 'shake', namespace: account === undefined ? 'default' : namespace };
+    const config = {
+      apiVersion: 'v1',
+      kind: 'Config',
+      'current-context': 'shake',
+      clusters: [{ name: 'shake', cluster: { server, 'certificate-authority-data': authority } }],
+      users: [{ name: 'shake', user: { token: status?.token } }],
+      contexts: [{ name: 'shake', context }],
+    };
+    mkdirSync(this.#folder, { mode: 0o700 });
+    writeFileSync(join(this.#folder, 'kubeconfig'), writeYaml(config, { lineWidth: 0 }), { mode: 0o600 });
+  }
+}

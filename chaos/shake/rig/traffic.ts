@@ -1,0 +1,165 @@
+import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
+import type { KubeObject } from '../../../client/types.ts';
+import { isLock, namedOf } from '../judge/state.ts';
+import type { Act, Named, Write } from '../run.ts';
+import type { Change, History } from './history.ts';
+import type { Answer, Request } from './proxy.ts';
+
+/** A write before it is known what it changes. */
+export type Attempt = Omit<Write, 'kind'> & {
+  /** the key of its object in the store, if that exists */
+  readonly key: string | undefined;
+};
+
+const writingVerbs = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
+/** Their objects are not stored, or not compared. */
+const sideResources = /^(events(\.events\.k8s\.io)?|.*\.(authentication|authorization)\.k8s\.io|.*kopfpeerings\..*)$/;
+/** The number of different requests that are remembered. */
+const requestsMax = 10_000;
+
+function objectIn(body: Buffer): KubeObject & { readonly message?: string } {
+  try {
+    return (hasProtobufPrefix(body) ? decodeObject(body) : JSON.parse(body.toString())) ?? {};
+  } catch {
+    // YAML, whose requests have the name in their path
+    return {};
+  }
+}
+
+const isKeyOf = (key: string, { resource }: Request['info']): boolean =>
+  key.includes(`/${resource === 'nodes' ? 'minions' : resource === 'ingresses' ? 'ingress' : resource}/`);
+
+function actOf({ before, after, paths }: Change, isOperators: boolean): Act['what'] | undefined {
+  const { kind } = after ?? before ?? {};
+  if (before === undefined) return kind === 'Job' && isOperators ? 'created' : undefined;
+  const isDeleted = !before.metadata?.deletionTimestamp && (!after || after.metadata?.deletionTimestamp !== undefined);
+  // of objects with generated names, a surplus one may go
+  if (isDeleted && namedOf(before).name.endsWith('*')) return undefined;
+  if (isDeleted) return isOperators || kind === 'PersistentVolumeClaim' ? 'deleted' : undefined;
+  const { data = {} } = before as { data?: object };
+  // operators make new certificates at each start
+  const isKey = (path: string): boolean => /^data\.(?!.*\.(crt|key|pem)$)/.test(path) && path.slice(5) in data;
+  return kind === 'Secret' && paths.some(isKey) ? 'rekeyed' : undefined;
+}
+
+/** What the operator has asked and done in one run. */
+export class Traffic {
+  step = 0;
+  readonly writes: Write[] = [];
+  /** the resources that the operator has listed at resourceVersion 0 */
+  readonly oldLists = new Set<string>();
+  readonly watches = new Set<string>();
+  /** name and namespace of its locks */
+  readonly locks = new Map<string, readonly [string, string]>();
+  /** requests that the API has refused so far, and will refuse again */
+  readonly refusals = new Map<string, string>();
+  /** the number of writes that have failed */
+  failedWrites = 0;
+  /** the number of requests that are new since `forgetRequests`, and of repeated ones */
+  readonly counts = { new: 0, repeated: 0 };
+  readonly #history: History;
+  readonly #seen = new Set<string>();
+  readonly #own = new WeakSet<Change>();
+  /** the index of each step's first change */
+  readonly #starts = [0];
+
+  constructor(history: History) {
+    this.#history = history;
+  }
+
+  beginStep(step: number): void {
+    this.step = step;
+    this.#starts[step] = this.#history.changes.length;
+  }
+
+  changesOf(step: number): Change[] {
+    return this.#history.changes.slice(this.#starts[step] ?? Infinity, this.#starts[step + 1]);
+  }
+
+  get acts(): Act[] {
+    return this.#starts.flatMap((_, step) =>
+      this.changesOf(step).flatMap((change) => {
+        const what = actOf(change, this.#own.has(change));
+        return what === undefined ? [] : [{ ...namedOf(change.after ?? change.before!), step, what }];
+      }),
+    );
+  }
+
+  get created(): Named[] {
+    return this.#history.changes.flatMap(({ before, after }) => (before === undefined ? [namedOf(after!)] : []));
+  }
+
+  /** True if the operator has asked for objects since `forgetRequests`. */
+  get hasAsked(): boolean {
+    return this.#seen.has('objects');
+  }
+
+  forgetRequests(): void {
+    this.#seen.clear();
+  }
+
+  noteRequest(request: Request): void {
+    const { info, resource, url } = request;
+    if (this.#isAside(request)) return;
+    const id = `${info.verb} ${info.path}`;
+    this.counts[this.#seen.has(id) ? 'repeated' : 'new']++;
+    if (this.#seen.size < requestsMax) this.#seen.add(id);
+    if (info.isResourceRequest) this.#seen.add('objects');
+    if (info.verb === 'watch') this.watches.add(resource);
+    if (info.verb === 'list' && url.searchParams.get('resourceVersion') === '0') this.oldLists.add(resource);
+  }
+
+  noteAnswer({ info, resource }: Request, { code, body }: Answer): void {
+    if (sideResources.test(resource)) return;
+    const isWrite = writingVerbs.has(info.verb);
+    const id = `${info.verb} ${info.path}`;
+    if (isWrite && code >= 400 && code !== 404 && info.resource !== 'leases') this.failedWrites++;
+    if (code < 300) this.refusals.delete(id);
+    else if ([401, 403].includes(code) || (isWrite && ([400, 405, 415, 422].includes(code) || code >= 500))) {
+      if (this.refusals.size < requestsMax) this.refusals.set(id, `${id}: ${code} ${objectIn(body).message ?? ''}`);
+    }
+  }
+
+  /** Returns undefined for reads, and for writes that get no faults. */
+  attemptOf(request: Request): Attempt | undefined {
+    const { info, resource, url, body } = request;
+    const { verb, subresource } = info;
+    if (!writingVerbs.has(verb) || subresource === 'token' || url.searchParams.has('dryRun')) return undefined;
+    if (this.#isAside(request)) return undefined;
+    const sent = objectIn(body) as KubeObject & { preconditions?: { resourceVersion?: string } };
+    // a Namespace is not in itself
+    const namespace = info.resource === 'namespaces' ? '' : info.namespace;
+    const [key, stored] = this.#history.named(info.name, namespace).find(([one]) => isKeyOf(one, info)) ?? [];
+    const name = namedOf(stored ?? (info.name === '' ? sent : { metadata: { name: info.name } })).name;
+    const isConditional = key !== undefined && Boolean((sent.preconditions ?? sent.metadata)?.resourceVersion);
+    return { step: this.step, verb, resource, subresource, namespace, name, isConditional, key };
+  }
+
+  /** Forwards a write. `hasChanged` is false if it has changed nothing but times. */
+  async write({ info }: Request, attempt: Attempt, forward: () => Promise<Answer>) {
+    const from = this.#history.changes.length;
+    const answer = await forward();
+    if (answer.code >= 300) return { answer, hasChanged: false };
+    await this.#history.catchUp();
+    const changes = this.#history.changes.slice(from).filter(({ key, before, after }) => {
+      const { name, namespace } = namedOf(after ?? before!);
+      const isNamed = name === attempt.name || (info.verb === 'deletecollection' && attempt.name === '');
+      return isKeyOf(key, info) && isNamed && namespace === attempt.namespace;
+    });
+    for (const change of changes) this.#own.add(change);
+    const [first] = changes;
+    if (first !== undefined) this.writes.push({ ...attempt, kind: (first.after ?? first.before)?.kind ?? '' });
+    return { answer, hasChanged: first !== undefined };
+  }
+
+  /** True for events, reviews and leader election, which go on for ever. */
+  #isAside({ info, resource, body }: Request): boolean {
+    if (sideResources.test(resource)) return true;
+    if (!['leases', 'configmaps', 'endpoints'].includes(info.resource)) return false;
+    const sent = objectIn(body);
+    const name = info.name || (sent.metadata?.name ?? '');
+    const isAbout = info.resource === 'leases' || isLock(sent) || this.#history.isLockNamed(name, info.namespace);
+    if (isAbout && writingVerbs.has(info.verb)) this.locks.set(`${info.namespace}/${name}`, [name, info.namespace]);
+    return isAbout;
+  }
+}

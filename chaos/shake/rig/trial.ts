@@ -1,0 +1,331 @@
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { grouped } from '../../../base/grouped.ts';
+import { processStateOf } from '../../../base/process-table.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { differencesOf } from '../judge/reference.ts';
+import type { Reference } from '../judge/reference.ts';
+import { idOf, isLock, namedOf, noNaming } from '../judge/state.ts';
+import { unhealthy } from '../judge/unhealthy.ts';
+import type { Difference, Fault, Run, StepOutcome } from '../run.ts';
+import type { Step } from '../steps.ts';
+import { Injector } from './faults.ts';
+import { changesMax } from './history.ts';
+import { listensOnFixedPort } from '../../cluster/process-tree.ts';
+import { Rest } from './rest.ts';
+import type { Rig } from './rig.ts';
+import { Traffic } from './traffic.ts';
+
+export interface TrialOptions {
+  /** absent in the first clean runs, which must be healthy instead */
+  readonly reference?: Reference;
+  readonly fault?: Fault;
+  /** the quiet time after which a step is over, if its state is not the expected one */
+  readonly settleMs: number;
+  /** the quiet time for a state that seems wrong; the second one if a write has failed, since retries have long timers */
+  readonly patienceMs: readonly [number, number];
+  /** true if an alarm needs that patience, too */
+  readonly isPatient?: boolean;
+  /** the run ends with this step. With a reference and without a fault, it waits there with patience for late changes */
+  readonly lastStep?: number;
+  /** the file for the recording of an alarm */
+  readonly recording?: string;
+}
+
+/** The quiet time that ends a step whose state is right. */
+const shortMs = 150;
+/** The quiet time after which an operator that has just started is taken to have all its watches. */
+const startedMs = 1500;
+/** The limit of the time until its first request, and of a step that never comes to rest. */
+const stepMsMax = 60_000;
+const restartDelayMs = 300;
+const failuresMax = 3;
+/** A lasting fault ends after so many changes, even if the operator does not rest. */
+const lastingChangesMax = 100;
+
+/** One run: the operator starts in a cluster with the setup, and the steps follow, each when all is at rest. */
+export class Trial {
+  readonly #rig: Rig;
+  readonly #options: TrialOptions;
+  readonly #traffic: Traffic;
+  readonly #injector: Injector;
+  readonly #revisions: number[] = [];
+  #rest: Rest;
+  /** counts starts and kills, so that a late restart can see that it is no longer wanted */
+  #life = 0;
+  #hasStarted = false;
+  #comparedFrom = 0;
+  #reactionMs: number | undefined;
+  /** the objects that the last step has deleted */
+  #deleted: Step['objects'] = [];
+
+  constructor(rig: Rig, options: TrialOptions) {
+    const { proxy, history, operator } = rig;
+    const traffic = new Traffic(history);
+    this.#rig = rig;
+    this.#options = options;
+    this.#traffic = traffic;
+    this.#rest = this.#newRest();
+    this.#injector = new Injector(options.fault, {
+      proxy,
+      history,
+      traffic,
+      naming: options.reference?.naming ?? noNaming,
+      revisions: this.#revisions,
+      kill: () => this.#kill(),
+      start: () => this.#start(),
+      note: (text) => operator.note(text),
+    });
+  }
+
+  async run(): Promise<Run> {
+    const { history, operator, scenario } = this.#rig;
+    const { lastStep = scenario.steps.length, recording, reference } = this.#options;
+    const beganMs = systemClock.monotonicMs();
+    await this.#rig.reset();
+    this.#connect();
+    const steps: (StepOutcome | undefined)[] = [];
+    let alarm: Run['alarm'];
+    try {
+      this.#start();
+      for (let step = 0; step <= lastStep && alarm === undefined; step++) {
+        const differences = await this.#step(step);
+        this.#revisions.push(history.revision);
+        steps.push(differences && this.#outcome());
+        if (differences?.length) alarm = { step, differences };
+      }
+      const listens = !reference && listensOnFixedPort(operator.pids);
+      if (alarm && recording) await this.#rig.record(recording);
+      const { writes, acts, created, locks, watches, oldLists } = this.#traffic;
+      const kinds = reference ? new Map<string, string>() : await this.#rig.kinds();
+      const watched = [...kinds].flatMap(([resource, kind]) =>
+        watches.has(resource) ? [{ resource, kind, allowsOld: oldLists.has(resource) }] : [],
+      );
+      const { isInjected } = this.#injector;
+      const [electsLeader, durationMs] = [locks.size > 0, Math.round(systemClock.monotonicMs() - beganMs)];
+      return { steps, writes, acts, created, watched, electsLeader, listens, isInjected, durationMs, alarm };
+    } finally {
+      await this.#kill();
+    }
+  }
+
+  #connect(): void {
+    const [{ proxy }, traffic, injector] = [this.#rig, this.#traffic, this.#injector];
+    proxy.onRequest = (request) => {
+      traffic.noteRequest(request);
+      this.#hasStarted ||= traffic.hasAsked;
+    };
+    proxy.intercept = async (request, forward) => {
+      const attempt = traffic.attemptOf(request);
+      if (attempt === undefined) injector.beforeRead(request);
+      else this.#reactionMs ??= this.#rest.totalMs;
+      const answer = await (attempt
+        ? injector.write(attempt, () => traffic.write(request, attempt, forward))
+        : forward());
+      if (answer !== undefined) traffic.noteAnswer(request, answer);
+      return answer;
+    };
+    this.#rig.onExit = () => void this.#restartLater();
+  }
+
+  #start(): void {
+    this.#life++;
+    this.#hasStarted = false;
+    this.#traffic.forgetRequests();
+    this.#rest.restart();
+    this.#rig.operator.start();
+  }
+
+  /** Kills the operator. Its locks go, as if their time had run out. */
+  async #kill(): Promise<void> {
+    const { operator, proxy, history } = this.#rig;
+    const { pids } = operator;
+    this.#life++;
+    this.#hasStarted = false;
+    operator.kill();
+    proxy.disconnect();
+    while (proxy.underWay > 0 || pids.some((pid) => processStateOf(pid) !== 'gone')) await sleep(5);
+    await history.catchUp();
+    for (const [name, namespace] of this.#traffic.locks.values()) {
+      for (const [key, object] of history.named(name, namespace)) if (isLock(object)) await history.remove(key);
+    }
+  }
+
+  /** As a kubelet does. An operator that makes one pass and ends is one that polls. */
+  async #restartLater(): Promise<void> {
+    const hadStarted = this.#hasStarted;
+    const killed = this.#kill();
+    const life = this.#life;
+    this.#hasStarted = hadStarted;
+    await Promise.all([killed, sleep(restartDelayMs)]);
+    if (life === this.#life) this.#rig.operator.start();
+  }
+
+  /** Resolves with the differences at the step's end, or undefined if the fault goes on. */
+  async #step(number: number): Promise<Difference[] | undefined> {
+    const step = this.#rig.scenario.steps[number - 1];
+    const injector = this.#injector;
+    this.#traffic.beginStep(number);
+    this.#rest = this.#newRest();
+    this.#reactionMs = undefined;
+    if (step !== undefined) {
+      this.#rig.operator.note(`step ${step.name}`);
+      await injector.beforeStep(number);
+      const refusal = await this.#perform(step);
+      if (refusal !== undefined && !this.#options.reference) throw this.#refusal(`${step.name} fails`, [refusal]);
+      if (refusal !== undefined)
+        return [{ symptom: step.name, text: `${step.name} fails: ${refusal}`, isFinal: false }];
+    }
+    if (injector.outlasts(number)) {
+      await this.#until(() => this.#rest.quietMs >= shortMs);
+      return undefined;
+    }
+    let differences = await this.#settle();
+    if (differences.length === 0 && (await injector.afterStep(number))) differences = await this.#settle();
+    this.#comparedFrom = number + 1;
+    return differences;
+  }
+
+  /** Resolves with the API's refusal, if it stays. A step may need the operator, for its webhooks, finalizers or objects. */
+  async #perform(step: Step): Promise<string | undefined> {
+    const { history } = this.#rig;
+    const exists = ({ kind, metadata }: Step['objects'][number]): boolean =>
+      ['', metadata.namespace ?? 'default'].some((namespace) =>
+        history.named(metadata.name, namespace).some(([, object]) => object.kind === kind),
+      );
+    // like `kubectl delete`, a user waits until the object is gone
+    const isHeldUp = this.#deleted.some(exists) || (step.action !== 'apply' && !step.objects.every(exists));
+    if (isHeldUp && this.#injector.isLasting) await this.#endFault();
+    this.#deleted = step.action === 'delete' ? step.objects : [];
+    for (let tries = 1; ; tries++) {
+      const refusal = await this.#rig.perform(step).then(() => undefined, messageOf);
+      this.#rest.restart();
+      if (refusal === undefined || tries === 4) return refusal;
+      await this.#endFault();
+    }
+  }
+
+  async #endFault(): Promise<void> {
+    await this.#injector.end();
+    this.#rest.restart();
+    await this.#until(() => this.#isUp() && this.#rest.quietMs >= startedMs);
+  }
+
+  /** True if the operator has all watches that it had before, or if it seems to need no more. */
+  #isUp(): boolean {
+    const open = this.#rig.proxy.watchedResources;
+    const hasAll = this.#traffic.step > 0 && [...this.#traffic.watches].every((resource) => open.has(resource));
+    return (
+      this.#hasStarted && (hasAll || (open.size > 0 && this.#traffic.step === 0) || this.#rest.quietMs >= startedMs)
+    );
+  }
+
+  /** Resolves with false if the step has taken too long. */
+  async #until(isDone: () => boolean): Promise<boolean> {
+    const { operator, history } = this.#rig;
+    const { reference, patienceMs } = this.#options;
+    const untilMs = this.#rest.totalMs + stepMsMax + patienceMs[1];
+    while (this.#rest.totalMs < untilMs && history.changes.length < changesMax) {
+      await this.#rest.tick();
+      const { failures } = operator;
+      if (!reference && failures.length >= failuresMax) throw this.#refusal(`the operator ${failures[0]}`);
+      if (!reference && !this.#hasStarted && this.#rest.quietMs > patienceMs[0]) {
+        throw this.#refusal('the operator asks the API for nothing; it must use the file that KUBECONFIG names');
+      }
+      if (isDone()) return true;
+    }
+    return false;
+  }
+
+  async #settle(): Promise<Difference[]> {
+    const { reference, fault, settleMs, patienceMs, isPatient, lastStep } = this.#options;
+    if (reference === undefined) return this.#settleClean();
+    const [{ history }, traffic, injector, rest] = [this.#rig, this.#traffic, this.#injector, this.#rest];
+    const quickMs = Math.min(settleMs, shortMs + 1.5 * reference.reactionMs);
+    const isWaitingForLate = fault === undefined && traffic.step === lastStep;
+    const range = { from: this.#comparedFrom, to: traffic.step };
+    let judged = { changes: -1, differences: [] as Difference[] };
+    const differences = (): Difference[] => {
+      const changes = history.changes.length;
+      if (judged.changes !== changes)
+        judged = { changes, differences: differencesOf(reference, range, history.objects, traffic) };
+      return judged.differences;
+    };
+    const isAtRest = (): boolean => {
+      if (rest.quietMs < quickMs) return false;
+      const longMs = isPatient || isWaitingForLate ? patienceMs[traffic.failedWrites > 0 && fault ? 1 : 0] : settleMs;
+      if (rest.quietMs >= Math.max(longMs, settleMs)) return true;
+      if (isWaitingForLate || !this.#isUp()) return false;
+      return differences().length === 0 || (differences()[0]!.isFinal && rest.quietMs >= Math.min(settleMs, startedMs));
+    };
+    for (;;) {
+      const changesLimit = history.changes.length + lastingChangesMax;
+      const isFaultOver = (): boolean =>
+        history.changes.length > changesLimit ||
+        (rest.quietMs >= 2 * quickMs && (fault?.type === 'down' || this.#isUp()));
+      const hasRested = await this.#until(() => (injector.isLasting ? isFaultOver() : isAtRest()));
+      if (!injector.isLasting) return isWaitingForLate ? [] : hasRested ? differences() : [this.#neverRests()];
+      await injector.end();
+      rest.restart();
+    }
+  }
+
+  /** Waits for the end of a step of the reference. Throws if it is unhealthy. */
+  async #settleClean(): Promise<Difference[]> {
+    const [{ history, scenario }, traffic, rest] = [this.#rig, this.#traffic, this.#rest];
+    const { settleMs, patienceMs, lastStep } = this.#options;
+    const problems = (): string[] => {
+      const isLast = traffic.step === scenario.steps.length && lastStep === undefined;
+      const isIdle = isLast && traffic.writes.length === 0;
+      const refused = [...traffic.refusals.values()].map((text) => `the API refuses its request ${text}`);
+      return [
+        ...refused,
+        ...unhealthy(history.objects),
+        ...(isIdle ? ['the operator changes nothing in any step'] : []),
+      ];
+    };
+    const hasRested = await this.#until(() => {
+      const isWatching = this.#rig.proxy.watchedResources.size > 0;
+      if (
+        !this.#hasStarted ||
+        rest.quietMs < (traffic.step === 0 && isWatching ? Math.min(startedMs, settleMs) : settleMs)
+      )
+        return false;
+      // an operator that polls may not have looked yet
+      return rest.quietMs >= patienceMs[0] || ((isWatching || traffic.hasAsked) && problems().length === 0);
+    });
+    const found = hasRested ? problems() : [this.#neverRests().text];
+    const where = traffic.step === 0 ? "the operator's start" : scenario.steps[traffic.step - 1]?.name;
+    if (found.length > 0) throw this.#refusal(`the state after ${where} cannot serve as a reference`, found);
+    return [];
+  }
+
+  #neverRests(): Difference {
+    const { before, after } = this.#rig.history.changes.at(-1) ?? {};
+    const id = idOf(namedOf(after ?? before ?? {}), this.#options.reference?.naming);
+    return { symptom: 'no rest', text: `the cluster never comes to rest; its last change is to ${id}`, isFinal: true };
+  }
+
+  #refusal(what: string, reasons: readonly string[] = []): UserError {
+    const output = this.#rig.operator.lastLines(10);
+    const lines = [
+      ...reasons.slice(0, 8),
+      ...(output.length > 0 ? ['its last output:', ...output.map((line) => `  ${line}`)] : []),
+    ];
+    return new UserError([`without any fault, ${what}`, ...lines].join('\n  '));
+  }
+
+  #outcome(): StepOutcome {
+    const { step } = this.#traffic;
+    const byKind = grouped(this.#traffic.changesOf(step), ({ before, after }) => (after ?? before)?.kind ?? '');
+    const turns = Object.fromEntries(
+      [...byKind].map(([kind, all]) => [kind, all.filter(({ isTurn }) => isTurn).length]),
+    );
+    const { restless, pauseMs } = this.#rest;
+    const objects = this.#options.fault ? [] : this.#rig.history.objects;
+    return { objects, restless, turns, pauseMs, reactionMs: step === 0 ? 0 : (this.#reactionMs ?? 0) };
+  }
+
+  #newRest(): Rest {
+    return new Rest(this.#rig.history, this.#traffic, () => this.#rig.isBusy);
+  }
+}

@@ -1,0 +1,49 @@
+import type { IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { isTrue } from '../../../apiserver/request/request-info.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/upgrade-tunnel.ts';
+import { statusOf } from '../../../node/runtime/streaming/remote-command.ts';
+import { StreamingServer } from '../../../node/runtime/streaming/streaming-server.ts';
+import type { StreamName } from '../../../node/runtime/streaming/streaming-server.ts';
+
+const timeoutMs = 60_000;
+
+/** Serves the operator's upgraded connections. Simulated pods run no commands, so exec succeeds here without output. */
+export class Tunnels {
+  readonly #server: string;
+  readonly #ca: string;
+  #commands: Promise<StreamingServer> | undefined;
+
+  constructor(server: string, ca: string) {
+    this.#server = server;
+    this.#ca = ca;
+  }
+
+  async serve(
+    { url: path, method = 'GET', rawHeaders, headers }: IncomingMessage,
+    socket: Duplex,
+    head: Buffer,
+  ): Promise<void> {
+    const asked = new URL(`${this.#server}${path}`);
+    const url = /\/pods\/[^/]+\/exec$/.test(asked.pathname) ? await this.#emptyCommand(asked.searchParams) : asked;
+    const own = { ...upgradeHeaders(rawHeaders), authorization: headers.authorization ?? '' };
+    const other = await dialUpgrade({ url, method, headers: own, tls: { ca: this.#ca }, timeoutMs });
+    if (other.kind === 'answered') {
+      socket.write(`HTTP/1.1 ${other.code} Refused\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n`);
+      other.body.pipe(socket);
+      return;
+    }
+    socket.write(Buffer.concat([Buffer.from(upgradeHead(other.answer)), other.head]));
+    other.socket.write(head);
+    await joinStreams(socket, other.socket);
+  }
+
+  async #emptyCommand(query: URLSearchParams): Promise<URL> {
+    const has = (name: string): boolean => isTrue(query.get(name));
+    const streams = ['stdin', 'stdout', ...(has('tty') ? [] : ['stderr'])].filter(has);
+    const wanted = ['error', ...streams, ...(has('tty') ? ['resize'] : [])] as StreamName[];
+    this.#commands ??= StreamingServer.start(systemClock);
+    return new URL((await this.#commands).open({ kind: 'exec', wanted, run: () => Promise.resolve(statusOf(0)) }));
+  }
+}

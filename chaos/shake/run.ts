@@ -1,0 +1,90 @@
+/** The data that rigs and the judge exchange. Step 0 is the operator's start; the user's steps count from 1. */
+import type { KubeObject } from '../../client/types.ts';
+
+export interface Named {
+  readonly kind: string;
+  readonly namespace: string;
+  /** a generated suffix is `*` */
+  readonly name: string;
+}
+
+/** A request of the operator that has changed something. */
+export interface Write extends Named {
+  readonly step: number;
+  readonly verb: string;
+  /** such as `statefulsets.apps` */
+  readonly resource: string;
+  readonly subresource: string;
+  /** true if it names a resourceVersion, so that the API may answer with a conflict */
+  readonly isConditional: boolean;
+}
+
+/** Something that must not happen more often than without a fault, even if the state looks right afterwards. */
+export interface Act extends Named {
+  readonly step: number;
+  /** `rekeyed`: a value of a Secret is replaced */
+  readonly what: 'created' | 'deleted' | 'rekeyed';
+}
+
+/** A past state that a lagging API server may show. */
+export interface Moment {
+  readonly step: number;
+  /** the state after the n-th turn of this kind in the step, see `Change.isTurn`. Absent: the end of the step */
+  readonly turn?: number;
+}
+
+export type WriteFault = 'crash' | 'conflict' | 'throttled' | 'refused' | 'lost' | 'second-leader';
+
+export type Fault =
+  | { readonly type: WriteFault; readonly step: number; readonly write: string; readonly occurrence: number }
+  | { readonly type: 'stale'; readonly step: number; readonly resource: string; readonly isFromStart: boolean }
+  | { readonly type: 'old-state'; readonly step: number; readonly moment: Moment; readonly of?: Watched }
+  | { readonly type: 'missed' | 'down'; readonly step: number; readonly lastStep: number };
+
+export interface Watched {
+  readonly resource: string;
+  readonly kind: string;
+  /** true if the operator lists it at resourceVersion 0, which allows an old answer */
+  readonly allowsOld: boolean;
+}
+
+export interface StepOutcome {
+  readonly objects: readonly KubeObject[];
+  /** paths by the id of their object: fields that never stop changing */
+  readonly restless: readonly (readonly [id: string, path: string])[];
+  /** the number of turns of each kind that has changed */
+  readonly turns: Readonly<Record<string, number>>;
+  /** the quiet time before the operator's first write */
+  readonly reactionMs: number;
+  /** the longest quiet time that a change has ended */
+  readonly pauseMs: number;
+}
+
+export interface Difference {
+  /** equal for differences that are likely to have one cause */
+  readonly symptom: string;
+  /** such as `ConfigMap shop is never made` */
+  readonly text: string;
+  /** true if waiting cannot undo it */
+  readonly isFinal: boolean;
+  /** true if the run has not got as far as the reference, which a late timer in the reference cannot explain */
+  readonly isBehind?: boolean;
+}
+
+export interface Run {
+  /** undefined for steps during which a fault lasts */
+  readonly steps: readonly (StepOutcome | undefined)[];
+  readonly writes: readonly Write[];
+  readonly acts: readonly Act[];
+  /** all objects that were created */
+  readonly created: readonly Named[];
+  readonly watched: readonly Watched[];
+  readonly electsLeader: boolean;
+  /** true if the operator listens on a fixed port */
+  readonly listens: boolean;
+  /** false if the run never reached the place of its fault */
+  readonly isInjected: boolean;
+  readonly durationMs: number;
+  /** the first step that ended in another state than the reference */
+  readonly alarm?: { readonly step: number; readonly differences: readonly Difference[] };
+}

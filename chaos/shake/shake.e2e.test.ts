@@ -1,0 +1,57 @@
+/** A few plans of `kuorum shake`; shake.peers.test.ts runs all of them for more operators. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { kuorum } from '../../e2e/testing/local-cluster.ts';
+import { shakeOperator, testingFile } from './testing/shake-operator.ts';
+
+t.setTimeout(900_000); // for a file that hangs; busy machines are slow
+
+void t.test('kuorum shake finds a crash between two writes, and keeps its recording', async (t) => {
+  const folder = t.testdir();
+  const flags = [
+    '--settle',
+    '1s',
+    '--patience',
+    '2s',
+    '--jobs',
+    '1',
+    '--recordings',
+    folder,
+    '--junit',
+    join(folder, 'shake.xml'),
+  ];
+  const operator = [process.execPath, testingFile('operator.mjs'), 'half-done'];
+  const { code, stdout, stderr } = await kuorum(
+    ['shake', '--steps', testingFile('create'), '--plan', 'crash', ...flags, '--', ...operator],
+    400_000,
+  );
+  t.equal(code, 1, stdout + stderr);
+  t.match(stdout, '✗ After a crash that follows the creation of Secret shop, ConfigMap shop is never made.');
+  t.match(stdout, /Repeat: {2}kuorum shake --steps .* --plan crash:1:create:secrets\/default\/shop -- /);
+  t.match(readFileSync(join(folder, 'shake.xml'), 'utf8'), 'tests="2" failures="1"');
+  const history = await kuorum(
+    ['replay', join(folder, 'crash-1-create-secrets-default-shop.tgz'), '--history'],
+    200_000,
+  );
+  t.match(history.stdout, /secret\S*shop/i);
+});
+
+void t.test('shake() finds a deletion after a restart with old state, although the end state is right', async (t) => {
+  const { findings } = await shakeOperator(t, 'time-travel', { plans: ['old-state:2:shops.example.test:1'] });
+  t.strictSame(
+    findings.map(({ differences }) => differences),
+    [['PersistentVolumeClaim shop-1 is deleted, although it is still needed']],
+  );
+});
+
+void t.test('shake() refuses an operator that does nothing, since every plan would pass', async (t) => {
+  await t.rejects(shakeOperator(t, 'idle'), /the operator changes nothing in any step/);
+});
+
+void t.test('kuorum shake exits with 2 if it cannot run', async (t) => {
+  const { code, stderr } = await kuorum(['shake', '--steps', 'no-such-folder', '--', 'true']);
+  t.equal(code, 2);
+  t.match(stderr, 'no-such-folder is no folder');
+  t.equal((await kuorum(['shake', '--', 'true'])).code, 2);
+});

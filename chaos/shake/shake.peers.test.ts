@@ -1,0 +1,36 @@
+/** All plans of `kuorum shake`, for an operator with a bug for each fault, and for its corrected twin. */
+import t from 'tap';
+import { shakeOperator } from './testing/shake-operator.ts';
+
+t.setTimeout(3_600_000); // for a file that hangs; busy machines are slow
+
+const bugs: Readonly<Record<string, [faults: string[], symptom: string]>> = {
+  'half-done': [['crash'], 'ConfigMap shop is never made'],
+  'time-travel': [['old-state'], 'PersistentVolumeClaim shop-1 is deleted, although it is still needed'],
+  'no-retry': [['conflict', 'refused', 'throttled'], 'Shop shop has status.size absent instead of 1'],
+  'blind-retry': [['lost'], 'ConfigMap worker-* exists 2 times instead of 1'],
+  'stale-cache': [['stale'], 'ConfigMap worker-* exists 2 times instead of 1'],
+  'edge-triggered': [['down', 'missed'], 'ConfigMap shop exists, although it should not'],
+  'two-leaders': [['second-leader'], 'ConfigMap worker-* exists 2 times instead of 1'],
+};
+
+for (const [operator, [faults, symptom]] of Object.entries(bugs)) {
+  void t.test(`shake() finds the bug of ${operator} by ${faults.join(', ')}`, async (t) => {
+    const { findings } = await shakeOperator(t, operator);
+    const found = findings.find(({ differences }) => differences[0] === symptom);
+    const types = new Set(found?.plans.map((id) => id.split(':')[0]));
+    t.strictSame(
+      faults.filter((fault) => !types.has(fault)),
+      [],
+      JSON.stringify(findings),
+    );
+  });
+}
+
+for (const operator of [...Object.keys(bugs).map((name) => `${name} fixed`), 'heartbeat']) {
+  void t.test(`shake() passes all plans of ${operator}`, async (t) => {
+    const { findings, plans } = await shakeOperator(t, operator, { jobs: 2 });
+    t.strictSame(findings, []);
+    t.ok(plans.filter(({ outcome }) => outcome === 'passed').length >= 8);
+  });
+}

@@ -1,0 +1,91 @@
+// Tiny operators for Shops, each with one bug: `node operator.mjs NAME`. A second argument `fixed` corrects the bug.
+import { randomBytes } from 'node:crypto';
+import { api, get, inform, workQueue } from './tiny-client.mjs';
+
+const [name, isFixed] = [process.argv[2], process.argv[3] === 'fixed'];
+const random = () => randomBytes(6).toString('hex');
+const ownedBy = ({ metadata: { name, uid } }) => ({
+  ownerReferences: [{ apiVersion: 'example.test/v1', kind: 'Shop', name, uid }],
+});
+const create = (resource, object) => api('POST', resource, object, 409);
+const setStatus = (status) => api('PATCH', 'shops/shop/status', { status }, 404);
+const workers = async () => (await api('GET', 'configmaps?labelSelector=worker')).items;
+const worker = (shop, naming) => ({ metadata: { ...naming, labels: { worker: '' }, ...ownedBy(shop) } });
+
+const operators = {
+  /** Takes the Secret as proof that the ConfigMap exists, too. */
+  async 'half-done'(shop) {
+    const metadata = { name: 'shop', ...ownedBy(shop) };
+    const insist = (resource, object) => create(resource, object).catch(() => insist(resource, object));
+    const isNew = !(await get('secrets/shop'));
+    if (isNew) await insist('secrets', { metadata, stringData: { password: random() } });
+    if (isNew || isFixed) await insist('configmaps', { metadata, data: { passwordFrom: 'shop' } });
+  },
+
+  /** Deletes claims on the word of its cache, which may be old after a restart. */
+  async 'time-travel'(cached) {
+    const shop = isFixed ? await get('shops/shop') : cached;
+    const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+    for (const number of [0, 1]) {
+      const [path, isWanted] = [`persistentvolumeclaims/shop-${number}`, number < shop?.spec.size];
+      const metadata = { name: `shop-${number}`, ...ownedBy(cached) };
+      if (isWanted) await create('persistentvolumeclaims', { metadata, spec });
+      else await api('DELETE', path, undefined, 404);
+    }
+  },
+
+  /** Gives up after any error. */
+  async 'no-retry'(shop) {
+    const updated = { ...shop, status: { size: shop.spec.size } };
+    if (shop.status) return;
+    await api('PUT', 'shops/shop/status', updated).catch((error) => {
+      if (isFixed) throw error;
+      operators['no-retry'] = async () => {};
+    });
+  },
+
+  /** Repeats a failed creation under a new name, without looking whether it has happened. */
+  async 'blind-retry'(shop) {
+    if ((await workers()).length > 0) return;
+    const attempt = () => create('configmaps', worker(shop, { name: `worker-${random()}` }));
+    await (isFixed ? attempt() : attempt().catch(attempt));
+  },
+
+  /** Counts its workers in a cache that may lack the one it has just made. */
+  async 'stale-cache'(shop) {
+    const known = isFixed ? await workers() : [...configMaps.values()].filter(({ metadata }) => metadata.labels);
+    if (known.length === 0) await create('configmaps', worker(shop, { generateName: 'worker-' }));
+    if (!shop.status) await setStatus({ isReady: true });
+  },
+
+  /** Leaves the cleanup to the event of the deletion, see below. */
+  async 'edge-triggered'(shop) {
+    await create('configmaps', { metadata: { name: 'shop', ...(isFixed && ownedBy(shop)) } });
+  },
+
+  /** Trusts its Lease, although the write of a former leader may still arrive. */
+  async 'two-leaders'(shop) {
+    await create('leases', { metadata: { name: 'shop-operator' }, spec: { holderIdentity: random() } });
+    const naming = isFixed ? { name: 'worker' } : { generateName: 'worker-' };
+    if ((await workers()).length === 0) await create('configmaps', worker(shop, naming));
+  },
+
+  /** Has no bug, but wakes itself for ever with a time and a counter. */
+  async heartbeat(shop) {
+    await create('configmaps', { metadata: { name: 'shop', ...ownedBy(shop) } });
+    await new Promise((resolve) => setTimeout(resolve, 200));
+    await setStatus({ checkedAt: new Date().toISOString(), checks: (shop.status?.checks ?? 0) + 1 });
+  },
+
+  async idle() {},
+};
+
+const wake = workQueue(async () => {
+  const shop = (await shops).get('shop');
+  if (shop) await operators[name](shop);
+});
+const configMaps = name === 'stale-cache' && (await inform('configmaps', () => {}));
+const shops = inform('shops', (type) => {
+  if (type === 'DELETED' && name === 'edge-triggered' && !isFixed) api('DELETE', 'configmaps/shop').catch(() => {});
+  void wake();
+});

@@ -1,0 +1,30 @@
+/** Flags of `kuorum chaos` and `kuorum shake`. */
+import { UserError } from '../../base/user-error.ts';
+
+/** The exit code if the test could not run. 1 means violations or findings. */
+export const couldNotRun = 2;
+
+export const refuse = (text: string): never => {
+  throw new UserError(text, couldNotRun);
+};
+
+const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+export function timeOf(flag: string, text: string, minMs: number, maxMs: number): number {
+  const [, amount, unit = ''] = /^(\d+)(ms|s|m|h)$/.exec(text) ?? [];
+  const ms = Number(amount) * (unitMs[unit] ?? NaN);
+  if (ms >= minMs && ms <= maxMs) return ms;
+  return refuse(
+    `${flag} must be a duration from ${minMs} ms to ${maxMs / 3_600_000} h, such as 30s or 5m, not "${text}"`,
+  );
+}
+
+export function wholeNumber(flag: string, text: string, min: number, max: number): number {
+  const value = /^\d+$/.test(text) ? Number(text) : NaN;
+  if (value >= min && value <= max) return value;
+  return refuse(`${flag} must be a whole number from ${min} to ${max}, not "${text}"`);
+}
+
+/** For commander, whose exit code for a wrong flag is 1. */
+export const exitWithCouldNotRun = ({ exitCode }: { readonly exitCode: number }): never =>
+  process.exit(exitCode === 0 ? 0 : couldNotRun);

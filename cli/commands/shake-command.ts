@@ -1,0 +1,43 @@
+import type { Command } from 'commander';
+import { examples } from './describe-command.ts';
+import { exitWithCouldNotRun } from './fault-flags.ts';
+import type { ShakeFlags } from './shake.ts';
+
+/** `kuorum shake`. The exit code is 0 without findings, 1 with findings, and 2 if it could not run. */
+export function registerShakeCommand(program: Command): void {
+  const shake = program
+    .command('shake <command...>')
+    .description('find bugs of your operator: run it through steps with one fault at a time, and compare the results')
+    .requiredOption(
+      '--steps <dir>',
+      'folder with manifests such as 00-crd.yaml, 01-apply.yaml, 02-patch.yaml, 03-delete.yaml',
+    )
+    .option('--time <time>', 'start no further plan after this time, such as 5m; the most promising run first')
+    .option(
+      '--plan <id>',
+      'run only this plan, or all that begin with it, such as crash or crash:2; may be repeated',
+      (id, ids: readonly string[] = []) => [...ids, id],
+    )
+    .option(
+      '--jobs <n>',
+      'number of plans that run side by side (default: one more than the idle processors, from 2 to 8)',
+    )
+    .option('--ignore <file>', 'fields that are not compared, in lines such as "Database status.attempts"')
+    .option(
+      '--service-account <name>',
+      "the operator's, as NAMESPACE/NAME, or none for all rights (default: the one in the steps)",
+    )
+    .option('--controllers <list>', "the cluster's own controllers, such as '*,-job' if the operator replaces that one")
+    .option('--settle <time>', 'quiet time that ends a step', '4s')
+    .option('--patience <time>', 'how long a wrong state must last (default: 20s, or 65s after a failed write)')
+    .option('--recordings <dir>', 'where to keep the recordings of findings (default: a temporary folder)')
+    .option('--junit <file>', "write the results in JUnit's XML")
+    .option('--json <file>', 'write the results as JSON')
+    .passThroughOptions()
+    .exitOverride(exitWithCouldNotRun)
+    .action(async (command: string[], flags: ShakeFlags) => (await import('./shake.ts')).shakeCommand(command, flags));
+  examples(
+    shake,
+    'kuorum shake --steps scenario/ -- ./my-operator\nkuorum shake --steps scenario/ --time 5m --junit shake.xml -- kopf run -A operator.py',
+  );
+}

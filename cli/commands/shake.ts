@@ -1,0 +1,134 @@
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { availableParallelism, loadavg, tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { systemClock } from '../../base/clock.ts';
+import { counted } from '../../base/counted.ts';
+import { print } from '../../base/print.ts';
+import { hasProc } from '../../base/process-table.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { yamlText } from '../../base/yaml-text.ts';
+import { parseIgnored } from '../../chaos/shake/judge/ignored.ts';
+import { findingDetails, junitReport, summary } from '../../chaos/shake/report.ts';
+import { shake } from '../../chaos/shake/shake.ts';
+import type { ShakeSettings } from '../../chaos/shake/shake.ts';
+import { readScenario } from '../../chaos/shake/steps.ts';
+import { colors as pc } from '../colors.ts';
+import { couldNotRun, timeOf, wholeNumber } from './fault-flags.ts';
+
+export interface ShakeFlags {
+  readonly steps: string;
+  readonly time?: string;
+  readonly plan?: readonly string[];
+  readonly jobs?: string;
+  readonly ignore?: string;
+  readonly serviceAccount?: string;
+  readonly controllers?: string;
+  readonly settle: string;
+  readonly patience?: string;
+  readonly recordings?: string;
+  readonly junit?: string;
+  readonly json?: string;
+}
+
+const dayMs = 86_400_000;
+const jobsDefaultMax = 8;
+/** Longer than the usual period of requeues, and than kopf's minute before it tries a failed handler again. */
+const patienceMsDefault = [20_000, 65_000] as const;
+/** Between lines of progress, if the output is no terminal. */
+const progressMs = 10_000;
+
+const { isTTY } = process.stdout;
+const clearLine = isTTY ? '\r\x1b[K' : '';
+const say = (text: string): void => print(clearLine + text);
+
+function progressLines(): ShakeSettings['onPlan'] {
+  let printedMs = systemClock.monotonicMs();
+  return (done, all, leftMs) => {
+    const left = leftMs < 90_000 ? `${Math.ceil(leftMs / 1000)} s` : `${Math.round(leftMs / 60_000)} min`;
+    const line = pc.dim(`${done} of ${all} plans${done < all ? `, about ${left} left` : ''}`);
+    if (isTTY) process.stdout.write(clearLine + line);
+    else if (systemClock.monotonicMs() - printedMs >= progressMs) {
+      printedMs = systemClock.monotonicMs();
+      print(line);
+    }
+  };
+}
+
+function repeatOf(command: readonly string[], flags: ShakeFlags, plan: string): string {
+  const { steps, ignore, serviceAccount, controllers, patience } = flags;
+  const settle = flags.settle === '4s' ? undefined : flags.settle;
+  const given = Object.entries({
+    steps,
+    ignore,
+    'service-account': serviceAccount,
+    controllers,
+    settle,
+    patience,
+    plan,
+  });
+  const args = given.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
+  return ['kuorum', 'shake', ...args, '--', ...command].map(shellQuote).join(' ');
+}
+
+async function settingsOf(
+  command: readonly string[],
+  flags: ShakeFlags,
+): Promise<Omit<ShakeSettings, 'signal' | 'recordingOf'>> {
+  const { ignore, jobs, time, patience } = flags;
+  const note = (text: string): void => say(pc.dim(text));
+  const patienceMs = patience === undefined ? undefined : timeOf('--patience', patience, 100, dayMs);
+  // plans mostly wait. Without /proc, a busy machine cannot be told from a quiet operator
+  const jobsDefault = hasProc
+    ? Math.min(jobsDefaultMax, Math.max(2, Math.round(availableParallelism() + 1 - loadavg()[0]!)))
+    : 1;
+  return {
+    command,
+    controllers: flags.controllers,
+    jobs: jobs === undefined ? jobsDefault : wholeNumber('--jobs', jobs, 1, 64),
+    timeMs: time === undefined ? Infinity : timeOf('--time', time, 1000, dayMs),
+    settleMs: timeOf('--settle', flags.settle, 100, dayMs),
+    patienceMs: patienceMs === undefined ? patienceMsDefault : [patienceMs, patienceMs],
+    plans: flags.plan ?? [],
+    ignored: ignore === undefined ? [] : parseIgnored(yamlText(readFileSync(ignore)).split('\n'), ignore),
+    scenario: await readScenario(flags.steps, flags.serviceAccount, note),
+    repeatOf: (plan) => repeatOf(command, flags, plan),
+    note,
+    onPlan: progressLines(),
+    onFinding: (finding) =>
+      say(['', pc.red(`✗ ${finding.text}`), ...findingDetails(finding).map((line) => `  ${line}`), ''].join('\n')),
+  };
+}
+
+/** Resolves with the exit code. */
+async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: AbortSignal): Promise<number> {
+  const settings = await settingsOf(command, flags);
+  const { junit, json, recordings } = flags;
+  for (const file of [junit, json]) if (file !== undefined) mkdirSync(dirname(file), { recursive: true });
+  const folder = recordings === undefined ? mkdtempSync(join(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
+  mkdirSync(folder, { recursive: true });
+  const recordingOf = (plan: string): string => join(folder, `${plan.replace(/[^\w.]+/g, '-').slice(0, 200)}.tgz`);
+  const { steps, account } = settings.scenario;
+  const rights = account === undefined ? 'all rights' : `the rights of the ServiceAccount ${account}`;
+  settings.note(`${counted(steps.length, 'step')}; the operator has ${rights}. First it runs without faults`);
+  try {
+    const result = await shake({ ...settings, signal, recordingOf });
+    say(summary(result));
+    if (junit !== undefined) writeFileSync(junit, junitReport(result));
+    if (json !== undefined) writeFileSync(json, `${JSON.stringify(result, null, 2)}\n`);
+    return result.findings.length > 0 ? 1 : signal.aborted ? couldNotRun : 0;
+  } finally {
+    if (recordings === undefined && readdirSync(folder).length === 0) rmdirSync(folder);
+  }
+}
+
+export async function shakeCommand(command: readonly string[], flags: ShakeFlags): Promise<void> {
+  const abort = new AbortController();
+  for (const event of ['SIGINT', 'SIGTERM', 'SIGHUP', 'disconnect']) process.on(event, () => abort.abort());
+  process.stdout.on('error', () => abort.abort());
+  const code = await shakeWith(command, flags, abort.signal).catch((error: unknown) => {
+    process.channel?.unref();
+    throw new UserError(messageOf(error), couldNotRun, { cause: error });
+  });
+  process.exit(code);
+}

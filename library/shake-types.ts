@@ -1,0 +1,69 @@
+/** Choices for `shake()`, as the flags of `kuorum shake`. Times are texts such as `30s` or `5m`. */
+export interface ShakeOptions {
+  /** The folder with the steps. */
+  readonly steps: string;
+  /** The operator's program and its arguments. */
+  readonly command: readonly string[];
+  /** Variables for the operator, besides those of this process. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Starts no further plan after this time. Default: all plans run. */
+  readonly time?: string;
+  /** Runs only these plans: ids, or their first parts such as `crash` or `crash:2`. */
+  readonly plans?: readonly string[];
+  /** The number of plans that run side by side. */
+  readonly jobs?: number;
+  /** A file with fields that are not compared. */
+  readonly ignore?: string;
+  /** `NAMESPACE/NAME` of the operator's ServiceAccount, or `none` for all rights. Default: the one in the steps. */
+  readonly serviceAccount?: string;
+  /** The cluster's own controllers, such as `*,-job`. */
+  readonly controllers?: string;
+  /** The quiet time that ends a step. Default: `4s`. */
+  readonly settle?: string;
+  /** How long a wrong state must last. Default: `20s`, or `65s` after a failed write. */
+  readonly patience?: string;
+  /** The folder for recordings. Default: a temporary one. */
+  readonly recordings?: string;
+  /** A file for results in JUnit's XML. */
+  readonly junit?: string;
+  /** Ends the run, with the results so far. */
+  readonly signal?: AbortSignal;
+}
+
+export interface ShakeFinding {
+  /** Such as `After a crash that follows the creation of Secret shop, ConfigMap shop is never made.` */
+  readonly text: string;
+  /** The step after which the state is wrong. */
+  readonly step: string;
+  /** All differences from the runs without a fault. */
+  readonly differences: readonly string[];
+  /** The ids of all plans with this symptom. The other fields are about the first. */
+  readonly plans: readonly string[];
+  /** A file for `kuorum replay`. */
+  readonly recording: string;
+  /** The command that repeats the plan. */
+  readonly repeat: string;
+}
+
+export interface ShakePlan {
+  readonly id: string;
+  readonly text: string;
+  /** `not reached`: the operator did not make the write this time. `not run`: the time was over. */
+  readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
+  /** Of its first run. */
+  readonly durationMs: number;
+}
+
+export interface ShakeResult {
+  readonly findings: readonly ShakeFinding[];
+  readonly plans: readonly ShakePlan[];
+  readonly durationMs: number;
+}
+
+/**
+ * Runs an operator with one fault at a time, and compares the results with those of clean runs. Rejects with the reason if it cannot.
+ * @example
+ * const { findings } = await shake({ steps: 'test/scenario', command: ['node', 'operator.js'] });
+ * assert.deepEqual(findings, []);
+ */
+export declare function shake(options: ShakeOptions): Promise<ShakeResult>;

@@ -1,0 +1,61 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ownProgram } from '../cluster/process.ts';
+import type { ShakeOptions, ShakeResult } from './shake-types.ts';
+import { checkOptions } from './testkit/check-options.ts';
+
+const flagNames = [
+  'steps',
+  'time',
+  'jobs',
+  'ignore',
+  'serviceAccount',
+  'controllers',
+  'settle',
+  'patience',
+  'recordings',
+  'junit',
+] as const;
+
+/** See shake-types.ts. It runs `kuorum shake`, so that a test loads little. */
+export async function shake(options: ShakeOptions): Promise<ShakeResult> {
+  checkOptions('shake', options, [...flagNames, 'command', 'env', 'plans', 'signal']);
+  const { command, env, plans = [], signal } = options;
+  if (!Array.isArray(command)) throw new TypeError("shake() needs a command such as ['node', 'operator.js']");
+  signal?.throwIfAborted();
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-shake-'));
+  const json = join(folder, 'result.json');
+  const given = flagNames.filter((name) => options[name] !== undefined);
+  const args = [
+    ...given.map((name) => `--${name.replace('A', '-a')}=${options[name]}`),
+    ...plans.map((plan) => `--plan=${plan}`),
+  ];
+  const { file, flags } = ownProgram();
+  const child = spawn(
+    process.execPath,
+    [...flags, file, 'shake', ...args, '--json', json, '--', ...(command as string[])],
+    {
+      // it notices the end of this process by its channel
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      env: { ...process.env, NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined, ...env },
+    },
+  );
+  const stop = (): void => void child.kill();
+  signal?.addEventListener('abort', stop);
+  try {
+    const [errors] = await Promise.all([child.stderr!.toArray(), once(child, 'exit')]);
+    if (existsSync(json)) return JSON.parse(readFileSync(json, 'utf8')) as ShakeResult;
+    throw new Error(
+      errors
+        .join('')
+        .trim()
+        .replace(/^kuorum: /, ''),
+    );
+  } finally {
+    signal?.removeEventListener('abort', stop);
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,33 @@
+import { simulateAnnotation } from '../../api/pods/simulation.ts';
+import type { Container, Pod, Probe } from '../../api/types/core-v1.ts';
+
+const atOnce = (probe: Probe | undefined): Probe | undefined =>
+  probe && { ...probe, initialDelaySeconds: 0, successThreshold: 1 };
+
+const readyAtOnce = (container: Container): Container => ({
+  ...container,
+  startupProbe: atOnce(container.startupProbe),
+  readinessProbe: atOnce(container.readinessProbe),
+  lifecycle: undefined,
+});
+
+/**
+ * Returns a simulated pod without delays of probes and hooks, whose init containers and Jobs end at once. A pod with the annotation
+ * `kuorum.dev/simulate` keeps its own times.
+ */
+export function withoutDelays(pod: Pod): Pod {
+  const { metadata, spec } = pod;
+  if (spec === undefined) return pod;
+  const { containers, initContainers = [], restartPolicy } = spec;
+  const ending = [
+    ...initContainers.filter((container) => container.restartPolicy !== 'Always'),
+    ...(restartPolicy === 'Always' ? [] : containers),
+  ];
+  const quick = metadata?.annotations?.[simulateAnnotation] === undefined ? ending : [];
+  const annotations = Object.fromEntries(quick.map(({ name }) => [`${simulateAnnotation}.${name}`, 'after=0s']));
+  return {
+    ...pod,
+    metadata: { ...metadata, annotations: { ...annotations, ...metadata?.annotations } },
+    spec: { ...spec, containers: containers.map(readyAtOnce), initContainers: spec.initContainers?.map(readyAtOnce) },
+  };
+}
