@@ -35,7 +35,8 @@ function* testFiles(folder, suites) {
   }
 }
 
-const environment = { TAP_BAIL: '0', NODE_ENV: 'test' };
+// GOGC: tests start kubectl hundreds of times, and Go's garbage collector takes a good part of its CPU time
+const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 
 /** Tells a test file apart from those that run beside it: see freePortBlock in e2e/testing/local-cluster.ts. */
 const forJob = (job) => ({ KUORUM_TEST_JOB: String(job) });

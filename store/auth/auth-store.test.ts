@@ -86,7 +86,7 @@ for (const [name, enabled, action, kind] of cases) {
       kindOf(() => action(store)),
       kind,
     );
-    if (kind !== 'done') t.same([store.revision, store.takeChanges()], [revision, []], 'nothing changed');
+    if (kind !== 'done') t.strictSame([store.revision, store.takeChanges()], [revision, []], 'nothing changed');
     t.end();
   });
 }
@@ -149,7 +149,7 @@ void t.test('users have the rights of their roles, and root has all', (t) => {
   t.equal(ask('u', 'read', 'c'), 'permission-denied', 'granted anew, as something else');
   store.roleDelete('s');
   t.equal(ask('u', 'write', 'c'), 'permission-denied');
-  t.same(store.userRoles('u'), ['r']);
+  t.strictSame(store.userRoles('u'), ['r']);
   t.end();
 });
 
@@ -157,7 +157,7 @@ void t.test('a repeated grant replaces the range, even if another begins at the 
   const store = populated();
   store.roleGrantPermission('r', permission(permissionType.readWrite, 'a', 'b'));
   store.roleGrantPermission('r', permission(permissionType.write, 'a', 'c'));
-  t.same(
+  t.strictSame(
     store.rolePermissions('r').map(({ permType, rangeEnd }) => [permType, Buffer.from(rangeEnd).toString()]),
     [
       [permissionType.readWrite, 'b'],
@@ -172,7 +172,7 @@ void t.test('administrators are users with the role root', (t) => {
   const ask = (user: string): string => kindOf(() => store.checkAdmin({ user, revision: 1 }));
   t.equal(ask(''), 'done', 'while not enabled');
   store.enable();
-  t.same(['', 'x', 'u', 'root'].map(ask), ['user-empty', 'user-not-found', 'permission-denied', 'done']);
+  t.strictSame(['', 'x', 'u', 'root'].map(ask), ['user-empty', 'user-not-found', 'permission-denied', 'done']);
   store.userGrantRole('u', 'root');
   t.equal(ask('u'), 'done');
   t.end();
@@ -183,7 +183,7 @@ void t.test('a user without a password never gets one', (t) => {
   const unasked = (): Uint8Array => t.fail('nobody needs it') as never;
   store.userAdd({ name: 'c', password: unasked, noPassword: true });
   store.userChangePassword('c', unasked);
-  t.same(store.users.get('c'), { name: 'c', password: noBytes, noPassword: true, roles: [] });
+  t.strictSame(store.users.get('c'), { name: 'c', password: noBytes, noPassword: true, roles: [] });
   t.end();
 });
 
@@ -195,14 +195,14 @@ void t.test('names are in the order of their bytes, not of UTF-16', (t) => {
     store.userGrantRole('\u{1f600}', name);
   }
   const sorted = ['a', 'b', '\uff5e', '\u{1f600}'];
-  t.same([store.userList(), store.roleList(), store.userRoles('\u{1f600}')], [sorted, sorted, sorted]);
+  t.strictSame([store.userList(), store.roleList(), store.userRoles('\u{1f600}')], [sorted, sorted, sorted]);
   t.end();
 });
 
 void t.test('the role root shows all rights', (t) => {
   const store = new AuthStore();
   store.roleAdd('root');
-  t.same(store.rolePermissions('root'), [{ permType: 2, key: noBytes, rangeEnd: new Uint8Array(1) }]);
+  t.strictSame(store.rolePermissions('root'), [{ permType: 2, key: noBytes, rangeEnd: new Uint8Array(1) }]);
   t.end();
 });
 
@@ -215,6 +215,9 @@ void t.test('saved changes load unchanged', (t) => {
     store.takeChanges().map((change) => [`${change.kind}${'name' in change ? change.name : ''}`, change]),
   );
   for (const change of kept.values()) other.load(change);
-  t.same([other.enabled, other.revision, other.users, other.roles], [true, store.revision, store.users, store.roles]);
+  t.strictSame(
+    [other.enabled, other.revision, other.users, other.roles],
+    [true, store.revision, store.users, store.roles],
+  );
   t.end();
 });

@@ -40,7 +40,7 @@ void t.test('level: refusals, and recovery from a crash during a replacement', a
   await writeFile(join(store, 'db-2', 'CURRENT'), 'half a database');
   const again = await LevelBackend.open(store);
   t.equal(await dump(again), 'a=1');
-  t.same((await readdir(store)).sort(), ['current', 'db-1']);
+  t.strictSame((await readdir(store)).sort(), ['current', 'db-1']);
   await again.write([put('!format', '\x63')]);
   await again.close();
   await t.rejects(LevelBackend.open(store), { kind: 'newer-format', message: /has format 99/ });
@@ -72,7 +72,7 @@ void t.test('image: the content is unchanged, in chunks of at most 1 MiB', async
   for await (const batch of decodeImage(stream(chunks))) out.push(...batch);
   t.equal(out.length, many.length + 2);
   t.ok(Buffer.compare(out[5000]!.value, big.value) === 0);
-  t.same(Buffer.from(out[4999]!.key).toString(), 'key-4999');
+  t.strictSame(Buffer.from(out[4999]!.key).toString(), 'key-4999');
   const drain = async (list: Uint8Array[]): Promise<void> => {
     for await (const batch of decodeImage(stream(list))) if (batch.length === 0) return;
   };
@@ -136,7 +136,7 @@ void t.test(
       log = now;
     }
     t.ok(closed.length >= 3, `${closed.length} logs were closed`);
-    t.same(synced, closed, 'with nothing written between the sync and the closing');
+    t.strictSame(synced, closed, 'with nothing written between the sync and the closing');
     t.equal((await dump(backend)).split(' ').length, 40);
   },
 );

@@ -35,11 +35,11 @@ void t.test('writes in order, with the index in the batch that it describes (etc
   }
   t.equal(writer.durableIndex, 4);
   await writer.flush();
-  t.same(backend.batches, ['a b c index']);
-  t.same(await backend.get(b('index')), b('7'));
-  t.same(seen.durable, [], 'written is not durable');
+  t.strictSame(backend.batches, ['a b c index']);
+  t.strictSame(await backend.get(b('index')), b('7'));
+  t.strictSame(seen.durable, [], 'written is not durable');
   await writer.stop();
-  t.same(seen.durable, [7]);
+  t.strictSame(seen.durable, [7]);
   t.equal(writer.durableIndex, 7);
 });
 
@@ -86,7 +86,7 @@ void t.test('flush, stop and replacements wait for a second commit of an index',
   t.notOk(paused.yet, 'the clean-up is still on its way');
   open();
   await pausing;
-  t.same(backend.batches, ['a index', 'a index']);
+  t.strictSame(backend.batches, ['a index', 'a index']);
   writer.restart(9);
   await writer.flush();
   t.equal(writer.bufferedBytes, 0);
@@ -103,7 +103,7 @@ void t.test('a failed write is reported once, and nothing is written after it', 
   backend.fail = undefined;
   void writer.commit(6);
   await t.rejects(writer.sync(), /no space left/);
-  t.same([seen.failed.length, backend.batches.length, writer.durableIndex], [1, 0, 4]);
+  t.strictSame([seen.failed.length, backend.batches.length, writer.durableIndex], [1, 0, 4]);
   await writer.stop();
 });
 
@@ -118,8 +118,8 @@ void t.test('repeated writes of a key reach the backend once for each batch, wit
   writer.stage({ key: b('r0'), value: undefined });
   void writer.commit(8);
   await writer.flush();
-  t.same(backend.batches, ['r0 r1 r2 r0 s index']);
-  t.same(await backend.get(b('s')), b('3'));
+  t.strictSame(backend.batches, ['r0 r1 r2 r0 s index']);
+  t.strictSame(await backend.get(b('s')), b('3'));
   t.equal(await backend.get(b('r0')), undefined, 'a record that is dropped again in its batch is gone');
   writer.stageLatest({ key: b('s'), value: undefined });
   void writer.commit(9);

@@ -61,10 +61,10 @@ void t.test('the file drawn in format.ts: seven pages, a tree of two levels and 
   const bytes = readFileSync(file);
   t.equal(bytes.length, 7 * pageBytes);
   const kinds = Array.from({ length: 7 }, (_, page) => bytes.readUInt16LE(page * pageBytes + 8));
-  t.same(kinds, [0x04, 0x04, 0x10, 0x02, 0x02, 0x01, 0x02]);
+  t.strictSame(kinds, [0x04, 0x04, 0x10, 0x02, 0x02, 0x01, 0x02]);
   t.equal(bytes.readBigUInt64LE(16 + 16), 6n, 'page 0 names the root');
   t.equal(bytes.readUInt16LE(3 * pageBytes + 10), 2, 'page 3 has two entries');
-  t.same(readAll(file), content);
+  t.strictSame(readAll(file), content);
 });
 
 void t.test('fnv1a64 has its authors’ results', (t) => {
@@ -89,7 +89,7 @@ void t.test(
       large: [1, 4060, 4096, 70_000, 3_000_000].map((size, i) => [`k${i}`, Buffer.alloc(size, i)] as const),
       one: [['k', Buffer.alloc(0)]],
     };
-    t.same(readAll(await write(content)), content);
+    t.strictSame(readAll(await write(content)), content);
   },
 );
 
@@ -176,5 +176,5 @@ void t.test('the second head is used if the first is damaged', async (t) => {
   const bytes = readFileSync(file);
   bytes.fill(0, 16, 40);
   writeFileSync(file, bytes);
-  t.same(readAll(file), content);
+  t.strictSame(readAll(file), content);
 });

@@ -25,15 +25,15 @@ void t.test('the example of key-chunk.ts', (t) => {
   const ends = ['7c4f9', '11', '1', '7c4f', '12', '7c4f8', '7c4', '7c4f\0'];
   for (const end of ends) filled.add(`/pods/a/nginx-${end}`);
   const wanted = ends.map((end) => `/pods/a/nginx-${end}`).sort();
-  t.same(filled.names(), wanted);
-  t.same(
+  t.strictSame(filled.names(), wanted);
+  t.strictSame(
     wanted.map((name) => filled.chunk.lowerBound(name)),
     wanted.map((_, i) => i),
   );
   filled.add('/pods/b/x');
   filled.add('');
-  t.same(filled.names(), ['', ...wanted, '/pods/b/x'], 'what they have in common may get less');
-  t.same([filled.chunk.lowerBound('/pods/a/nginx'), filled.chunk.lowerBound('/pods/c')], [1, 10]);
+  t.strictSame(filled.names(), ['', ...wanted, '/pods/b/x'], 'what they have in common may get less');
+  t.strictSame([filled.chunk.lowerBound('/pods/a/nginx'), filled.chunk.lowerBound('/pods/c')], [1, 10]);
   t.end();
 });
 
@@ -50,22 +50,22 @@ void t.test('any names are in order, before and after a split', (t) => {
     const sorted = [...names].sort();
     const bound = (name: string): number => sorted.filter((one) => one < name).length;
     const asked = [...Array.from({ length: 100 }, some), ...sorted];
-    t.same(filled.names(), sorted, `seed ${seed}`);
+    t.strictSame(filled.names(), sorted, `seed ${seed}`);
     t.ok(
       asked.every((name) => filled.chunk.lowerBound(name) === bound(name)),
       `seed ${seed}: any name finds its place`,
     );
     const at = 1 + random.below(sorted.length - 1);
     const upper = filled.chunk.split(at);
-    t.same([filled.names(), filled.names(upper)], [sorted.slice(0, at), sorted.slice(at)], `seed ${seed}: split`);
-    t.same([filled.chunk.live, upper.live], [at, sorted.length - at]);
+    t.strictSame([filled.names(), filled.names(upper)], [sorted.slice(0, at), sorted.slice(at)], `seed ${seed}: split`);
+    t.strictSame([filled.chunk.live, upper.live], [at, sorted.length - at]);
     t.equal(upper.start, sorted[at]);
     t.ok(
       asked.every((name) => upper.lowerBound(name) === Math.max(0, bound(name) - at)),
       `seed ${seed}: after it`,
     );
     filled.chunk.remove(0);
-    t.same(filled.names(), sorted.slice(1, at));
+    t.strictSame(filled.names(), sorted.slice(1, at));
   }
   t.end();
 });

@@ -46,8 +46,8 @@ void t.test('the example of key-index.ts: generations', (t) => {
     const position = index.positionAt(id, revision);
     return position === noPosition ? undefined : log.modRevision(position);
   };
-  t.same([1, 2, 3, 4, 5, 6, 7, 8, 9].map(modAt), [undefined, 2, 3, 3, undefined, undefined, undefined, 8, 8]);
-  t.same([index.size, index.liveCount, index.find('z')], [2, 2, noKey]);
+  t.strictSame([1, 2, 3, 4, 5, 6, 7, 8, 9].map(modAt), [undefined, 2, 3, 3, undefined, undefined, undefined, 8, 8]);
+  t.strictSame([index.size, index.liveCount, index.find('z')], [2, 2, noKey]);
   t.end();
 });
 
@@ -97,7 +97,7 @@ void t.test('keys are found, listed and counted like in a plain map', (t) => {
     const [start, end] = [name(), random.below(4) === 0 ? undefined : name()];
     const inside = [...model.keys()].filter((key) => key >= start && (end === undefined || key < end)).sort();
     const live = inside.filter((key) => model.get(key));
-    if (keys.range(start, end).join() !== inside.join()) t.same(keys.range(start, end), inside, `step ${i}`);
+    if (keys.range(start, end).join() !== inside.join()) t.strictSame(keys.range(start, end), inside, `step ${i}`);
     t.equal(keys.index.countLive(start, end), live.length, `step ${i}: keys from ${start} to ${end ?? 'the end'}`);
     t.equal(keys.index.size, model.size);
     t.equal(keys.index.liveCount, [...model.values()].filter(Boolean).length);

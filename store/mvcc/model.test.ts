@@ -93,7 +93,7 @@ void t.test('the store agrees with a naive model at every revision that can be r
         [from, 'l'],
       ] as const) {
         const [is, should] = [list(store, a, z, at), model.list(a, z, at)];
-        if (is.join() !== should.join()) t.same(is, should, `seed ${seed}, step ${i}, revision ${at}`);
+        if (is.join() !== should.join()) t.strictSame(is, should, `seed ${seed}, step ${i}, revision ${at}`);
       }
       if (store.compactRevision > 1) {
         t.throws(() => store.range({ key: keyBytes('a'), revision: store.compactRevision - 1 }), MvccError);

@@ -62,10 +62,10 @@ function example(): { store: MvccStore; kept: Kept } {
 
 void t.test('put, delete and put again make generations that can each be read', (t) => {
   const { store } = example();
-  t.same(all(store, 2), ['x=a@2/2/1']);
-  t.same(all(store, 4), ['x=b@2/3/2', 'y=c@4/4/1']);
-  t.same(all(store, 5), ['y=c@4/4/1']);
-  t.same(all(store), ['x=f@8/8/1', 'y=d@4/6/2', 'z=e@7/7/1']);
+  t.strictSame(all(store, 2), ['x=a@2/2/1']);
+  t.strictSame(all(store, 4), ['x=b@2/3/2', 'y=c@4/4/1']);
+  t.strictSame(all(store, 5), ['y=c@4/4/1']);
+  t.strictSame(all(store), ['x=f@8/8/1', 'y=d@4/6/2', 'z=e@7/7/1']);
   t.equal(
     kindOf(() => all(store, 9)),
     'future-revision',
@@ -113,10 +113,10 @@ void t.test('range: bounds, limit, sort, filters, count and more', (t) => {
   for (const [name, [request, keys, count, more]] of Object.entries(table)) {
     const result = store.range(request as { key: Uint8Array });
     t.equal(result.kvs.map((kv) => keyName(kv.key)).join(''), keys, `${name}: keys`);
-    t.same([result.count, result.more], [count, more], `${name}: count and more`);
+    t.strictSame([result.count, result.more], [count, more], `${name}: count and more`);
   }
-  t.same(store.range({ key: b('b'), keysOnly: true }).kvs[0]?.value.length, 0, 'keys only');
-  t.same(store.range({ key: b('b') }).kvs[0]?.value.length, 1, 'keys only left the store alone');
+  t.strictSame(store.range({ key: b('b'), keysOnly: true }).kvs[0]?.value.length, 0, 'keys only');
+  t.strictSame(store.range({ key: b('b') }).kvs[0]?.value.length, 1, 'keys only left the store alone');
   t.end();
 });
 
@@ -185,14 +185,14 @@ void t.test('txn: one revision, whose reads see earlier writes', (t) => {
   });
   t.match(result, { succeeded: true, header: { revision: 3 } });
   const counts = result.responses.map((r) => r.responseRange?.kvs.length);
-  t.same(counts, [1, undefined, 2, 1, undefined, undefined]);
-  t.same(
+  t.strictSame(counts, [1, undefined, 2, 1, undefined, undefined]);
+  t.strictSame(
     result.responses.map((r) => r.responseRange?.header.revision),
     [2, undefined, 3, 3, undefined, undefined],
   );
   t.match(result.responses[5]?.responseTxn, { succeeded: true, header: { revision: 0 } }, 'nested: decided beforehand');
   t.equal(result.responses[5]?.responseTxn?.responses[0]?.responseRange?.kvs.length, 1);
-  t.same(
+  t.strictSame(
     store.commitAt(3)?.events.map((e) => [e.type, keyName(e.kv.key), e.kv.sub]),
     [
       [0, 'b', 0],
@@ -223,7 +223,7 @@ void t.test('txn: a failure changes nothing', (t) => {
       `${name}, nested`,
     );
   }
-  t.same([store.revision, store.range({ key: b('q') }).count], [8, 0]);
+  t.strictSame([store.revision, store.range({ key: b('q') }).count], [8, 0]);
   t.end();
 });
 
@@ -232,13 +232,13 @@ void t.test('compact does not change later reads', (t) => {
     const { store, kept } = example();
     const before = Array.from({ length: 9 - at }, (_, i) => all(store, at + i));
     store.compact(at);
-    t.same(
+    t.strictSame(
       Array.from({ length: 9 - at }, (_, i) => all(store, at + i)),
       before,
       `at ${at}, before the clean-up`,
     );
     settle(store);
-    t.same(
+    t.strictSame(
       Array.from({ length: 9 - at }, (_, i) => all(store, at + i)),
       before,
       `at ${at}, after it`,
@@ -256,8 +256,8 @@ void t.test('compact does not change later reads', (t) => {
       'future-revision',
     );
     const reloaded = reload(store, kept);
-    t.same(reloaded.hash(), store.hash(), `at ${at}: loaded again, the same hash`);
-    t.same(all(reloaded), all(store));
+    t.strictSame(reloaded.hash(), store.hash(), `at ${at}: loaded again, the same hash`);
+    t.strictSame(all(reloaded), all(store));
     t.equal(reloaded.sizeBytes, store.sizeBytes);
   }
   t.end();
@@ -317,12 +317,12 @@ void t.test(
     };
     for (const records of [[], [record(3)]]) {
       const store = compacted(5, records);
-      t.same(store.commitAt(5)?.events, []);
+      t.strictSame(store.commitAt(5)?.events, []);
       t.equal(put(store, 'x', '1').header.revision, 6);
       t.equal(store.commitAt(6)?.events.length, 1);
     }
     const later = compacted(6, [record(3), record(6)]);
-    t.same(later.commitAt(5)?.events, []);
+    t.strictSame(later.commitAt(5)?.events, []);
     t.equal(later.commitAt(6)?.events.length, 1);
     t.throws(() => compacted(7, [record(3), record(7)]), /without a gap/, 'but nothing else may be missing');
     t.throws(() => compacted(7, [record(3)]), /each revision since the compaction/);
@@ -346,10 +346,10 @@ void t.test('leases: keys disappear with their lease in one revision, and each p
   put(store, 'b', 'b', 2n); // 7
   put(store, 'd', 'd'); // 8
   del(store, 'e'); // 9
-  t.same([...store.leases.get(1n)!.keys].sort(), ['a', 'c']);
-  t.same([...reload(store, kept).leases.get(1n)!.keys].sort(), ['a', 'c']);
+  t.strictSame([...store.leases.get(1n)!.keys].sort(), ['a', 'c']);
+  t.strictSame([...reload(store, kept).leases.get(1n)!.keys].sort(), ['a', 'c']);
   store.leaseRevoke(1n);
-  t.same(
+  t.strictSame(
     store.commitAt(10)?.events.map((e) => [e.type, keyName(e.kv.key)]),
     [
       [1, 'a'],
@@ -378,7 +378,7 @@ void t.test('hash: a revision’s hash is stable, and shows any difference', (t)
   const at8 = store.hash();
   put(store, 'q', '1');
   del(store, 'x');
-  t.same(store.hash(8), at8);
+  t.strictSame(store.hash(8), at8);
   t.not(store.hash().hash, at8.hash);
   t.not(store.hash(7).hash, at8.hash);
   const other = make().store;

@@ -22,12 +22,12 @@ void t.test('the example of record-segment.ts', (t) => {
   segment.append(record(3, 'y', 'bb'), -1, -1);
   t.equal(segment.append(third, 0, 0), 2);
   t.equal(segment.usedBytes, 6);
-  t.same(
+  t.strictSame(
     [0, 1, 2].map((slot) => shown(segment.read(slot))),
     ['2xa', '3ybb', '4xc'],
   );
-  t.same(segment.read(2), third);
-  t.same(
+  t.strictSame(segment.read(2), third);
+  t.strictSame(
     [0, 1, 2].map((slot) => [segment.first(slot), segment.previous(slot)]),
     [
       [0, -1],
@@ -36,15 +36,15 @@ void t.test('the example of record-segment.ts', (t) => {
     ],
   );
   t.ok(segment.compareKey(0, 'y') < 0 && segment.compareKey(2, 'x') === 0 && segment.compareKey(2, '') > 0);
-  t.same([segment.lease(0), segment.lease(2)], [0n, 9n]);
+  t.strictSame([segment.lease(0), segment.lease(2)], [0n, 9n]);
   const before = segment.read(2);
   segment.seal();
-  t.same(
+  t.strictSame(
     [segment.read(2), segment.read(2).value.buffer.byteLength],
     [third, 6],
     'sealed, it takes no more than it needs',
   );
-  t.same(before, third, 'and what was read before is still there');
+  t.strictSame(before, third, 'and what was read before is still there');
   t.end();
 });
 
@@ -104,16 +104,16 @@ void t.test(
   'the example of record-log.ts: empty segments are freed at once, and old ones keep their live records',
   (t) => {
     const { log, x, y } = example();
-    t.same([historyOf(log), layout(log)], ['2x 3y 4x 5y† 6x', ['2/2', '2/2', '1/1']]);
+    t.strictSame([historyOf(log), layout(log)], ['2x 3y 4x 5y† 6x', ['2/2', '2/2', '1/1']]);
     for (const held of [x, y]) held.dropOldest();
     log.settleBefore(5);
-    t.same([historyOf(log, 5), layout(log)], ['5y† 6x', ['2/2', '1/1']]);
+    t.strictSame([historyOf(log, 5), layout(log)], ['5y† 6x', ['2/2', '1/1']]);
     const z = new Held(log, 'z');
     z.put(7);
     z.put(8);
     for (const held of [x, y, z]) held.dropOldest();
     log.settleBefore(8);
-    t.same([historyOf(log, 8), layout(log).sort()], ['8z', ['1/1', '1/2 settled']]);
+    t.strictSame([historyOf(log, 8), layout(log).sort()], ['8z', ['1/1', '1/2 settled']]);
     t.equal(shown(log.read(x.positions[0]!)), '6x');
     t.equal(log.repackPending, false, 'half of it is live');
     t.end();
@@ -128,11 +128,11 @@ void t.test('an old record moves, so that its neighbours’ memory becomes free'
   while (hot.positions.length > 1) hot.dropOldest();
   const before = log.read(old.positions[0]!);
   log.settleBefore(11);
-  t.same([layout(log), log.repackPending], [['1/8 settled', '1/2'], true]);
+  t.strictSame([layout(log), log.repackPending], [['1/8 settled', '1/2'], true]);
   t.equal(log.repack(0, old), 0);
   t.equal(log.repack(10, old), 1, 'it is the first that is looked at, and the last that is live');
-  t.same([layout(log).sort(), log.repackPending], [['1/1', '1/2'], false]);
-  t.same(
+  t.strictSame([layout(log).sort(), log.repackPending], [['1/1', '1/2'], false]);
+  t.strictSame(
     [shown(log.read(old.positions[0]!)), shown(before)],
     ['2av', '2av'],
     'what was read before the move is still there',
@@ -144,11 +144,11 @@ void t.test('a record larger than a segment gets its own', (t) => {
   const log = new RecordLog(pairs);
   const large = 'v'.repeat(1000);
   const at = ['a', large, 'b'].map((value, i) => log.append(record(i + 2, 'k', value), noPosition));
-  t.same(
+  t.strictSame(
     at.map((position) => keyName(log.read(position).value)),
     ['a', large, 'b'],
   );
-  t.same(layout(log), ['1/1', '1/1', '1/1']);
+  t.strictSame(layout(log), ['1/1', '1/1', '1/1']);
   t.end();
 });
 

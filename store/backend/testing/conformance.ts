@@ -32,7 +32,7 @@ export async function holdToConformance(t: Test, backend: Backend): Promise<void
   const snapshot = backend.snapshot();
   await backend.write([put('b', '10'), put('z', '1'), del('a')]);
   t.equal(await dump(snapshot), 'a=2 b=9', 'a snapshot stays as it was');
-  t.same(await snapshot.get(b('b')), b('9'));
+  t.equal(Buffer.from((await snapshot.get(b('b'))) ?? []).toString(), '9');
   await snapshot.close();
   t.equal(await dump(backend), 'b=10 z=1');
   await backend.sync();

@@ -116,7 +116,7 @@ void t.test('rights for each method with authentication (CVE-2023-32082, CVE-202
 
   const known = [...etcd.methods.keys()].filter((path) => path.startsWith('/etcdserverpb.'));
   const tested = new Set(all.map(([method]) => `/etcdserverpb.${method}`));
-  t.same(
+  t.strictSame(
     known.filter((path) => !tested.has(path)),
     [],
     'no method was left out',

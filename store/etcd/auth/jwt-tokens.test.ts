@@ -58,7 +58,7 @@ for (const [name, option] of methods) {
     t.match(token, /^[\w-]+\.[\w-]+\.[\w-]+$/);
     const other = await open(option);
     for (const how of ['verified', 'remembered']) {
-      t.same(await other.owner(token, 99), { user: 'ü', revision: 7 }, how);
+      t.strictSame(await other.owner(token, 99), { user: 'ü', revision: 7 }, how);
     }
     const [head, body = '', signature] = token.split('.');
     const forged = Buffer.from(JSON.stringify({ username: 'root', revision: 7, exp: 9e9 })).toString('base64url');
@@ -67,7 +67,7 @@ for (const [name, option] of methods) {
     const none = Buffer.from(JSON.stringify({ alg: 'none' })).toString('base64url');
     t.equal(await tokens.owner(`${none}.${forged}.`, 7), undefined, 'by no method');
     fixture.nowMs += 89_000;
-    t.match(await other.owner(token, 7), { user: 'ü' });
+    t.hasStrict(await other.owner(token, 7), { user: 'ü' });
     fixture.nowMs += 2000;
     t.equal(await tokens.owner(token, 7), undefined, 'over');
     t.equal(await other.owner(token, 7), undefined, 'over, though it was remembered');
@@ -86,7 +86,7 @@ void t.test('a member with only the public key verifies tokens, but issues none'
   const verifier = await open(`jwt,sign-method=RS256,pub-key=${file('rsa.pub')}`);
   t.throws(() => verifier.issue('u', applied(1)), { message: 'auth: token signing attempted with verify-only key' });
   const token = await (await open(both('RS256', 'rsa'))).issue('u', applied(1));
-  t.match(await verifier.owner(token, 1), { user: 'u' });
+  t.hasStrict(await verifier.owner(token, 1), { user: 'u' });
 });
 
 const wrong: readonly [option: string, says: RegExp][] = [

@@ -31,9 +31,9 @@ void t.test('each use extends a token’s life', async (t) => {
   const { tokens, fixture } = make();
   tokens.given('u', 'a.1');
   fixture.nowMs = 299_999;
-  t.same(await tokens.owner('a.1', 4), { user: 'u', revision: 4 });
+  t.strictSame(await tokens.owner('a.1', 4), { user: 'u', revision: 4 });
   fixture.nowMs += 299_999;
-  t.match(await tokens.owner('a.1', 4), { user: 'u' });
+  t.hasStrict(await tokens.owner('a.1', 4), { user: 'u' });
   fixture.nowMs += 300_000;
   t.equal(await tokens.owner('a.1', 4), undefined);
 });
@@ -44,7 +44,7 @@ void t.test('a deleted user’s tokens are invalid, and others stay valid', asyn
   tokens.given('v', 'b.2');
   tokens.forget('u');
   t.equal(await tokens.owner('a.1', 1), undefined);
-  t.match(await tokens.owner('b.2', 1), { user: 'v' });
+  t.hasStrict(await tokens.owner('b.2', 1), { user: 'v' });
   tokens.forgetAll();
   t.equal(await tokens.owner('b.2', 1), undefined);
 });
@@ -52,7 +52,7 @@ void t.test('a deleted user’s tokens are invalid, and others stay valid', asyn
 void t.test('an unknown token waits once for the store, and an invalid one never', async (t) => {
   const { tokens, fixture } = make();
   tokens.given('u', 'a.15');
-  t.match(await tokens.owner('a.15', 1), { user: 'u' });
+  t.hasStrict(await tokens.owner('a.15', 1), { user: 'u' });
   t.equal(fixture.caughtUp, 1);
   t.equal(await tokens.owner('made-up.99', 1), undefined);
   t.equal(fixture.caughtUp, 2);

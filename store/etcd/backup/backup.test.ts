@@ -34,7 +34,7 @@ void t.test(
     const file = await saveTo(join(dirname(cluster.optionsOf(0).dataDir), 'backup.db'), cluster.clientUrl(0));
 
     const backup = await BackupFile.open(file);
-    t.match(backup.status(), { revision: 27, totalKey: 9, version: '3.6.0' });
+    t.hasStrict(backup.status(), { revision: 27, totalKey: 9, version: '3.6.0' });
     t.equal(backup.compactRevision(), 22);
     backup.close();
 
@@ -52,8 +52,8 @@ void t.test(
       await Promise.all(members.map((member) => member.stop()));
       await remove();
     });
-    for (const one of clients) t.same(await contentOf(one), before);
-    t.same(
+    for (const one of clients) t.strictSame(await contentOf(one), before);
+    t.strictSame(
       members.map((member) => member.describe().hash),
       [hash, hash, hash],
     );
@@ -87,7 +87,7 @@ void t.test('a restore with a bump has a higher revision, with all before it com
     const again = new TestClient(member.clientUrls[0]!);
     const { header, kvs } = await rangeAt(again);
     t.ok(header!.revision >= 1_000_000_027, run);
-    t.same(
+    t.strictSame(
       kvs.filter(({ key }) => Buffer.from(key).toString() !== 'new'),
       before.kvs,
     );
@@ -167,9 +167,9 @@ void t.test('a damaged backup is refused with its name and offset, and leaves no
   await t.rejects(restore(sound.subarray(0, -100)), { message: /has no SHA-256 at its end/ });
   await t.rejects(restore(sound.subarray(0, -32)), { message: /--skip-hash-check/ });
   await t.rejects(restore(Buffer.alloc(5000 + 152, 'x'), {}), { message: /no bbolt database/ });
-  t.same(await readdir(directory), ['backup.db']);
+  t.strictSame(await readdir(directory), ['backup.db']);
   await restore(sound.subarray(0, -32), { skipHashCheck: true });
-  t.same((await readdir(directory)).sort(), ['backup.db', 'm0']);
+  t.strictSame((await readdir(directory)).sort(), ['backup.db', 'm0']);
 });
 
 for (const grpcServer of ['lean', 'grpc-js'] as const) {
@@ -255,5 +255,5 @@ void t.test('a new member of a restored cluster gets all data', async (t) => {
   t.equal(a!.clusterId, b!.clusterId);
   const other = new TestClient(cluster.clientUrl(place));
   t.teardown(() => other.close());
-  t.same(await contentOf(other), before);
+  t.strictSame(await contentOf(other), before);
 });

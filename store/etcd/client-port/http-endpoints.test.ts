@@ -127,7 +127,7 @@ void t.test('/metrics has the names for etcd’s dashboards, each once', async (
   };
   for (const [name, value] of Object.entries(atLeast)) t.ok(found(name) >= value, `${name} ${found(name)}`);
   const types = [...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name);
-  t.same(types, [...new Set(types)]);
+  t.strictSame(types, [...new Set(types)]);
   t.notMatch(text, /NaN|undefined/);
   watch.cancel();
 });

@@ -25,9 +25,9 @@ void t.test('tellingSlowOnes warns only about slow requests', async (t) => {
   const [timed] = tellingSlowOnes([method], { slowRequestMs: 300, log }, clock) as [UnaryMethod<number, string>];
   const call = { peer: '1.2.3.4:5' } as CallContext;
   t.equal(await timed.handle(299, call), 'done');
-  t.same(warnings, []);
+  t.strictSame(warnings, []);
   t.equal(await timed.handle(300, call), 'done');
   await t.rejects(Promise.resolve(timed.handle(900, call)), { message: 'late' });
-  t.match(warnings, [{ method: '/a/b', remote: '1.2.3.4:5', tookMs: 300, expectedMs: 300 }, { tookMs: 900 }]);
-  t.same(tellingSlowOnes([method], { slowRequestMs: 0, log }, clock), [method]);
+  t.hasStrict(warnings, [{ method: '/a/b', remote: '1.2.3.4:5', tookMs: 300, expectedMs: 300 }, { tookMs: 900 }]);
+  t.strictSame(tellingSlowOnes([method], { slowRequestMs: 0, log }, clock), [method]);
 });

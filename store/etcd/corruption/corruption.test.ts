@@ -80,7 +80,7 @@ void t.test(
     await damage(cluster, 2, 0x58);
     await cluster.startMember(2);
     await eventually('the alarm names it', async () => (await alarmsOf(client)).includes(`${id}/2`), 60_000);
-    t.same(await alarmsOf(client), [`${id}/2`]);
+    t.strictSame(await alarmsOf(client), [`${id}/2`]);
     const refusal = { code: 15, details: 'etcdserver: corrupt cluster' };
     await t.rejects(put('k/1', 'x'), refusal);
     const key = bytes('k/1');
@@ -91,7 +91,7 @@ void t.test(
     const { count } = await client.call<{ count: number }>('KV/Range', { key: bytes('k/'), rangeEnd: bytes('k0') });
     t.equal(count, 20, 'reads are answered');
     const { errors } = await client.call<{ errors: string[] }>('Maintenance/Status', {});
-    t.same(errors, [`memberID:${BigInt(`0x${id}`)} alarm:CORRUPT`]);
+    t.strictSame(errors, [`memberID:${BigInt(`0x${id}`)} alarm:CORRUPT`]);
 
     const removed = (): Promise<boolean> =>
       client.call('Cluster/MemberRemove', { ID: BigInt(`0x${id}`) }).then(
@@ -117,7 +117,7 @@ void t.test('the alarm names no member without a majority', async (t) => {
   await eventually('the alarm is raised', async () => (await alarmsOf(client)).length > 0, 60_000);
   await t.rejects(client.call('KV/Put', { key: bytes('a'), value: bytes('b') }), { message: /corrupt cluster/ });
   // two of them may have been compared before the third was there
-  t.same(await alarmsOf(client), ['0000000000000000/2']);
+  t.strictSame(await alarmsOf(client), ['0000000000000000/2']);
 });
 
 void t.test(
@@ -146,14 +146,14 @@ void t.test(
     const at = await hashes(header.revision);
     t.equal(new Set(at).size, 1, 'asked at once, at a revision that is past');
     t.not(at[0], before[0]);
-    t.same(await hashes(header.revision), at, 'and again');
+    t.strictSame(await hashes(header.revision), at, 'and again');
     // one that has only the outcome of it on its disk
     await cluster.stopMember(2);
     await cluster.startMember(2);
     await cluster.settled();
-    t.same(await hashes(header.revision), at);
+    t.strictSame(await hashes(header.revision), at);
     await t.rejects(hashes(header.revision - 3), { message: /required revision has been compacted/ });
     await t.rejects(hashes(header.revision + 99), { message: /required revision is a future revision/ });
-    t.same(await alarmsOf(client), [], 'and they have compared themselves all the while');
+    t.strictSame(await alarmsOf(client), [], 'and they have compared themselves all the while');
   },
 );

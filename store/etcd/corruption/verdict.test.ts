@@ -24,6 +24,7 @@ const cases: readonly [string, ReturnType<typeof at>[], number, Verdict][] = [
 ];
 
 void t.test('judge finds the differing member by a majority of comparable answers', (t) => {
-  for (const [name, [own, ...answers], count, expected] of cases) t.same(judge(own!, answers, count), expected, name);
+  for (const [name, [own, ...answers], count, expected] of cases)
+    t.strictSame(judge(own!, answers, count), expected, name);
   t.end();
 });

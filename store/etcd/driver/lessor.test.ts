@@ -54,10 +54,10 @@ void t.test('the leader revokes only expired leases', async (t) => {
   grant(2n, 60);
   pass(4999);
   await lessor.check();
-  t.same([fixture.revoked, lessor.remainingS(1n), lessor.remainingS(2n)], [[], 0, 55]);
+  t.strictSame([fixture.revoked, lessor.remainingS(1n), lessor.remainingS(2n)], [[], 0, 55]);
   pass(1);
   await lessor.check();
-  t.same(fixture.revoked, ['1 term 3 renewals 0']);
+  t.strictSame(fixture.revoked, ['1 term 3 renewals 0']);
   t.equal(lessor.remainingS(1n), undefined);
 });
 
@@ -73,7 +73,7 @@ void t.test('a follower, or a leader without a quorum, revokes nothing (etcd PR 
   const checking = lessor.check();
   fixture.term = 4;
   await checking;
-  t.same(fixture.revoked, [], 'nor one whose term ended while it asked');
+  t.strictSame(fixture.revoked, [], 'nor one whose term ended while it asked');
 });
 
 void t.test('a leader that a quorum confirms renews a lease without the log', async (t) => {
@@ -100,7 +100,7 @@ void t.test('a lease ends or is renewed, never both', async (t) => {
   grant(1n, 5);
   pass(5000);
   const [renewed] = await Promise.all([lessor.renew(1n), lessor.check()]);
-  t.same([renewed, fixture.revoked], [5, []], 'renewed while the leader asked whether it may end it');
+  t.strictSame([renewed, fixture.revoked], [5, []], 'renewed while the leader asked whether it may end it');
   pass(5000);
   fixture.outcome = Promise.reject(new Error('timed out'));
   await lessor.check();
@@ -118,7 +118,7 @@ void t.test('a new leader restarts every lease', async (t) => {
   fixture.term = 4;
   pass(4000);
   await lessor.check();
-  t.same(fixture.revoked, []);
+  t.strictSame(fixture.revoked, []);
   t.equal(lessor.remainingS(1n), 1);
 });
 
@@ -129,5 +129,5 @@ void t.test('leases of objects follow a clock that a test advances, heartbeats d
   grant(2n, 15);
   advance(3_700_000);
   await lessor.check();
-  t.same([fixture.revoked, lessor.remainingS(2n)], [['1 term 1 renewals 0'], 15]);
+  t.strictSame([fixture.revoked, lessor.remainingS(2n)], [['1 term 1 renewals 0'], 15]);
 });

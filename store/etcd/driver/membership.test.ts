@@ -59,7 +59,7 @@ void t.test('a cluster of one grows to three, member by member, through learners
     const described = await cluster.settled();
     t.equal(described.length, 3);
     t.equal(new Set(described.map(({ hash }) => hash)).size, 1);
-    t.same(new Set(described.flatMap(({ members }) => members.map(({ learner }) => learner))), new Set([false]));
+    t.strictSame(new Set(described.flatMap(({ members }) => members.map(({ learner }) => learner))), new Set([false]));
     t.equal(cluster.members[place]!.status().confState.voters.length, 3);
   });
 
@@ -129,16 +129,16 @@ void t.test('two simultaneous changes through different members both succeed', a
       client(0).call('Cluster/MemberUpdate', { ID: idOf(cluster, 0), peerURLs: [peerUrlOf(cluster, 0), urls[1]] }),
     ),
   ]);
-  t.same(answers, ['accepted', 'accepted']);
+  t.strictSame(answers, ['accepted', 'accepted']);
   const same = await Promise.all([1, 2].map((i) => refusal(client(i).call('Cluster/MemberRemove', { ID: 9n }))));
-  t.same(same, Array(2).fill('5 etcdserver: member not found'));
+  t.strictSame(same, Array(2).fill('5 etcdserver: member not found'));
   const { members } = await client(2).call<Changed>('Cluster/MemberList', { linearizable: true });
   t.equal(members.length, 4);
   const [added] = members.filter(({ name }) => name === '');
   const twice = await Promise.all(
     [0, 1].map((i) => refusal(client(i).call('Cluster/MemberRemove', { ID: added!.ID }))),
   );
-  t.same(twice.sort(), ['5 etcdserver: member not found', 'accepted'], 'of two equal removals one is too late');
+  t.strictSame(twice.sort(), ['5 etcdserver: member not found', 'accepted'], 'of two equal removals one is too late');
 });
 
 void t.test('a change during the leader’s stop is made once', async (t) => {

@@ -57,16 +57,16 @@ void t.test('requests of one turn share an entry, and each gets its own outcome'
   await turn();
   const third = proposer.submit(put);
   await turn();
-  t.same(proposed, [
+  t.strictSame(proposed, [
     { sequence: 1, commands: 2 },
     { sequence: 2, commands: 1 },
   ]);
   proposer.applied(6n, arrived(1), []);
   proposer.applied(5n, arrived(1), [{ result: { first: true } }, { error: new Error('second') }]);
-  t.same(await first, { first: true });
+  t.strictSame(await first, { first: true });
   t.equal(await second, 'second');
   proposer.applied(5n, arrived(2), [{ result: { third: true } }]);
-  t.same(await third, { third: true });
+  t.strictSame(await third, { third: true });
   t.equal(proposer.pendingCommands, 0);
 });
 
@@ -75,17 +75,17 @@ void t.test('after a change of the leader, open requests are repeated with the s
   node.leader = '';
   const waiting = proposer.submit(put);
   await turn();
-  t.same(proposed, [], 'no leader yet');
+  t.strictSame(proposed, [], 'no leader yet');
   node.change('b');
   node.change('c');
-  t.same(
+  t.strictSame(
     proposed.map((p) => p.sequence),
     [1, 1],
   );
   proposer.applied(5n, arrived(1), [{ result: { once: true } }]);
   proposer.applied(5n, arrived(1), [{ result: { twice: true } }]);
   node.change('a');
-  t.same(await waiting, { once: true });
+  t.strictSame(await waiting, { once: true });
   t.equal(proposed.length, 2);
 });
 
@@ -115,22 +115,22 @@ void t.test('an overtaken request counts as lost and is repeated, but a slow one
     await turn();
   }
   const sequences = (): number[] => proposed.splice(0).map(({ sequence }) => sequence);
-  t.same(sequences(), [1, 2, 3, 4, 5]);
+  t.strictSame(sequences(), [1, 2, 3, 4, 5]);
   clock.advance(1500);
-  t.same(sequences(), [1], 'the oldest alone, in case that all were lost');
+  t.strictSame(sequences(), [1], 'the oldest alone, in case that all were lost');
   clock.advance(1500);
-  t.same(sequences(), [], 'and then after a longer wait');
+  t.strictSame(sequences(), [], 'and then after a longer wait');
   proposer.applied(5n, { sequence: 1, proposal: 1 }, [{ result: {} }]);
   await turn();
-  t.same(sequences(), [], 'the first copy came: all are slow');
+  t.strictSame(sequences(), [], 'the first copy came: all are slow');
   proposer.applied(5n, arrived(4), [{ result: {} }]);
   await turn();
-  t.same(sequences(), [2, 3]);
+  t.strictSame(sequences(), [2, 3]);
   proposer.repeated(5n, { sequence: 1, proposal: 6 });
   await turn();
-  t.same(sequences(), [5], 'the second copy came, and the fifth, proposed before it, did not');
+  t.strictSame(sequences(), [5], 'the second copy came, and the fifth, proposed before it, did not');
   for (const sequence of [2, 3, 5]) proposer.applied(5n, arrived(sequence), [{ result: {} }]);
-  t.same(new Set(await Promise.all(answers)), new Set(['ok']));
+  t.strictSame(new Set(await Promise.all(answers)), new Set(['ok']));
 });
 
 void t.test('requests without room in the log wait in order', async (t) => {
@@ -142,11 +142,11 @@ void t.test('requests without room in the log wait in order', async (t) => {
   await turn();
   others.push(failure(proposer.submit(put)));
   await turn();
-  t.same(proposed.length, 1);
+  t.strictSame(proposed.length, 1);
   node.isFull = false;
   proposer.applied(5n, arrived(1), [{ result: {} }]);
   await turn();
-  t.same(
+  t.strictSame(
     proposed.map(({ sequence }) => sequence),
     [1, 2, 3],
   );
@@ -192,5 +192,5 @@ void t.test('the size and the number of requests are limited', async (t) => {
   const waiting = Array.from({ length: pendingCommandsMax }, () => failure(proposer.submit(put)));
   t.equal(await failure(proposer.submit(put)), 'etcdserver: too many requests');
   proposer.stop();
-  t.same(new Set(await Promise.all(waiting)), new Set(['etcdserver: server stopped']));
+  t.strictSame(new Set(await Promise.all(waiting)), new Set(['etcdserver: server stopped']));
 });

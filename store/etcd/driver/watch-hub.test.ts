@@ -66,21 +66,21 @@ void t.test('a watcher gets matching events once, in order, with complete revisi
   const { store, hub, recorder, put, watch } = make();
   watch('a', 'c');
   put('a', 'x', 'b');
-  t.same(recorder.take(), ['+a@2 +b@4 to 4']);
+  t.strictSame(recorder.take(), ['+a@2 +b@4 to 4']);
   store.txn({
     compare: [],
     success: [{ requestPut: { key: b('a'), value: b('1') } }, { requestDeleteRange: { key: b('b') } }],
     failure: [],
   });
   hub.notify();
-  t.same(recorder.take(), ['+a@5 -b@5 to 5']);
+  t.strictSame(recorder.take(), ['+a@5 -b@5 to 5']);
   const single = watch('x', '', 0, { noDelete: true });
   put('x', 'a');
-  t.same(recorder.take().sort(), ['+a@7 to 7', '+x@6 to 7']);
+  t.strictSame(recorder.take().sort(), ['+a@7 to 7', '+x@6 to 7']);
   hub.cancel(single);
   put('x');
   await turns();
-  t.same(recorder.take(), []);
+  t.strictSame(recorder.take(), []);
 });
 
 void t.test('a watch from the past catches up and continues without a gap', async (t) => {
@@ -90,7 +90,7 @@ void t.test('a watch from the past catches up and continues without a gap', asyn
   put('a');
   await turns();
   put('a');
-  t.same(recorder.take(), ['+a@2 +a@4 +a@5 to 5', '+a@6 to 6']);
+  t.strictSame(recorder.take(), ['+a@2 +a@4 +a@5 to 5', '+a@6 to 6']);
 });
 
 void t.test('a watch from the future gets no older events (etcd 20221)', (t) => {
@@ -99,7 +99,7 @@ void t.test('a watch from the future gets no older events (etcd 20221)', (t) => 
   put('a', 'a');
   hub.restored();
   put('a', 'a');
-  t.same(recorder.take(), ['+a@5 to 5']);
+  t.strictSame(recorder.take(), ['+a@5 to 5']);
   t.end();
 });
 
@@ -112,7 +112,7 @@ void t.test(
     watch('a', '', 1);
     hub.requestProgress(outlet);
     await turns();
-    t.same(recorder.take(), ['compacted 3', 'progress 4']);
+    t.strictSame(recorder.take(), ['compacted 3', 'progress 4']);
     t.end();
   },
 );
@@ -124,7 +124,7 @@ void t.test('a compacted start is refused; one at the compaction revision is not
   watch('a', '', 2);
   watch('a', '', 3);
   await turns();
-  t.same(recorder.take(), ['compacted 3', '+a@3 +a@4 to 4']);
+  t.strictSame(recorder.take(), ['compacted 3', '+a@3 +a@4 to 4']);
 });
 
 void t.test('a slow client catches up from the history, without delaying others', async (t) => {
@@ -135,15 +135,15 @@ void t.test('a slow client catches up from the history, without delaying others'
   put('a');
   put('b');
   put('c', 'd');
-  t.same(recorder.take(), ['+a@2 to 2']);
+  t.strictSame(recorder.take(), ['+a@2 to 2']);
   t.equal(other.take().length, 3);
   t.equal(hub.laggingCount, 1);
   recorder.drain();
   await turns();
-  t.same(recorder.take(), ['+b@3 +c@4 +d@5 to 5']);
+  t.strictSame(recorder.take(), ['+b@3 +c@4 +d@5 to 5']);
   t.equal(hub.laggingCount, 0);
   put('e');
-  t.same(recorder.take(), ['+e@6 to 6']);
+  t.strictSame(recorder.take(), ['+e@6 to 6']);
 });
 
 void t.test('progress comes after all events up to its revision (etcd 15220)', async (t) => {
@@ -151,18 +151,18 @@ void t.test('progress comes after all events up to its revision (etcd 15220)', a
   put('a', 'a');
   watch('a', '', 1);
   hub.requestProgress(outlet);
-  t.same(recorder.take(), [], 'not before the watcher has caught up');
+  t.strictSame(recorder.take(), [], 'not before the watcher has caught up');
   await turns();
-  t.same(recorder.take(), ['+a@2 +a@3 to 3', 'progress 3']);
+  t.strictSame(recorder.take(), ['+a@2 +a@3 to 3', 'progress 3']);
   hub.requestProgress(outlet);
-  t.same(recorder.take(), ['progress 3']);
+  t.strictSame(recorder.take(), ['progress 3']);
   recorder.full = true;
   put('a');
   hub.requestProgress(outlet);
-  t.same(recorder.take(), ['+a@4 to 4'], 'nor while its transport is full');
+  t.strictSame(recorder.take(), ['+a@4 to 4'], 'nor while its transport is full');
   recorder.drain();
   await turns();
-  t.same(recorder.take(), ['progress 4']);
+  t.strictSame(recorder.take(), ['progress 4']);
 });
 
 void t.test('thousands of watchers with the same gap share one read of the history', async (t) => {
@@ -204,6 +204,6 @@ void t.test('a closed outlet leaves nothing behind', (t) => {
   watch('a', 'z');
   hub.close(outlet);
   put('a');
-  t.same([recorder.take(), hub.watcherCount], [[], 0]);
+  t.strictSame([recorder.take(), hub.watcherCount], [[], 0]);
   t.end();
 });

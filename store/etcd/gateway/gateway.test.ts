@@ -107,9 +107,9 @@ void t.test('a watch stream answers requests between events', async (t) => {
   await post('kv/put', { key: base64('w'), value: base64('1') });
   t.match(await conversation.next(), { result: { events: [{ kv: { value: base64('1') } }] } });
   conversation.send({ create_request: { key: base64('w2'), watch_id: '7' } });
-  t.match(await conversation.next(), { result: { created: true, watch_id: '7' } });
+  t.hasStrict(await conversation.next(), { result: { created: true, watch_id: '7' } });
   await client.call('KV/DeleteRange', { key: bytes('w') });
-  t.match(await conversation.next(), { result: { events: [{ type: 'DELETE' }] } });
+  t.hasStrict(await conversation.next(), { result: { events: [{ type: 'DELETE' }] } });
   conversation.send({ cancel_request: {} });
   t.match(await conversation.next(), { result: { canceled: true } });
   t.equal(cluster.running[0]!.describe().watchers, 1);
@@ -122,7 +122,10 @@ void t.test('a stream reports a failed request in its status or in a line', asyn
     status: 400,
     answer: { code: 3, message: /unexpected token 5/ },
   });
-  t.match(await post('watch', '{"create_request"'), { status: 400, answer: { code: 3, message: 'unexpected EOF' } });
+  t.hasStrict(await post('watch', '{"create_request"'), {
+    status: 400,
+    answer: { code: 3, message: 'unexpected EOF' },
+  });
   const conversation = new Conversation('watch');
   conversation.send({ create_request: { key: base64('w') } });
   await conversation.next();
@@ -146,7 +149,7 @@ void t.test('a disconnect and grpc-timeout end a call', async (t) => {
     body: JSON.stringify({ name: base64('g') }),
   });
   t.equal(late.status, 504);
-  t.same(await late.json(), { code: 4, message: 'context deadline exceeded' });
+  t.strictSame(await late.json(), { code: 4, message: 'context deadline exceeded' });
   await eventually('so has this', async () => (await inLine('g')) === 1);
 });
 
@@ -172,7 +175,7 @@ void t.test('a slow reader uses little memory, and misses no event', async (t) =
     const { result } = await conversation.next();
     for (const { kv } of result?.events ?? []) versions.push(kv.version);
   }
-  t.same(
+  t.strictSame(
     versions,
     Array.from({ length: 200 }, (_, i) => String(i + 1)),
   );
@@ -184,7 +187,7 @@ void t.test(
   async (t) => {
     const put = (size: number) => post('kv/put', { key: base64('big'), value: base64('x'.repeat(size)) });
     t.match(await put(90_000), { status: 200 });
-    t.match(await put(110_000), { status: 400, answer: { message: 'etcdserver: request is too large' } });
+    t.hasStrict(await put(110_000), { status: 400, answer: { message: 'etcdserver: request is too large' } });
     t.match(await put(700_000), { status: 429, answer: { code: 8, message: /received message larger than max/ } });
     t.match(await put(5_000_000), { status: 429, answer: { code: 8, message: /received message larger than max/ } });
   },
@@ -286,7 +289,7 @@ void t.test(
       answer: { header: Object },
     });
     const invalid = { code: 16, message: 'etcdserver: invalid auth token' };
-    t.same(await ask('kv/range', { authorization: 'none' }), { status: 401, answer: invalid });
-    t.same(await ask('lease/keepalive', { authorization: 'none' }), { status: 401, answer: { error: invalid } });
+    t.strictSame(await ask('kv/range', { authorization: 'none' }), { status: 401, answer: invalid });
+    t.strictSame(await ask('lease/keepalive', { authorization: 'none' }), { status: 401, answer: { error: invalid } });
   },
 );

@@ -134,16 +134,16 @@ void t.test('authentication holds only if nothing changed since the password was
     apply({ auth: { authenticate: { name, token: 'abc', checkedRevision } } });
   events.length = 0;
   t.equal(authenticate('u'), 'done');
-  t.same(events, [{ kind: 'token', user: 'u', token: `abc.${index()}` }]);
+  t.strictSame(events, [{ kind: 'token', user: 'u', token: `abc.${index()}` }]);
   events.length = 0;
   t.equal(apply({ auth: { userChangePassword: { name: 'u', hashedPassword } } }, 'root'), 'done');
-  t.same(events, [{ kind: 'forget', user: 'u' }]);
+  t.strictSame(events, [{ kind: 'forget', user: 'u' }]);
   t.equal(authenticate('u', revision), old);
   t.equal(authenticate('x'), 'etcdserver: authentication failed, invalid user ID or password');
   t.equal(authenticate('cert'), 'etcdserver: authentication failed, invalid user ID or password');
   t.equal(apply({ auth: { disable: {} } }, 'root'), 'done');
   t.equal(authenticate('u'), 'etcdserver: authentication is not enabled');
-  t.same(events, [{ kind: 'forget', user: 'u' }, { kind: 'disabled' }], 'no other token');
+  t.strictSame(events, [{ kind: 'forget', user: 'u' }, { kind: 'disabled' }], 'no other token');
   await machine.stop();
 });
 
@@ -159,7 +159,7 @@ void t.test('a wrong password is refused, and changes nothing', async (t) => {
     'done',
     'as etcd: then none fits',
   );
-  t.same(machine.state.auth.users.get('x')?.password, noBytes);
+  t.strictSame(machine.state.auth.users.get('x')?.password, noBytes);
   await machine.stop();
 });
 
@@ -178,8 +178,8 @@ void t.test('users and roles survive a restart and a snapshot', async (t) => {
   await machine.stop();
   const again = await open(backend);
   t.equal(authHash(again.machine.state.auth), hash);
-  t.same(again.machine.state.auth.users, other.machine.state.auth.users);
-  t.same(again.machine.state.auth.users.get('cert')?.noPassword, true);
+  t.strictSame(again.machine.state.auth.users, other.machine.state.auth.users);
+  t.strictSame(again.machine.state.auth.users.get('cert')?.noPassword, true);
   t.equal(again.apply(put('x'), 'u'), denied);
   t.equal(again.apply(put('k'), 'u'), 'done');
   await again.machine.stop();
@@ -207,7 +207,7 @@ void t.test('two machines with the same entries have the same records', async (t
     return found;
   };
   const records = await dump(one);
-  t.same(records, await dump(two));
+  t.strictSame(records, await dump(two));
   t.ok(records.some((record) => record.startsWith('un')));
   await one.machine.stop();
   await two.machine.stop();

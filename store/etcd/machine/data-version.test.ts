@@ -18,7 +18,7 @@ void t.test(
     const file = dataVersionFile(dataDir);
     await (await startEtcdMember(one!)).stop();
     const now = { kuorum: version, format: { log: 1, store: storeFormatVersion } };
-    t.same(JSON.parse(readFileSync(file, 'utf8')), now);
+    t.strictSame(JSON.parse(readFileSync(file, 'utf8')), now);
 
     for (const format of [
       { log: 1, store: 99 },
@@ -33,14 +33,14 @@ void t.test(
       await t.rejects(startEtcdMember(one!), { name: 'DataVersionError', message });
       await t.rejects(startEtcdMember({ ...one!, forceNewCluster: true }), { message });
       await t.rejects(readSurvivor(dataDir, silentLog), { message });
-      t.match(JSON.parse(readFileSync(file, 'utf8')), { kuorum: '9.9.9' }, 'it stays as it was');
+      t.hasStrict(JSON.parse(readFileSync(file, 'utf8')), { kuorum: '9.9.9' }, 'it stays as it was');
     }
 
     for (const older of [JSON.stringify({ kuorum: '0.0.9', format: { log: 1, store: 1 } }), undefined]) {
       if (older === undefined) rmSync(file);
       else writeFileSync(file, older);
       await (await startEtcdMember(one!)).stop();
-      t.same(JSON.parse(readFileSync(file, 'utf8')), now);
+      t.strictSame(JSON.parse(readFileSync(file, 'utf8')), now);
     }
 
     writeFileSync(file, '{"kuorum": 1');
@@ -54,7 +54,7 @@ void t.test('checkDataVersion returns none for an empty folder, and the first ve
   t.equal(checkDataVersion(join(directory, 'absent')), undefined);
   t.equal(checkDataVersion(directory), undefined);
   mkdirSync(join(directory, 'store'));
-  t.match(checkDataVersion(directory), { kuorum: '0.1.0', format: { log: 1, store: 1 } });
+  t.hasStrict(checkDataVersion(directory), { kuorum: '0.1.0', format: { log: 1, store: 1 } });
   await stampDataVersion(directory);
   t.match(checkDataVersion(directory), { kuorum: version });
 });

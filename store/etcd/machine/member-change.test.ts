@@ -55,10 +55,10 @@ void t.test('applyChange: a member from its addition to its removal', (t) => {
   const s = state();
   s.members.delete('l');
   applyChange(s, { kind: 'add', id: 'n', peerUrls: ['http://n:1'], learner: true });
-  t.same(s.members.get('n'), { name: '', peerUrls: ['http://n:1'], clientUrls: [], learner: true });
+  t.strictSame(s.members.get('n'), { name: '', peerUrls: ['http://n:1'], clientUrls: [], learner: true });
   applyChange(s, { kind: 'update', id: 'n', peerUrls: ['http://n:2'] });
   applyChange(s, { kind: 'promote', id: 'n' });
-  t.same(s.members.get('n'), { name: '', peerUrls: ['http://n:2'], clientUrls: [] });
+  t.strictSame(s.members.get('n'), { name: '', peerUrls: ['http://n:2'], clientUrls: [] });
   applyChange(s, { kind: 'remove', id: 'n' });
   t.notOk(s.members.has('n'));
   t.ok(s.removed.has('n'));
@@ -75,8 +75,8 @@ void t.test('a change goes through a configuration change and back', (t) => {
     sequence: 3,
   } as const;
   const conf = toConfChange(proposed);
-  t.same(conf.changes, [{ type: 'add-learner', id: 'n' }]);
-  t.same(fromConfChange(conf), proposed);
+  t.strictSame(conf.changes, [{ type: 'add-learner', id: 'n' }]);
+  t.strictSame(fromConfChange(conf), proposed);
   t.equal(fromConfChange({ ...conf, data: new Uint8Array(0) }), undefined);
   t.end();
 });

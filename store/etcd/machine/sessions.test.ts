@@ -5,8 +5,8 @@ import { Sessions, sessionWindow } from './sessions.ts';
 void t.test('admit accepts each entry once, in any order', (t) => {
   const sessions = new Sessions();
   const taken = [1, 3, 2, 3, 1, 5, 4, 5].map((sequence) => sessions.admit('a', sequence, 10));
-  t.same(taken, [true, true, true, false, false, true, true, false]);
-  t.same(sessions.record('a'), { low: 5, above: [], last: 10 });
+  t.strictSame(taken, [true, true, true, false, false, true, true, false]);
+  t.strictSame(sessions.record('a'), { low: 5, above: [], last: 10 });
   t.ok(sessions.admit('b', 1, 11), 'each session for itself');
   t.end();
 });
@@ -24,7 +24,7 @@ void t.test('a forgotten session continues quickly at a high number', (t) => {
   t.ok(cpuMs(() => t.ok(sessions.admit('a', 1e12, 1))) < 1000);
   t.ok(sessions.admit('a', 1e12 - sessionWindow + 1, 2));
   t.notOk(sessions.admit('a', 1e12 - sessionWindow, 3));
-  t.same(sessions.record('a'), { low: 1e12 - sessionWindow + 1, above: [1e12], last: 2 });
+  t.strictSame(sessions.record('a'), { low: 1e12 - sessionWindow + 1, above: [1e12], last: 2 });
   t.end();
 });
 
@@ -33,11 +33,11 @@ void t.test('a loaded record has the same decisions, and the oldest sessions are
   for (const sequence of [1, 2, 7]) sessions.admit('a', sequence, sequence);
   const other = new Sessions();
   other.load('a', sessions.record('a')!);
-  t.same(
+  t.strictSame(
     [2, 3, 7].map((sequence) => other.admit('a', sequence, 9)),
     [false, true, false],
   );
   for (let i = 0; i < 64; i++) other.admit(`s${i}`, 1, 100 + i);
-  t.same(other.prune(), ['a']);
+  t.strictSame(other.prune(), ['a']);
   t.end();
 });

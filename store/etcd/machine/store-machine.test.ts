@@ -55,9 +55,9 @@ void t.test('applied entries survive a restart and are not applied twice (etcd 1
   await machine.stop();
   const again = await open(backend);
   t.equal(again.machine.durableIndex, 5);
-  t.same(again.machine.state.mvcc.hash(), hash);
+  t.strictSame(again.machine.state.mvcc.hash(), hash);
   t.match(again.machine.state.mvcc.leases.get(7n), { ttl: 60, renewals: 1, keys: new Set(['b']) });
-  t.match(again.machine.state.members.get('00000000000000a1'), { clientUrls: ['http://c'] });
+  t.hasStrict(again.machine.state.members.get('00000000000000a1'), { clientUrls: ['http://c'] });
   t.equal(again.apply(4, put('z')), undefined, 'an old index is passed over');
   t.match(again.apply(6, put('c')), { result: { header: { revision: 4 } } });
   t.equal(keys(again.machine), 'abc');
@@ -111,7 +111,7 @@ void t.test('the open clean-up of a restored image also happens on the disk', as
   await machine.stop();
   const again = await open(backend);
   t.equal(keys(again.machine), 'z', 'the deleted key stays deleted');
-  t.same(again.machine.state.mvcc.hash(), hash);
+  t.strictSame(again.machine.state.mvcc.hash(), hash);
   await again.machine.stop();
   await sender.machine.stop();
 });
@@ -123,7 +123,7 @@ void t.test('an entry that was proposed twice is applied once', async (t) => {
     { index: 1, term: 1, data },
     { index: 2, term: 2, data },
   ]);
-  t.same([machine.state.mvcc.revision, machine.state.appliedIndex], [2, 2]);
+  t.strictSame([machine.state.mvcc.revision, machine.state.appliedIndex], [2, 2]);
   await machine.stop();
   const again = await open(backend);
   void again.machine.apply([{ index: 3, term: 3, data }]);
@@ -147,7 +147,7 @@ void t.test('a session is written once for each batch', async (t) => {
   };
   void machine.apply([1, 2, 3, 4].map(entry));
   await machine.stop();
-  t.same([backend.sessions, machine.state.mvcc.revision], [1, 5]);
+  t.strictSame([backend.sessions, machine.state.mvcc.revision], [1, 5]);
 });
 
 void t.test(
@@ -162,7 +162,7 @@ void t.test(
     t.ok(machine.state.mvcc.leases.has(7n), 'renewed meanwhile');
     apply(5, { leaseRevoke: { id: 7n, expiry: { term: 4, renewals: 1 } } }, 4);
     t.notOk(machine.state.mvcc.leases.has(7n));
-    t.match(apply(6, { leaseRenew: { id: 7n } }, 4), { error: { kind: 'lease-not-found' } });
+    t.hasStrict(apply(6, { leaseRenew: { id: 7n } }, 4), { error: { kind: 'lease-not-found' } });
     await machine.stop();
   },
 );
@@ -200,7 +200,7 @@ void t.test('a snapshot has the state of its start, and makes members equal', as
   t.equal(keys(other.machine), '123456789');
   t.equal(other.machine.durableIndex, 10);
   other.apply(11, put('x'));
-  t.same(other.machine.state.mvcc.hash(), machine.state.mvcc.hash());
+  t.strictSame(other.machine.state.mvcc.hash(), machine.state.mvcc.hash());
   await machine.stop();
   await other.machine.stop();
 });
@@ -212,11 +212,11 @@ void t.test('a snapshot has its own index, even if the last entries did not chan
   const backend = new MemoryBackend();
   const other = await open(backend);
   await other.machine.restore({ index: 3, term: 2, confState: {} as never }, chunks);
-  t.same([other.machine.state.appliedIndex, other.machine.durableIndex], [3, 3]);
+  t.strictSame([other.machine.state.appliedIndex, other.machine.durableIndex], [3, 3]);
   await machine.stop();
   await other.machine.stop();
   const again = await open(backend);
-  t.same([again.machine.durableIndex, keys(again.machine)], [3, 'a'], 'also after a restart');
+  t.strictSame([again.machine.durableIndex, keys(again.machine)], [3, 'a'], 'also after a restart');
   await again.machine.stop();
 });
 

@@ -36,15 +36,15 @@ function setUp(t: { teardown(fn: () => void): unknown }, mode: AutoCompaction) {
 void t.test('periodic compaction below an hour runs every period', async (t) => {
   const { state, pass } = setUp(t, { mode: 'periodic', periodMs: 30 * minuteMs });
   await pass(35);
-  t.same(state.compacted, [], 'nothing is so old');
+  t.strictSame(state.compacted, [], 'nothing is so old');
   await pass(85);
-  t.same(state.compacted, ['36:3', '66:33', '96:63']);
+  t.strictSame(state.compacted, ['36:3', '66:33', '96:63']);
 });
 
 void t.test('periodic compaction above an hour runs every hour', async (t) => {
   const { state, pass } = setUp(t, { mode: 'periodic', periodMs: 120 * minuteMs });
   await pass(119);
-  t.same(state.compacted, []);
+  t.strictSame(state.compacted, []);
   await pass(200);
   for (const entry of state.compacted) {
     const [at, revision] = entry.split(':').map(Number);
@@ -56,17 +56,17 @@ void t.test('periodic compaction above an hour runs every hour', async (t) => {
 void t.test('compaction by revision runs every five minutes', async (t) => {
   const { state, pass } = setUp(t, { mode: 'revision', revisions: 7 });
   await pass(21);
-  t.same(state.compacted, ['10:3', '15:8', '20:13']);
+  t.strictSame(state.compacted, ['10:3', '15:8', '20:13']);
 });
 
 void t.test('a follower compacts nothing until it leads', async (t) => {
   const { state, pass } = setUp(t, { mode: 'periodic', periodMs: 30 * minuteMs });
   state.leads = false;
   await pass(100);
-  t.same(state.compacted, []);
+  t.strictSame(state.compacted, []);
   state.leads = true;
   await pass(3);
-  t.same(state.compacted, ['102:69']);
+  t.strictSame(state.compacted, ['102:69']);
 });
 
 void t.test('a failed compaction is repeated soon, and another client’s counts', async (t) => {

@@ -29,14 +29,14 @@ const steps = (of: Survivor): string[] =>
   });
 
 void t.test('entriesForNewCluster leaves one member', (t) => {
-  t.same(steps(survivor('a', { voters: ['a', 'b', 'c'] }, [5, 2])), ['6@9 remove b', '7@9 remove c']);
-  t.same(steps(survivor('a', { voters: ['a'] }, [5, 2])), [], 'nothing where it is alone');
-  t.same(steps(survivor('l', { voters: ['a', 'b'], learners: ['l'] }, [5, 2])), [
+  t.strictSame(steps(survivor('a', { voters: ['a', 'b', 'c'] }, [5, 2])), ['6@9 remove b', '7@9 remove c']);
+  t.strictSame(steps(survivor('a', { voters: ['a'] }, [5, 2])), [], 'nothing where it is alone');
+  t.strictSame(steps(survivor('l', { voters: ['a', 'b'], learners: ['l'] }, [5, 2])), [
     '6@9 add-voter l',
     '7@9 remove a',
     '8@9 remove b',
   ]);
-  t.same(steps(survivor('a', { voters: ['a', 'b'], votersOutgoing: ['a', 'c'] }, [5, 2])), [
+  t.strictSame(steps(survivor('a', { voters: ['a', 'b'], votersOutgoing: ['a', 'c'] }, [5, 2])), [
     '6@9 leave joint',
     '7@9 remove b',
     '8@9 remove c',
@@ -73,7 +73,7 @@ void t.test('after the loss of a quorum, one survivor continues alone, and other
 
   await forceNewCluster(dataDir, silentLog);
   const after = await readSurvivor(dataDir, silentLog);
-  t.same(after.confState.voters, [found.memberId]);
+  t.strictSame(after.confState.voters, [found.memberId]);
   t.equal(after.commit, after.log.lastIndex, 'all of the log counts as committed');
   await forceNewCluster(dataDir, silentLog);
   t.equal((await readSurvivor(dataDir, silentLog)).log.lastIndex, after.log.lastIndex, 'once is enough');
@@ -85,7 +85,7 @@ void t.test('after the loss of a quorum, one survivor continues alone, and other
   const { kvs } = await client(left).call<RangeResponse>('KV/Range', { key: bytes('k19') });
   t.equal(text(kvs[0]?.value), '19');
   const { members } = await client(left).call<Changed>('Cluster/MemberList', { linearizable: true });
-  t.same(
+  t.strictSame(
     members.map(({ ID }) => ID),
     [idOf(cluster, left)],
   );
@@ -120,12 +120,12 @@ void t.test('a member that is alone only by uncommitted entries can start after 
   const removals = entriesForNewCluster(found, term, 1n);
   await appendToOfflineLog(join(dataDir, 'raft'), { nodeId, clusterId }, removals, hardState, silentLog);
   const before = await readSurvivor(dataDir, silentLog);
-  t.same([before.confState.voters.length, before.commitConfState.voters.length], [1, 3]);
+  t.strictSame([before.confState.voters.length, before.commitConfState.voters.length], [1, 3]);
   await forceNewCluster(dataDir, silentLog);
-  t.same((await readSurvivor(dataDir, silentLog)).commitConfState.voters, [nodeId]);
+  t.strictSame((await readSurvivor(dataDir, silentLog)).commitConfState.voters, [nodeId]);
   const member = await cluster.startMember(1);
   await cluster.leader();
-  t.same(member.status().confState.voters, [nodeId]);
+  t.strictSame(member.status().confState.voters, [nodeId]);
 });
 
 void t.test('--force-new-cluster recovers at the start, and does nothing for a single member', async (t) => {
@@ -137,7 +137,7 @@ void t.test('--force-new-cluster recovers at the start, and does nothing for a s
   for (const _ of [1, 2]) {
     const member = await cluster.startMember(1);
     await cluster.leader();
-    t.same(member.status().confState.voters, [member.id]);
+    t.strictSame(member.status().confState.voters, [member.id]);
     t.equal((await client(1).call<RangeResponse>('KV/Range', { key: bytes('k') })).kvs.length, 1);
     await cluster.stopMember(1);
   }

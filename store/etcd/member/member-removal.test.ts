@@ -39,11 +39,11 @@ void t.test('a dead member is replaced while others write, and no write fails', 
   });
   writing.on = false;
   await Promise.all(writers);
-  t.same(errors, []);
+  t.strictSame(errors, []);
   t.comment(`${written.length} writes, the longest took ${Math.round(longest.ms)} ms`);
   const { kvs } = await client(place).call<RangeResponse>('KV/Range', { key: zero, rangeEnd: zero, keysOnly: true });
   const found = new Set(kvs.map(({ key }) => text(key)));
-  t.same(
+  t.strictSame(
     written.filter((key) => !found.has(key)),
     [],
     'nothing that was acknowledged is missing',
@@ -77,7 +77,7 @@ void t.test('a removed member ends with a reason, and does not start again', asy
     t.equal(await refusal(client(stays).call('KV/Put', put)), 'accepted');
     t.match((await member.failed).message, /permanently removed/);
     await cluster.stopMember(leader);
-    t.same(cluster.members[stays]!.status().confState.voters, [cluster.members[stays]!.id]);
+    t.strictSame(cluster.members[stays]!.status().confState.voters, [cluster.members[stays]!.id]);
     t.match(
       await refusal(client(stays).call('Cluster/MemberRemove', { ID: idOf(cluster, stays) })),
       '9 etcdserver: re-configuration failed due to not enough started members',

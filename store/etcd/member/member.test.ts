@@ -81,7 +81,7 @@ void t.test('all acknowledged writes are there after a restart, with the same ha
   await cluster.leader();
   await t.rejects(startEtcdMember(cluster.optionsOf(0)), /in use by another process/);
   const after = await client.call<HashKVResponse>('Maintenance/HashKV', {});
-  t.same([after.hash, after.header?.revision], [before.hash, before.header?.revision]);
+  t.strictSame([after.hash, after.header?.revision], [before.hash, before.header?.revision]);
   const { count } = await client.call<RangeResponse>('KV/Range', { key: zero, rangeEnd: zero });
   t.equal(count, 200 - 11);
 });
@@ -108,7 +108,7 @@ void t.test('watch: created, events with previous values, progress, cancel, comp
   watch.send({ createRequest: { key: bytes('x'), watchId: 7 } });
   t.match(await watch.next(), { watchId: -1, created: true, canceled: true, cancelReason: /duplicate watch ID/ });
   watch.send({ createRequest: { key: bytes('x'), rangeEnd: bytes('a') } });
-  t.match(await watch.next(), { watchId: -1, canceled: true, cancelReason: 'mvcc: watcher range is empty' });
+  t.hasStrict(await watch.next(), { watchId: -1, canceled: true, cancelReason: 'mvcc: watcher range is empty' });
   await put('x', '1');
   await client.call('KV/DeleteRange', { key: bytes('x') });
   t.match(await watch.next(), { watchId: 7, events: [{ type: 1 }] }, 'no puts');
@@ -133,7 +133,7 @@ void t.test('watch: fragments keep a large revision under the limit of a message
   t.match(await watch.next(), { fragment: false, events: { length: 9 } });
   await client.call('KV/Txn', { success: ops(900) });
   const parts = [await watch.next(), await watch.next()];
-  t.same(
+  t.strictSame(
     parts.map((part) => part.fragment),
     [true, false],
   );
@@ -183,7 +183,7 @@ void t.test('Describe is JSON, and the metrics are Prometheus text', async (t) =
     role: 'leader',
     revision: 1,
     compactRevision: -1,
-    members: [{ name: 'm0' }],
+    members: [{ name: /^m0$/ }],
     errors: { length: 0 },
   });
   t.match(cluster.members[0]?.metrics(), /^etcd_server_is_leader 1$/m);
@@ -195,7 +195,7 @@ void t.test('etcd3 from npm: put, get, txn, lease, watch, lock', async (t) => {
   t.teardown(() => etcd.close());
   await etcd.put('foo').value('bar');
   t.equal(await etcd.get('foo').string(), 'bar');
-  t.same(await etcd.getAll().prefix('f').strings(), { foo: 'bar' });
+  t.strictSame(await etcd.getAll().prefix('f').strings(), { foo: 'bar' });
   const result = await etcd.if('foo', 'Value', '==', 'bar').then(etcd.put('foo').value('baz')).commit();
   t.ok(result.succeeded);
   const watcher = await etcd.watch().prefix('w').create();

@@ -41,7 +41,7 @@ void t.test('NOSPACE is raised above the quota, and cleared when there is space'
   await eventually('the alarm is cleared', async () => (await alarms(client)) === 0);
   await put('k');
   const described = await cluster.settled();
-  t.same(
+  t.strictSame(
     described.map(({ alarms: each }) => each.length),
     [0, 0, 0],
     'on every member',
@@ -88,7 +88,7 @@ void t.test('NOSPACE stays while there is almost no space, and etcdctl can disar
   // 1,000 KiB of 1,024 are over nine tenths
   const { alarms: raised } = await client.call<{ alarms: object[] }>('Maintenance/Alarm', { action: 0 });
   const answer = await client.call<{ alarms: object[] }>('Maintenance/Alarm', { action: 2, ...raised[0] });
-  t.same(answer.alarms, raised);
+  t.strictSame(answer.alarms, raised);
   t.equal(await alarms(client), 0);
   await put('small', Buffer.from('1'));
   await t.rejects(put('k'));

@@ -190,7 +190,7 @@ for (const like010 of [false, true]) {
         const fault = await faultOf(seed, like010);
         if (fault !== undefined) faults.push(fault);
       }
-      t.same(faults.slice(0, 3), []);
+      t.strictSame(faults.slice(0, 3), []);
     },
   );
 }

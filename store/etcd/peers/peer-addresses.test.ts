@@ -26,14 +26,14 @@ void t.test('spelledAs uses the other spelling for equal addresses', async (t) =
     ['another scheme', ['https://db1:2380'], ['https://db1:2380']],
   ];
   for (const [name, given, expected] of cases) {
-    t.same(await addressesAt().addresses.spelledAs(given, known), expected, name);
+    t.strictSame(await addressesAt().addresses.spelledAs(given, known), expected, name);
   }
 });
 
 void t.test('names are resolved only if texts differ, with a wait for unknown ones', async (t) => {
   const { addresses, asked } = addressesAt();
   await addresses.spelledAs(['http://db1:1'], [['http://db2:1'], ['http://db1:1']]);
-  t.same(asked, []);
+  t.strictSame(asked, []);
 
   let nowMs = 0;
   const clock = {
@@ -46,7 +46,7 @@ void t.test('names are resolved only if texts differ, with a wait for unknown on
     },
   };
   const patient = addressesAt(clock);
-  t.same(await patient.addresses.spelledAs(['http://gone:1'], [['http://db1:1']]), ['http://gone:1']);
+  t.strictSame(await patient.addresses.spelledAs(['http://gone:1'], [['http://db1:1']]), ['http://gone:1']);
   t.equal(patient.asked.filter((host) => host === 'gone').length, 31, 'each second for half a minute');
 });
 
@@ -57,5 +57,5 @@ void t.test('advertised URLs agree with equal ones in --initial-cluster', async 
     initialAdvertisePeerUrls: ['http://10.0.0.1:1'],
   };
   const { initialAdvertisePeerUrls } = await addressesAt().addresses.advertised(options);
-  t.same(initialAdvertisePeerUrls, ['http://db1:1']);
+  t.strictSame(initialAdvertisePeerUrls, ['http://db1:1']);
 });

@@ -21,7 +21,7 @@ void t.test('concurrent requests get their answers in order', async (t) => {
     working--;
     return request;
   });
-  t.same(
+  t.strictSame(
     sent,
     Array.from({ length: 20 }, (_, i) => i),
   );
@@ -37,5 +37,5 @@ void t.test('a failed request ends the stream after the earlier answers', async 
   const answer = (request: number): Promise<number> =>
     request === 1 ? Promise.reject(new Error('not this')) : Promise.resolve(request);
   await t.rejects(answerInOrder(stream, 5, answer), { message: 'not this' });
-  t.same(sent, [0]);
+  t.strictSame(sent, [0]);
 });

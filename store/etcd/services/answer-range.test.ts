@@ -24,11 +24,11 @@ void t.test('a long answer in slices has the same bytes', async (t) => {
   // writes continue meanwhile, which are not in it
   const [all] = await Promise.all([list(), client.call('KV/DeleteRange', { key: bytes('k000001') })]);
   const [first, last] = [all.header!.revision === keys / opsMax + 1 ? names : names.toSpliced(1, 1), await list()];
-  t.same(namesOf(all), first);
+  t.strictSame(namesOf(all), first);
   t.match(all, { count: first.length, more: false });
-  t.same(namesOf(last), names.toSpliced(1, 1));
+  t.strictSame(namesOf(last), names.toSpliced(1, 1));
   const some = await list({ limit: 7000, keysOnly: true });
-  t.same(namesOf(some), names.toSpliced(1, 1).slice(0, 7000));
+  t.strictSame(namesOf(some), names.toSpliced(1, 1).slice(0, 7000));
   t.match(some, { count: keys - 1, more: true, header: { revision: keys / opsMax + 2 } });
   t.ok(some.kvs.every(({ value }) => value.length === 0));
 });

@@ -83,7 +83,7 @@ void t.test('only the current password is accepted', async (t) => {
   const long = { name: 'long', password: 'x'.repeat(73) };
   t.equal(await refusal(client(0).call('Auth/UserAdd', long, root)), '2 bcrypt: password length exceeds 72 bytes');
   const { users } = await client(0).call<AuthUserListResponse>('Auth/UserList', {}, root);
-  t.same(users, ['cert', 'empty', 'root']);
+  t.strictSame(users, ['cert', 'empty', 'root']);
   t.match(await client(0).call<AuthStatusResponse>('Auth/AuthStatus', {}), { enabled: true, authRevision: 10 });
 });
 
@@ -174,7 +174,7 @@ void t.test('users and roles survive a snapshot and a restart of all members', a
   await Promise.all([0, 1, 2].map((i) => cluster.stopMember(i)));
   await Promise.all([0, 1, 2].map((i) => cluster.startMember(i)));
   await cluster.leader();
-  for (const { auth: after } of await cluster.settled()) t.same(after, before);
+  for (const { auth: after } of await cluster.settled()) t.strictSame(after, before);
   t.equal(await refusal(client(0).call('KV/Range', { key: bytes('mine/x') })), '3 etcdserver: user name is empty');
   const again = await tokenOf(client(0), 'u', 'pw');
   t.equal(await refusal(client(1).call('KV/Range', { key: bytes('mine/x') }, again)), 'accepted');
@@ -190,7 +190,7 @@ void t.test('a recovered survivor keeps its users', async (t) => {
   await forceNewCluster(cluster.optionsOf(1).dataDir, silentLog);
   await cluster.startMember(1);
   await cluster.leader();
-  t.same(cluster.running[0]!.describe().auth, before);
+  t.strictSame(cluster.running[0]!.describe().auth, before);
   const u = await tokenOf(client(1), 'u', 'pw');
   t.equal(await refusal(client(1).call('KV/Put', put('mine/a'), u)), 'accepted');
   t.equal(await refusal(client(1).call('KV/Put', put('a'), u)), denied);

@@ -28,20 +28,22 @@ void t.test('every unary method of the protos is served', async (t) => {
 void t.test('Health reports the whole server, and Watch announces a stop', async (t) => {
   const check = (service: string): Promise<HealthCheckResponse> =>
     client.call('/grpc.health.v1.Health/Check', { service });
-  t.same(await check(''), { status: 1 });
+  t.strictSame(await check(''), { status: 1 });
   await t.rejects(check('etcdserverpb.KV'), { code: 5, details: 'unknown service' });
-  t.same(await client.call<HealthListResponse>('/grpc.health.v1.Health/List', {}), { statuses: { '': { status: 1 } } });
+  t.strictSame(await client.call<HealthListResponse>('/grpc.health.v1.Health/List', {}), {
+    statuses: { '': { status: 1 } },
+  });
   const unknown = client.serverStream<HealthCheckResponse>('/grpc.health.v1.Health/Watch', { service: 'x' });
-  t.same(await unknown.next(), { status: 3 });
+  t.strictSame(await unknown.next(), { status: 3 });
   unknown.cancel();
 
   const other = await TestCluster.start(1);
   const watcher = new TestClient(other.clientUrl(0));
   t.teardown(() => watcher.close());
   const seen = watcher.serverStream<HealthCheckResponse>('/grpc.health.v1.Health/Watch', { service: '' });
-  t.same(await seen.next(), { status: 1 });
+  t.strictSame(await seen.next(), { status: 1 });
   const stopped = other.stop();
-  t.same(await seen.next(), { status: 2 });
+  t.strictSame(await seen.next(), { status: 2 });
   await stopped;
 });
 
@@ -64,7 +66,7 @@ void t.test('RangeStream sends chunks of one revision, and header, more and coun
   const whole = await read(all);
   t.ok(whole.length > 2, `${whole.length} chunks`);
   t.equal(names(whole).length, keys);
-  t.same(names(whole), [...new Set(names(whole))].sort());
+  t.strictSame(names(whole), [...new Set(names(whole))].sort());
   t.match(whole.at(-1), { more: false, count: keys });
 
   const limited = await read({ ...all, limit: 25, keysOnly: true });
@@ -84,12 +86,12 @@ void t.test('RangeStream sends chunks of one revision, and header, more and coun
     new Promise((resolve) => {
       client.serverStream('/etcdserverpb.KV/RangeStream', request).next().catch(resolve);
     });
-  t.match(await refused({}), { code: 3, details: 'etcdserver: key is not provided' });
-  t.match(await refused({ ...all, sortTarget: 3, sortOrder: 1 }), {
+  t.hasStrict(await refused({}), { code: 3, details: 'etcdserver: key is not provided' });
+  t.hasStrict(await refused({ ...all, sortTarget: 3, sortOrder: 1 }), {
     code: 12,
     details: 'RangeStream does not support custom sort orders',
   });
-  t.match(await refused({ ...all, minModRevision: 3 }), {
+  t.hasStrict(await refused({ ...all, minModRevision: 3 }), {
     code: 12,
     details: 'RangeStream does not support revision filters',
   });

@@ -13,7 +13,7 @@ import { bytes, TestClient, text } from '../testing/test-client.ts';
 import type { EtcdMemberOptions } from '../member/member.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 
-type Test = Pick<typeof t, 'teardown' | 'equal' | 'rejects' | 'match' | 'ok' | 'same'>;
+type Test = Pick<typeof t, 'teardown' | 'equal' | 'rejects' | 'match' | 'ok' | 'strictSame' | 'hasStrict'>;
 
 async function threeMembers(
   t: Test,
@@ -54,7 +54,7 @@ void t.test(
     const lease = await grant(a!, 60);
     const first = await lock(a!, 'm', lease).answer;
     t.equal(text(first.key), `m/${lease.toString(16)}`, 'etcd names keys so');
-    t.same(
+    t.strictSame(
       (await lock(a!, 'm', lease).answer).key,
       first.key,
       'locking again with the same lease is no more than once',
@@ -73,10 +73,10 @@ void t.test(
       () => {},
     );
     await standing(a!, 'm', 3);
-    t.same(order, []);
+    t.strictSame(order, []);
     await unlock(c!, first);
     const held = await second.answer;
-    t.same(order, ['second']);
+    t.strictSame(order, ['second']);
     await unlock(b!, held);
     await third.answer;
     t.match(

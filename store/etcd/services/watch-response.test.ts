@@ -57,7 +57,7 @@ void t.test('the header follows revision and term', (t) => {
 
 void t.test('other answers are encoded as they are', (t) => {
   const created = { header, watchId: 4, created: true };
-  t.same(watchAnswerCodec.encode(created), codec.encode(created));
+  t.strictSame(watchAnswerCodec.encode(created), codec.encode(created));
   t.match(watchAnswerCodec.decode(watchAnswerCodec.encode(created)), { watchId: 4, created: true });
   t.end();
 });

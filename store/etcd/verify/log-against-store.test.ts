@@ -106,10 +106,10 @@ void t.test('log against store: transactions’ values are compared, and a wrong
   for (let i = 0; i < 10; i++) await member.do(update(`o${i}`, `updated ${i}`, i % 3 === 0 ? 1 : i + 2));
   await member.save();
   const sound = await member.compare(5);
-  t.same(sound.faults, []);
+  t.strictSame(sound.faults, []);
   t.match(sound.text, /entries 7 to 21 compared by the last values of 8 keys, 11 revisions one by one/);
   await member.damage(14);
-  t.match((await member.compare(5)).faults, [
+  t.hasStrict((await member.compare(5)).faults, [
     { what: '"o4", which entry 16 of the log puts, has another value in the store, of revision 14' },
   ]);
 });
@@ -133,7 +133,7 @@ void t.test('log against store: deletions, ranges, nested transactions and the e
   await member.do({ put: put('b', 'last') });
   await member.save();
   const { text, faults } = await member.compare(6);
-  t.same(faults, []);
+  t.strictSame(faults, []);
   t.match(text, /last values of 5 keys, 3 revisions one by one/);
   const revision = await member.revision;
   await member.damage(revision);
@@ -146,7 +146,7 @@ void t.test('log against store: a repeated transaction without an effect is no f
   await member.do({ put: put('b', 'other') });
   await member.do(update('a', 'same', 0));
   await member.save();
-  t.same((await member.compare(2)).faults, []);
+  t.strictSame((await member.compare(2)).faults, []);
 });
 
 void t.test('log against store: an empty comparison is reported', async (t) => {
@@ -217,7 +217,7 @@ void t.test('log against store: random writes are intact at each cut of the log,
     if (told.length > 0) found++;
     else if (isSure) wrong.push(`seed ${seed}, cut ${cut}: damage is called sound`);
   }
-  t.same(wrong, []);
+  t.strictSame(wrong, []);
   t.ok(found > damaged * 0.9, `${found} of ${damaged}: others are left open, as few entries are left`);
 });
 
@@ -246,7 +246,7 @@ void t.test(
         else damage.missed++;
       }
     }
-    t.same(wrong, []);
+    t.strictSame(wrong, []);
     t.ok(damage.told > damage.missed, `damage is still told: ${JSON.stringify(damage)}`);
   },
 );

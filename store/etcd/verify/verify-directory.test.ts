@@ -74,17 +74,17 @@ void t.test('verifying an intact member reads every part and changes nothing', a
   const dataDir = await stoppedMember(t);
   const before = listing(dataDir);
   const { faults, lines } = await verifyDirectory(dataDir, 'member');
-  t.same(faults, []);
+  t.strictSame(faults, []);
   const text = lines.join('\n');
   t.match(text, /^written by kuorum \d/);
   t.match(text, /^log: 1 segments, entries 2 to \d+ \(behind 1\), last of term \d+/m);
   t.match(text, /^store: revision 87, compacted at 22, 19 keys in \d+ records, 2 leases, 1 members/m);
   t.match(text, /^log against store: all \d+ entries replayed and compared$/m);
-  t.same(listing(dataDir), before);
+  t.strictSame(listing(dataDir), before);
   mkdirSync(join(dataDir, '.verify-left-by-one-that-was-killed'));
-  t.same((await verifyDirectory(join(dataDir, 'raft'), 'raft')).faults, []);
-  t.same((await verifyDirectory(join(dataDir, 'store'), 'store')).faults, []);
-  t.same(readdirSync(dataDir).sort(), ['raft', 'store', 'version.json']);
+  t.strictSame((await verifyDirectory(join(dataDir, 'raft'), 'raft')).faults, []);
+  t.strictSame((await verifyDirectory(join(dataDir, 'store'), 'store')).faults, []);
+  t.strictSame(readdirSync(dataDir).sort(), ['raft', 'store', 'version.json']);
 });
 
 void t.test(
@@ -131,9 +131,9 @@ void t.test('verify finds a log that is too short, and a missing one', async (t)
     { file: join(cut, 'raft'), what: /are applied, but the log ends at \d+: it was cut off or lost/ },
   ]);
   rmSync(segment);
-  t.match(await faultsOf(cut), [{ file: wal, what: 'there is no log' }]);
+  t.hasStrict(await faultsOf(cut), [{ file: wal, what: 'there is no log' }]);
   rmSync(join(cut, 'raft'), { recursive: true });
-  t.match(await faultsOf(cut), [{ file: join(cut, 'raft'), what: 'it is missing' }]);
+  t.hasStrict(await faultsOf(cut), [{ file: join(cut, 'raft'), what: 'it is missing' }]);
 });
 
 void t.test('verify finds intact records that contradict each other', async (t) => {
@@ -210,7 +210,7 @@ void t.test('verify finds a store that contradicts the log', async (t) => {
 void t.test('verify compares the last puts of a cut log', async (t) => {
   const dataDir = await stoppedMember(t, { snapshotCount: 20, catchUpEntries: 15 }, 70);
   const sound = await verifyDirectory(dataDir, 'member');
-  t.same(sound.faults, []);
+  t.strictSame(sound.faults, []);
   const text = sound.lines.join('\n');
   t.match(text, /the log begins later than the store: entries \d+ to \d+ compared by the last values of \d+ keys/);
   t.notMatch(text, /values of 0 keys/);
@@ -246,14 +246,14 @@ void t.test(
     const file = join(scratch, 'backup.db');
     writeFileSync(file, await takeSnapshot(cluster.clientUrl(0)));
     await restoreBackup({ file, dataDir: one!.dataDir, bootstrap: bootstrapOf(one!) });
-    t.same(await faultsOf(one!.dataDir), []);
+    t.strictSame(await faultsOf(one!.dataDir), []);
     const member = await startEtcdMember(one!);
     const again = new TestClient(member.clientUrls[0]!);
     for (let i = 0; i < 5; i++) await again.call('KV/Put', { key: bytes('x'), value: bytes(String(i)) });
     again.close();
     await member.stop();
     const { faults, lines } = await verifyDirectory(one!.dataDir, 'member');
-    t.same(faults, []);
+    t.strictSame(faults, []);
     t.match(lines.join('\n'), /compared by the last values of 1 keys/);
     t.ok(existsSync(join(one!.dataDir, 'raft')));
   },
