@@ -98,6 +98,13 @@ timeouts:
   nodeGracePeriod: 40s
 
 store:
+  # Client URLs of an etcd that you run, such as [https://127.0.0.1:2379]. It replaces Kuorum's own store
+  # (docs/guides/standard-parts.md).
+  endpoints: []
+  # PEM files for that etcd: the authority of its certificates, and a client's certificate and key.
+  caFile: ''
+  certFile: ''
+  keyFile: ''
   # Log entries between two snapshots, like etcd's --snapshot-count.
   snapshotCount: 10000
   # Log entries kept after a snapshot, so that slow replicas can catch up without copying the whole store.

@@ -1,6 +1,7 @@
 /** Finds a cluster and reads its configuration. Every command loads this entry, so it must stay light. */
 export { parseClusterConfig } from './config/cluster-config.ts';
 export type { ClusterConfig } from './config/config-schema.ts';
+export { hasOwnStore, requireOwnStore } from './config/external-store.ts';
 export { homePath } from './config/home-path.ts';
 export { etcdFolderOf } from './folders/folder-content.ts';
 export { dataBehind, hasCluster, linkTarget } from './folders/linked-folder.ts';

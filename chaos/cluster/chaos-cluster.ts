@@ -46,7 +46,7 @@ function configOf({ replicas, nodes, dataDir, random }: ChaosClusterOptions): Pr
     dataDir,
     nodes: { ...defaults.nodes, count: nodes, runtime: 'oci' },
     timeouts: { ...defaults.timeouts, nodeGracePeriod: nodeGraceMs },
-    store: { snapshotCount, catchUpEntries },
+    store: { ...defaults.store, snapshotCount, catchUpEntries },
   };
   return onFreePorts(config, () => firstPort + 100 * random.below(portBlocks));
 }

@@ -13,7 +13,7 @@ import {
   wantedFor,
   withClusterFolder,
 } from '../../cluster/cluster.ts';
-import { checkBackupFile, findFolder, findState, noteOrigin, saveState } from '../../cluster/files.ts';
+import { checkBackupFile, findFolder, findState, noteOrigin, requireOwnStore, saveState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
 import { storeFlagsOf } from '../../cluster/layout/store-flags.ts';
@@ -26,6 +26,7 @@ export interface RestoreClusterOptions {
   readonly bumpRevision: number;
 }
 
+const instead = 'Use `etcdutl snapshot restore`';
 const unchanged = 'Nothing was changed';
 
 function refuseRunning(layout: Layout): void {
@@ -61,9 +62,11 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     let layout = findState(dataDir);
     if (layout === undefined) {
       const { config, origin } = wantedFor({ file: options.file, dataDir: options.dataDir }, place, dataDir);
+      requireOwnStore(config, 'a restore', instead);
       layout = saveState(config);
       noteOrigin(dataDir, origin);
     }
+    requireOwnStore(layout.config, 'a restore', instead);
     refuseRunning(layout);
     await finishWork(layout, notice);
     const [{ revision, records, leases, fromLog }] = (await makeAll(layout, backup, options)) as [Restored];

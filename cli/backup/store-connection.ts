@@ -8,7 +8,7 @@ import { pemTls } from '../../wire/grpc/tls.ts';
 import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { findState } from '../../cluster/files.ts';
+import { findState, requireOwnStore } from '../../cluster/files.ts';
 
 /** The address and credentials for a store's client port. */
 export interface StoreAddress {
@@ -70,6 +70,7 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
   }
   const layout = findState(dataDir);
   if (layout === undefined) return { endpoints: [defaultEndpoint], tls: given, user };
+  requireOwnStore(layout.config, 'a backup or recording', 'Use `etcdctl snapshot save`');
   const pki = (name: string): string => readFileSync(join(layout.pkiDir, name), 'utf8');
   const tls = {
     ca: given.ca ?? pki('etcd-ca.crt'),

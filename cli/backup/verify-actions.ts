@@ -10,7 +10,7 @@ import { UserError } from '../../base/user-error.ts';
 import { counted } from '../../base/counted.ts';
 import { colors as pc } from '../colors.ts';
 import { replicaRoles } from '../../cluster/cluster.ts';
-import { betterPlace, etcdFolderOf, findState } from '../../cluster/files.ts';
+import { betterPlace, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
 import { inWords } from './snapshot-actions.ts';
@@ -33,6 +33,7 @@ function refusalOf(layout: Layout, replica: ReplicaPlace, { identity, removed, s
 function placesIn(directory: string): Place[] {
   const layout = findState(directory);
   if (layout === undefined) return [{ name: directory, directory }];
+  requireOwnStore(layout.config, '`kuorum verify`');
   return layout.replicas
     .filter(({ dir }) => existsSync(dir))
     .map((replica) => ({

@@ -2,8 +2,10 @@ import type { Command } from 'commander';
 import { dataDirOf } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
 import { withCluster } from '../choice/data-dir.ts';
+import type { ServiceOptions } from '../service/service-actions.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import type { ScaleOptions } from './scale.ts';
+import type { UpgradeOptions } from './upgrade.ts';
 
 function registerScale(program: Command): void {
   const scale = withCluster(program.command('scale'))
@@ -22,7 +24,43 @@ function registerScale(program: Command): void {
   examples(scale, 'kuorum scale --replicas 5 --nodes 4\nkuorum scale --nodes 1 --dry-run');
 }
 
+function registerUpgrade(program: Command): void {
+  const upgrade = withCluster(program.command('upgrade'))
+    .description(
+      "restart a running cluster with this command's version, one component at a time; containers keep running",
+    )
+    .option('--allow-outage', 'restart replicas even if the others are no majority, as in a cluster of one')
+    .option('--dry-run', 'print the steps, and change nothing')
+    .action(async (options: UpgradeOptions & ClusterPlace) => {
+      await (await import('./upgrade.ts')).upgrade(dataDirOf(options), options);
+    });
+  examples(upgrade, 'kuorum upgrade --dry-run\nkuorum upgrade');
+}
+
+function registerService(program: Command): void {
+  const service = program.command('service').description('let systemd run the cluster');
+  const command = (name: string, text: string): Command =>
+    withCluster(service.command(name))
+      .description(text)
+      .option('--system', "a unit of the system, which needs root (default: one of your user's systemd)")
+      .option('--unit <name>', "the unit's name (default: kuorum, or kuorum-NAME for a cluster with another name)");
+  const actions = () => import('../service/service-actions.ts');
+  const install = command('install', 'write and enable a systemd unit that starts the cluster')
+    .option('--dry-run', 'print the unit, and change nothing')
+    .action(async (options: ServiceOptions & ClusterPlace) => (await actions()).install(dataDirOf(options), options));
+  const uninstall = command('uninstall', "stop and remove the cluster's unit, and keep its data")
+    .alias('remove')
+    .action(async (options: ServiceOptions & ClusterPlace) =>
+      (await actions()).uninstall(() => dataDirOf(options), options),
+    );
+  examples(install, 'kuorum service install\nsudo kuorum service install --system');
+  examples(uninstall, 'kuorum service uninstall');
+  examples(service, 'kuorum service install\nkuorum service uninstall');
+}
+
 /** Registers the commands that change a cluster while it runs. */
 export function registerChangeCommands(program: Command): void {
   registerScale(program);
+  registerUpgrade(program);
+  registerService(program);
 }

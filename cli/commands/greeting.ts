@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/message-of.ts';
 import { exportSettingsOf, nodeNotes, runtimeNoteOf, serviceUrlOf } from '../../cluster/cluster.ts';
-import type { Layout } from '../../cluster/files.ts';
+import { type Layout, hasOwnStore } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 
@@ -36,7 +36,7 @@ export function greeting(layout: Layout, ms: number): string {
     command(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`, ''),
     command('kubectl get nodes', 'the nodes'),
     command('kubectl create deployment web --image=nginx --replicas=3', 'some pods'),
-    layout.replicas.length > 1
+    layout.replicas.length > 1 && hasOwnStore(layout.config)
       ? command(`${kuorum} kill leader && ${kuorum} status`, 'nothing is lost')
       : command(`${kuorum} status`, 'the components'),
     '',

@@ -145,11 +145,13 @@ export async function up(options: UpOptions): Promise<void> {
   print(greeting(layout, systemClock.monotonicMs() - began));
   const hint = await switchHint(layout);
   if (hint !== undefined) print(`${hint}\n`);
-  const endsHere = options.detach === true || ranBefore;
+  // a unit of systemd takes a running cluster over
+  const leavesRunning = ranBefore && !process.env['NOTIFY_SOCKET'];
+  const endsHere = options.detach === true || leavesRunning;
   const trouble = faults.map((fault) => `\n  ${fault}`).join('');
   if (faults.length > 0 && endsHere) throw new UserError(`the cluster works, but some components failed:${trouble}`);
   if (faults.length > 0) print(pc.yellow(`The cluster works, but some components failed:${trouble}\n`));
-  if (ranBefore) print('The cluster was already running and stays up; `kuorum down` stops it');
+  if (leavesRunning) print('The cluster was already running and stays up; `kuorum down` stops it');
   if (endsHere) process.exit(0);
   void notifyReady({ warn: (_fields, text) => print(text) });
   await watchStatus(cluster, interrupted.signal);

@@ -8,7 +8,7 @@ import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { doWork, lostReplicas, noteStarted, replicaRoles, stateOf } from '../../cluster/cluster.ts';
-import { betterPlace, findState } from '../../cluster/files.ts';
+import { betterPlace, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
 import { planRecovery } from './recovery-plan.ts';
@@ -60,6 +60,7 @@ const highestTerm = (findings: readonly Finding[]): number =>
   Math.max(0, ...findings.map(({ found }) => (typeof found === 'string' ? 0 : found.log.hardState.term)));
 
 async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
+  requireOwnStore(layout.config, '`kuorum recover`');
   const running = layout.replicas.filter(({ name }) => stateOf(layout, name).pid !== undefined);
   if (running.length > 0) {
     const names = running.map(({ name }) => name).join(', ');

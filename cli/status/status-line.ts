@@ -9,10 +9,11 @@ function partsOf(status: ClusterStatus): readonly (readonly string[])[] {
   const leader = status.replicas.find((r) => r.role === 'leader');
   const revision = Math.max(0, ...status.replicas.map((r) => r.revision ?? 0));
   const [replicas, nodes] = [`${healthy}/${status.replicas.length}`, `${ready}/${status.nodes.length}`];
+  const noLeader = status.externalStore ? 'external etcd' : 'no leader';
   return [
     [`replicas ${replicas}`, replicas],
-    leader ? [`leader ${leader.name} (term ${leader.term})`, `leader ${leader.name}`, ''] : ['no leader'],
-    [`revision ${revision}`, ''],
+    leader ? [`leader ${leader.name} (term ${leader.term})`, `leader ${leader.name}`, ''] : [noLeader],
+    status.externalStore ? [''] : [`revision ${revision}`, ''],
     [`nodes ${nodes} ready`, `nodes ${nodes}`, ''],
     [pullsText(status.pulls), ''],
   ];

@@ -3,20 +3,29 @@ import t from 'tap';
 import type { ReplicaStatus } from '../../cluster/cluster.ts';
 import { damageLines } from './status-text.ts';
 
-const linesFor = (...isDamaged: boolean[]): string[] =>
+/** Each argument is a replica: undefined if it is sound, else the command that repairs it, or null if it heals. */
+const linesFor = (...repairs: (string | null | undefined)[]): string[] =>
   damageLines(
-    isDamaged.map(
-      (is, i) =>
-        ({ name: `replica-${i + 1}`, healing: is ? { state: 'waiting', cause: 'a bad log' } : null }) as ReplicaStatus,
-    ),
+    repairs.map((repair, i) => {
+      const damage = repair === undefined ? null : { cause: 'a bad log', repair };
+      return {
+        name: `replica-${i + 1}`,
+        damage,
+        healing: damage && { state: 'waiting', cause: damage.cause },
+      } as ReplicaStatus;
+    }),
   ).map((line) => stripVTControlCharacters(line).trim());
 
-void t.test('damageLines promises healing only while the others are a majority', (t) => {
-  t.strictSame(linesFor(false, false, false), []);
-  t.strictSame(linesFor(true, false, false), [
+void t.test('damageLines promises healing only to replicas that need no command', (t) => {
+  t.strictSame(linesFor(undefined, undefined, undefined), []);
+  t.strictSame(linesFor(null, undefined, undefined), [
     'replica-1 will join as a new member when the other replicas are healthy: a bad log',
   ]);
-  t.strictSame(linesFor(true, true, false), [
+  t.strictSame(linesFor('kuorum replace replica-1', undefined, undefined), [
+    'replica-1 is damaged: a bad log',
+    'To give it the data of the others, run `kuorum replace replica-1`',
+  ]);
+  t.strictSame(linesFor('kuorum recover', 'kuorum recover', undefined), [
     'replica-1 is damaged: a bad log',
     'replica-2 is damaged: a bad log',
     'The other replicas are no majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`',

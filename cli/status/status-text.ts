@@ -53,14 +53,18 @@ function healingLines({ name, healing }: ReplicaStatus): string[] {
   return [pc.yellow(`  ${name} will join as a new member when the other replicas are healthy: ${healing.cause}`)];
 }
 
-/** Says which replicas heal, or that too many are damaged for that. */
+/** Says which replicas heal, and what repairs the others. */
 export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
-  const damaged = replicas.filter(({ healing }) => healing?.state === 'waiting');
-  if (damaged.length === 0 || damaged.length < replicas.length / 2) return replicas.flatMap(healingLines);
+  const toRepair = replicas.filter(({ damage }) => damage?.repair);
+  const commands = [...new Set(toRepair.map(({ damage }) => `\`${damage?.repair}\``))].join(' and ');
+  const advice = commands.includes('kuorum recover')
+    ? 'The other replicas are no majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`'
+    : `To give ${toRepair.length === 1 ? 'it' : 'them'} the data of the others, run ${commands}`;
+  const lines = toRepair.map(({ name, damage }) => `${name} is damaged: ${damage?.cause}`);
   return [
-    ...damaged.map(({ name, healing }) => `  ${name} is damaged: ${healing?.cause}`),
-    '  The other replicas are no majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`',
-  ].map(pc.yellow);
+    ...replicas.filter((replica) => !toRepair.includes(replica)).flatMap(healingLines),
+    ...(lines.length > 0 ? [...lines, advice] : []).map((line) => pc.yellow(`  ${line}`)),
+  ];
 }
 
 /** Returns why components do not run, and how to start them. */
@@ -69,11 +73,14 @@ function stopLines({ front, boundary, replicas, nodes, fleet }: ClusterStatus): 
   const stopped = all.filter(({ stopReason }) => stopReason !== null);
   if (stopped.length === 0) return [];
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
-  const again = stopped.length === 1 ? `kuorum start ${stopped[0]?.name}` : 'kuorum up';
+  // a start does not help these, and `damageLines` has their advice
+  const startable = stopped.filter(({ name }) => !replicas.find((each) => each.name === name)?.damage?.repair);
+  const again = startable.length === 1 ? `kuorum start ${startable[0]?.name}` : 'kuorum up';
+  const whom = startable.length < stopped.length ? 'the undamaged ones' : stopped.length === 1 ? 'it' : 'them';
   return [
     stopped.length === all.length ? 'All components are stopped:' : 'Stopped components:',
     ...[...byReason].map(([reason, parts]) => pc.yellow(`  ${parts.map(({ name }) => name).join(', ')}: ${reason}`)),
-    `To start ${stopped.length === 1 ? 'it' : 'them'} again: \`${again}\``,
+    ...(startable.length > 0 ? [`To start ${whom} again: \`${again}\``] : []),
     '',
   ];
 }
@@ -128,6 +135,7 @@ export function statusText(status: ClusterStatus): string {
   return [
     `${pc.bold(status.name)}  ${status.server}  (front ${status.front.state})`,
     ...(status.serviceUrl === null ? [] : [`Services: ${status.serviceUrl}`]),
+    ...(status.externalStore ? [`Store: the etcd at ${status.externalStore.join(', ')}`] : []),
     '',
     ...replicaLines,
     ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problem}`))),
@@ -144,6 +152,6 @@ export function statusText(status: ClusterStatus): string {
     ...stopLines(status),
     'Leaders of the controllers:',
     ...(status.leaders === null ? ['  unknown: no API server answers'] : leaders),
-    `Last leader change: ${change ? changeText(change) : 'unknown'}`,
+    ...(status.externalStore ? [] : [`Last leader change: ${change ? changeText(change) : 'unknown'}`]),
   ].join('\n');
 }

@@ -12,6 +12,7 @@ import { InProcessPort } from '../../wire/grpc/in-process.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { type EtcdMember, startEtcdMember } from '../../store/etcd/member/member.ts';
 import type { ComponentOptions, ComponentSettings } from './component-options.ts';
+import { externalTls, hasOwnStore } from '../config/external-store.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { loopbacksFor } from '../layout/loopbacks.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
@@ -169,6 +170,29 @@ function ownMemberOf(port: InProcessPort, certificate: string): Pick<ApiServerOp
   return { ownMember: () => port.connect({ peer: 'API server of this process', commonName }) };
 }
 
+interface Store {
+  /** absent on an external etcd */
+  readonly member?: EtcdMember;
+  readonly access: Pick<ApiServerOptions, 'etcdServers' | 'currentEtcdServers' | 'etcdTls' | 'ownMember'>;
+}
+
+/** Starts the replica's member, unless the cluster runs on an external etcd. */
+async function storeOf(layout: Layout, replica: ReplicaPlace, options: ReplicaOptions, log: Log): Promise<Store> {
+  const { config } = layout;
+  if (!hasOwnStore(config)) return { access: { etcdServers: config.store.endpoints, etcdTls: externalTls(config) } };
+  refuse(memberFolderFault(replica.dir, storeFlagsOf(layout, replica)));
+  const etcdTls = await renewedPair(layout, 'apiserver-etcd-client', log.child({ part: 'apiserver' }), 'etcd-ca');
+  const { member, port } = await startMember(layout, replica, options, log);
+  const latest = latestLayout(layout);
+  const access = {
+    etcdServers: ownFirst(layout, replica).map((r) => r.clientUrl),
+    currentEtcdServers: () => latest().replicas.map((r) => r.clientUrl),
+    etcdTls,
+    ...ownMemberOf(port, etcdTls.cert),
+  };
+  return { member, access };
+}
+
 /**
  * Starts a whole replica in this process: the store member, the API server, and in threads the controllers and the scheduler while it holds
  * their Leases. The parts use the same protocols as between processes.
@@ -179,19 +203,13 @@ export async function startReplica(
   log: Log,
   options: ReplicaOptions = {},
 ): Promise<StartedReplica> {
-  refuse(memberFolderFault(replica.dir, storeFlagsOf(layout, replica)));
   const serverLog = log.child({ part: 'apiserver' });
-  const etcdTls = await renewedPair(layout, 'apiserver-etcd-client', serverLog, 'etcd-ca');
-  const { member, port } = await startMember(layout, replica, options, log);
-  const parts: Part[] = [{ name: 'store member', stop: () => member.stop(), failed: member.failed }];
+  const { member, access } = await storeOf(layout, replica, options, log);
+  const parts: Part[] = member ? [{ name: 'store member', stop: () => member.stop(), failed: member.failed }] : [];
   // the others may need its vote for its removal
-  if (replicaRoles(layout)[replica.name] === 'leaves') return { parts, endClients: () => Promise.resolve() };
-  const latest = latestLayout(layout);
+  if (member && replicaRoles(layout)[replica.name] === 'leaves') return { parts, endClients: () => Promise.resolve() };
   const server = await startApiServer({
-    etcdServers: ownFirst(layout, replica).map((r) => r.clientUrl),
-    currentEtcdServers: () => latest().replicas.map((r) => r.clientUrl),
-    etcdTls,
-    ...ownMemberOf(port, etcdTls.cert),
+    ...access,
     securePort: replica.apiPort,
     tls: await servingPair(layout, 'apiserver', serverLog),
     clientCa: readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'),

@@ -132,8 +132,8 @@ function readText(path: string): string {
 
 /** Resolves paths in the file, which are relative to its folder. */
 function withPaths(config: ClusterConfig, folder: string): ClusterConfig {
-  const { nodes, cloud, dataDir, flags, otlp, schedulerConfig } = config;
-  const kubeletConfig = nodes.kubeletConfig && homePath(nodes.kubeletConfig, folder);
+  const { nodes, cloud, dataDir, flags, otlp, schedulerConfig, store } = config;
+  const file = (path: string): string => path && homePath(path, folder);
   const all = (paths: readonly string[]): string[] => paths.map((path) => homePath(path, folder));
   const components = Object.entries(flags).map(([name, own]) => [name, withFlagPaths(own, folder)]);
   const isFile = cloud !== 'local' && cloud !== 'external';
@@ -142,12 +142,13 @@ function withPaths(config: ClusterConfig, folder: string): ClusterConfig {
     flags: Object.fromEntries(components) as typeof flags,
     nodes: {
       ...nodes,
-      kubeletConfig,
+      kubeletConfig: file(nodes.kubeletConfig),
       writablePaths: all(nodes.writablePaths),
       readablePaths: all(nodes.readablePaths),
     },
-    otlp: { ...otlp, auditPolicy: otlp.auditPolicy && homePath(otlp.auditPolicy, folder) },
-    schedulerConfig: schedulerConfig && homePath(schedulerConfig, folder),
+    otlp: { ...otlp, auditPolicy: file(otlp.auditPolicy) },
+    store: { ...store, caFile: file(store.caFile), certFile: file(store.certFile), keyFile: file(store.keyFile) },
+    schedulerConfig: file(schedulerConfig),
     dataDir: homePath(dataDir, folder),
     cloud: isFile ? homePath(cloud, folder) : cloud,
   };

@@ -190,6 +190,20 @@ const sharedPorts: Rule<readonly number[]> = {
   },
 };
 
+/** The client URLs of an etcd, as a list or with commas as in `--etcd-servers`. */
+const urlList: Rule<readonly string[]> = {
+  fallback: [],
+  read(value) {
+    const items = [value].flat().flatMap((item) => item.split(',').flatMap((url) => url.trim() || []));
+    return items.every((url) => /^https?:\/\/[^\s/@]+:\d+\/?$/i.test(url) && URL.canParse(url))
+      ? { value: items.map((url) => url.toLowerCase().replace(/\/$/, '')) }
+      : { problem: `must be a list of URLs with ports, such as [https://127.0.0.1:2379], not ${show(value)}` };
+  },
+};
+
+/** '' means none. */
+const optionalFile = text('', /^[^\0]*$/, 'the path of a file');
+
 const exportedLogs = ['containers', 'components', 'events', 'audit'];
 
 export const configSchema = {
@@ -199,8 +213,7 @@ export const configSchema = {
   port: integer(6443, 1024, 65_000),
   dataDir: text('.kuorum', /^[^\0]+$/, 'a folder'),
   cloud,
-  // '': none
-  schedulerConfig: text('', /^[^\0]*$/, 'the path of a file'),
+  schedulerConfig: optionalFile,
   apiServer: {
     featureGates: textList(gatePattern, 'feature gates that Kuorum follows, such as GenericWorkload=true'),
     runtimeConfig: textList(/^[^=\s]+(=(true|false))?$/, 'API versions such as scheduling.k8s.io/v1beta1=true'),
@@ -214,8 +227,7 @@ export const configSchema = {
     writablePaths: textList(/^(?!\/+$)[^\0]+$/, 'folders other than /'),
     readablePaths: textList(/^[^\0]+$/, 'files and folders'),
     hideHome: yesOrNo(false),
-    // '': none
-    kubeletConfig: text('', /^[^\0]*$/, 'the path of a file'),
+    kubeletConfig: optionalFile,
   },
   network: {
     // '': network-ranges.ts chooses one
@@ -232,6 +244,11 @@ export const configSchema = {
     nodeGracePeriod: duration(40_000, 2_000, 600_000),
   },
   store: {
+    // none: our own store
+    endpoints: urlList,
+    caFile: optionalFile,
+    certFile: optionalFile,
+    keyFile: optionalFile,
     snapshotCount: integer(10_000, 10, 10_000_000),
     catchUpEntries: integer(5_000, 1, 10_000_000),
   },
@@ -245,7 +262,7 @@ export const configSchema = {
     headers: textList(/^[^=\s]+=/, 'headers such as "api-key=secret"'),
     logs: words(exportedLogs, exportedLogs),
     // '': our own
-    auditPolicy: text('', /^[^\0]*$/, 'the path of a file'),
+    auditPolicy: optionalFile,
   },
 } as const;
 

@@ -26,13 +26,14 @@ const probeAfterSilenceMs = 30_000;
 
 function electionTimes(
   leaseMs: number,
+  hasWitness: boolean,
 ): Required<Pick<LeaderElectionOptions, 'leaseDurationMs' | 'renewDeadlineMs' | 'retryPeriodMs' | 'renewPeriodMs'>> {
-  const leaseDurationMs = Math.max(writtenLeaseMs, leaseMs);
+  const leaseDurationMs = hasWitness ? Math.max(writtenLeaseMs, leaseMs) : leaseMs;
   return {
     leaseDurationMs,
     renewDeadlineMs: (leaseDurationMs * 2) / 3,
     retryPeriodMs: Math.round(leaseMs / 5),
-    renewPeriodMs: leaseDurationMs / 2,
+    renewPeriodMs: leaseDurationMs / (hasWitness ? 2 : 5),
   };
 }
 
@@ -83,7 +84,7 @@ async function campaign(
   layout: Layout,
   replica: ReplicaPlace,
   servers: readonly string[],
-  witness: LeaseWitness,
+  witness: LeaseWitness | undefined,
   monitor: LoopMonitor | undefined,
   { controllers, controllerSettings: changed, schedulerName, schedulerFile }: LoopSettings,
   log: Log,
@@ -95,7 +96,7 @@ async function campaign(
     userAgent,
     probeAfterSilenceMs,
   });
-  const times = electionTimes(layout.config.timeouts.lease);
+  const times = electionTimes(layout.config.timeouts.lease, witness !== undefined);
   const task: ControlLoopTask = {
     loop,
     component: replica.name,
@@ -126,14 +127,14 @@ export function startCampaigns(
   layout: Layout,
   replica: ReplicaPlace,
   servers: readonly string[],
-  member: EtcdMember,
+  member: EtcdMember | undefined,
   log: Log,
   monitors: Partial<Readonly<Record<ControlLoopTask['loop'], LoopMonitor>>> = {},
   settings: LoopSettings = {},
 ): Promise<Part[]> {
   return Promise.all(
     candidates.map((candidate) => {
-      const witness = witnessOf(layout, replica, member);
+      const witness = member && witnessOf(layout, replica, member);
       const ownLog = log.child({ part: candidate.loop });
       return campaign(candidate, layout, replica, servers, witness, monitors[candidate.loop], settings, ownLog);
     }),

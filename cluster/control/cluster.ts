@@ -2,6 +2,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { unmountBelow } from '../../node/kubelet/volumes/memory-volume.ts';
+import { hasOwnStore, requireOwnStore } from '../config/external-store.ts';
 import { isCutOff, setCutOff } from '../faults/cut-off.ts';
 import { isOfCluster } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
@@ -19,9 +20,11 @@ import { checkConfig } from '../plan/check-config.ts';
 import { observe } from '../plan/observe.ts';
 import { layoutDuring, plan } from '../plan/plan.ts';
 import type { Plan } from '../plan/plan.ts';
+import { planUpgrade } from '../plan/plan-upgrade.ts';
 import type { Wanted } from '../plan/wanted.ts';
 import { runPlan } from '../plan/run.ts';
 import type { RunOptions } from '../plan/run.ts';
+import { checkNodesSeeProgram } from '../start/restart-component.ts';
 import { startOne } from '../start/start-one.ts';
 import { clusterStatus, findLeader } from '../status/cluster-status.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
@@ -52,6 +55,14 @@ export class Cluster {
     const planned = plan(wanted, observe(layout, existing));
     for (const note of planned.notes) say(note);
     return planned;
+  }
+
+  /** Returns the steps that restart the running components with this program, and changes nothing. Throws a UserError if that is not safe. */
+  async planUpgrade(allowsOutage = false): Promise<Plan> {
+    const { layout } = this;
+    checkNodesSeeProgram(layout);
+    const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
+    return planUpgrade(layout, observe(layout, layout), { leader, allowsOutage });
   }
 
   /** Performs a plan for this cluster. Resolves with the faults of components that the cluster can do without. */
@@ -90,6 +101,7 @@ export class Cluster {
 
   /** Cuts a replica's member of the store off from the others, until `connect` or its next start. */
   cutOff(name: string): void {
+    requireOwnStore(this.layout.config, 'a partition');
     setCutOff(this.layout, name, true);
   }
 
@@ -125,7 +137,8 @@ export class Cluster {
   }
 
   /** Resolves with the replica that leads the store. Undefined if there is no leader. */
-  leader(): Promise<string | undefined> {
+  async leader(): Promise<string | undefined> {
+    requireOwnStore(this.layout.config, 'a leading replica', 'Name a replica instead');
     return findLeader(this.layout);
   }
 

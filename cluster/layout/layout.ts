@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { familyItems, IpBlock } from '../../base/ip-block.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
+import { hasOwnStore } from '../config/external-store.ts';
 import { nodeBits, nodesApartMax } from '../config/network-ranges.ts';
 
 export interface ReplicaPlace {
@@ -99,6 +100,10 @@ export const clusterDomain = 'cluster.local';
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
 const replicasMax = 7;
+
+/** Returns the number of replicas with those that must still leave the store, after there were `before`. */
+export const placesOf = (config: ClusterConfig, before = 0): number =>
+  hasOwnStore(config) ? Math.max(config.replicas, before) : config.replicas;
 
 /** `places` is above `config.replicas` while replicas leave. */
 export function layoutOf(config: ClusterConfig, places = config.replicas): Layout {

@@ -8,7 +8,7 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { dataBehind } from '../folders/linked-folder.ts';
 import { betterPlace } from '../folders/refuse-folder.ts';
-import { layoutOf, podCidrOf } from './layout.ts';
+import { layoutOf, placesOf, podCidrOf } from './layout.ts';
 import type { Layout } from './layout.ts';
 
 /** The format of <data-dir>/cluster.json, in which `kuorum up` stores the configuration for all other commands. */
@@ -79,7 +79,7 @@ export function saveState(config: ClusterConfig, started = startedReplicas(confi
   const { dataDir, replicas } = config;
   const before = readState(dataDir);
   const founders = foundersOf(dataDir);
-  const places = Math.max(replicas, before?.places ?? before?.config.replicas ?? 0);
+  const places = placesOf(config, before?.places ?? before?.config.replicas);
   writeState(dataDir, {
     formatVersion,
     config,
@@ -138,8 +138,10 @@ export function findState(folder: string): Layout | undefined {
     ...state.config.network,
   };
   const nodes = { ...defaults.nodes, ...state.config.nodes };
+  const store = { ...defaults.store, ...state.config.store };
+  const apiServer = { ...defaults.apiServer, ...state.config.apiServer };
   // use the current path, because the folder may have moved
-  return layoutOf({ ...defaults, ...state.config, network, nodes, dataDir }, state.places);
+  return layoutOf({ ...defaults, ...state.config, network, nodes, store, apiServer, dataDir }, state.places);
 }
 
 export function loadState(dataDir: string): Layout {

@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
+import { hasOwnStore } from '../config/external-store.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
-import { stateOf } from '../processes/processes.ts';
+import { notedDamageOf, stateOf } from '../processes/processes.ts';
 import { isRestored, startedReplicas, updateState } from '../layout/state.ts';
-import { replicaRoles } from './replica-roles.ts';
+import { canHeal } from './damage.ts';
+import { replicaRoles, votersOf } from './replica-roles.ts';
 
 /** True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and which a restored one has before its log. */
 export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
@@ -33,6 +35,7 @@ const hasLostStore = ({ dataDir }: Layout, { dir }: ReplicaPlace): boolean =>
  * three have acknowledged a write, and 2 returns empty, it may elect 3, which has never seen that write.
  */
 export function lostReplicas(layout: Layout, started = noteStarted(layout)): ReplicaPlace[] {
+  if (!hasOwnStore(layout.config)) return [];
   const roles = replicaRoles(layout);
   return layout.replicas.filter(
     (replica) =>
@@ -47,12 +50,43 @@ export const lossText = ({ name, dir }: ReplicaPlace): string =>
   `${name} was not started, because it has lost its data (expected in ${dir}). Bring the data back, or replace the ` +
   `member with \`kuorum replace ${name}\``;
 
+/** True if the voters without the broken ones are no majority. Then no member can be replaced. */
+const costsMajority = (broken: readonly string[], voters: readonly string[]): boolean =>
+  broken.length > 0 && broken.length >= voters.length / 2;
+
+const recoveryAdvice =
+  'Bring the data back, recover what survives (`kuorum recover`), restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)';
+
 /** Throws if the remaining replicas are no majority. */
 export function checkMajorityLeft({ dataDir }: Layout, lost: readonly string[], voters: readonly string[]): void {
-  if (lost.length === 0 || lost.length < voters.length / 2) return;
+  if (!costsMajority(lost, voters)) return;
   throw new UserError(
     `${lost.join(', ')} of ${voters.length} replicas in ${dataDir} lost their data. The others are no ` +
-      'majority, so nothing was started. Bring the data back, recover what survives (`kuorum recover`), ' +
-      'restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)',
+      `majority, so nothing was started. ${recoveryAdvice}`,
+  );
+}
+
+/** Returns the causes by which voters cannot start with their data. Writes nothing. */
+export function damagesOf(layout: Layout): Record<string, string> {
+  const lost = lostReplicas(layout, everStarted(layout)).map(({ name }) => name);
+  const causeOf = (name: string) => (lost.includes(name) ? 'its data was lost' : notedDamageOf(layout, name));
+  const causes = votersOf(layout).map((name) => [name, causeOf(name)] as const);
+  return Object.fromEntries(causes.filter((pair): pair is [string, string] => pair[1] !== undefined));
+}
+
+const needsRecovery = (layout: Layout): boolean => costsMajority(Object.keys(damagesOf(layout)), votersOf(layout));
+
+/** Returns the command that repairs a damaged replica. Undefined if it heals when it starts. */
+export function repairOf(layout: Layout, replica: string): string | undefined {
+  if (needsRecovery(layout)) return 'kuorum recover';
+  return canHeal(layout) ? undefined : `kuorum replace ${replica}`;
+}
+
+/** Throws if so many replicas are damaged that none can be replaced. */
+export function checkDamage(layout: Layout): void {
+  if (!needsRecovery(layout)) return;
+  const lines = Object.entries(damagesOf(layout)).map(([name, cause]) => `${name} is damaged: ${cause}\n`);
+  throw new UserError(
+    `${lines.join('')}The other replicas are no majority, so none can be replaced. ${recoveryAdvice}`,
   );
 }

@@ -1,11 +1,36 @@
+import { counted } from '../../base/counted.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { hasOwnStore } from '../config/external-store.ts';
 import type { Layout } from '../layout/layout.ts';
 import { stateOf } from '../processes/processes.ts';
 import { votersOf } from './replica-roles.ts';
+
+/** Returns how many of the voting replicas must work: a majority, or one on an external etcd. */
+export const quorumOf = (config: ClusterConfig, voters: readonly string[]): number =>
+  hasOwnStore(config) ? Math.floor(voters.length / 2) + 1 : 1;
 
 /** Names the replicas to start so that the store can work. Undefined if a majority runs. */
 export function missingMajority(layout: Layout): string | undefined {
   const members = votersOf(layout);
   const idle = members.filter((name) => stateOf(layout, name).state !== 'running');
-  if (idle.length < members.length / 2) return undefined;
+  if (members.length - idle.length >= quorumOf(layout.config, members)) return undefined;
   return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${idle.join(', ')}`;
 }
+
+/** Tells why the cluster would not serve while `component` restarts; undefined if it would. */
+export function restartObstacle(
+  { config }: Pick<Layout, 'config'>,
+  component: string,
+  voters: readonly string[],
+  healthy: readonly string[],
+): string | undefined {
+  const others = voters.filter((name) => name !== component);
+  const down = others.filter((name) => !healthy.includes(name));
+  if (!voters.includes(component) || others.length - down.length >= quorumOf(config, voters)) return undefined;
+  const why =
+    down.length > 0 ? `${down.join(', ')} is not healthy` : `the cluster has ${counted(voters.length, 'replica')}`;
+  return `a restart of ${component} would cost the majority, because ${why}`;
+}
+
+export const outageAdvice = (voters: readonly string[]): string =>
+  `${voters.length < 3 ? 'Grow to three replicas' : 'See `kuorum status` and start the other replicas'}, or add --allow-outage`;

@@ -3,6 +3,7 @@ import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import type { Member, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError } from '../../base/user-error.ts';
+import { requireOwnStore } from '../config/external-store.ts';
 import type { Layout } from '../layout/layout.ts';
 import { localReach } from './store-reach.ts';
 import type { ReachedMember, StoreReach } from './store-reach.ts';
@@ -45,6 +46,7 @@ export class StoreAdmin {
 
   /** A layout means the replicas of this machine. */
   constructor(store: Layout | StoreReach) {
+    if ('config' in store) requireOwnStore(store.config, 'a command for members', 'Use `etcdctl member`');
     this.#reach = 'config' in store ? localReach(store) : store;
   }
 

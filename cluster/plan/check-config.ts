@@ -14,6 +14,7 @@ import type { Say } from '../membership/set-aside.ts';
 import { checkMachinePaths } from '../processes/real-nodes.ts';
 import { chooseRuntime } from '../runtime/choose-runtime.ts';
 import { checkLoopback } from '../start/loopback.ts';
+import { checkStore } from './check-store.ts';
 
 /**
  * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a failed try does not fix
@@ -56,5 +57,6 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   // check a named runtime for a new cluster, or if it replaces another one
   const isNew = existing?.config.nodes.runtime !== runtime;
   if (isNew && count > 0 && runtime !== 'auto') await chooseRuntime(runtime);
+  await checkStore(config, existing, say);
   await checkPorts(layout, existing !== undefined);
 }

@@ -2,7 +2,10 @@ import { existsSync } from 'node:fs';
 import { unfinishedWork } from '../changes/unfinished-work.ts';
 import type { Work } from '../changes/unfinished-work.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
+import { hasOwnStore } from '../config/external-store.ts';
 import type { Layout } from '../layout/layout.ts';
+import { hasNodeNetwork } from '../layout/node-network.ts';
+import { ownBuild } from '../layout/own-program.ts';
 import { isRestored } from '../layout/state.ts';
 import { isRejoining } from '../membership/damage.ts';
 import { everStarted, lostReplicas } from '../membership/lost-replicas.ts';
@@ -27,6 +30,8 @@ export interface Observed {
   readonly processes: Readonly<Record<string, RunState>>;
   /** the running components that an older version has started, and that cannot follow a change of the replicas */
   readonly older: readonly string[];
+  /** the running components of another installation than this program's */
+  readonly outdated: readonly string[];
   /** by replica. Absent replicas are ordinary voters */
   readonly members: Readonly<Record<string, Membership>>;
   /** true if a replica has ever had a log */
@@ -35,6 +40,8 @@ export interface Observed {
   readonly isRestored: boolean;
   /** true if a node has run real containers, whose pods need the router */
   readonly needsRouter: boolean;
+  /** true if the nodes may run real containers. Each finds out at its start */
+  readonly mayNeedRouter: boolean;
   /** the certificates that are missing or need renewal */
   readonly dueCertificates: readonly string[];
 }
@@ -48,16 +55,19 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
   for (const { name, dir } of layout.replicas)
     if (members[name] === 'leaves' && !existsSync(dir)) members[name] = 'left';
   for (const { name } of lostReplicas(existing ?? layout, started)) members[name] = 'lost';
+  const running = runningComponents(layout);
   return {
     stored,
     places: existing?.replicas.length ?? 0,
     unfinished: stored && unfinishedWork(layout),
     processes: Object.fromEntries(everyComponent(layout).map((name) => [name, stateOf(layout, name).state])),
-    older: runningComponents(layout).filter((name) => buildOf(layout, name) === undefined),
-    members,
-    hasStarted: started.length > 0,
+    outdated: running.filter((name) => buildOf(layout, name) !== ownBuild()),
+    older: running.filter((name) => buildOf(layout, name) === undefined),
+    members: hasOwnStore(layout.config) ? members : {},
+    hasStarted: hasOwnStore(layout.config) ? started.length > 0 : existing !== undefined,
     isRestored: isRestored(layout.dataDir),
     needsRouter: hasRouter(layout),
+    mayNeedRouter: hasNodeNetwork(layout),
     dueCertificates: dueCertificates(layout),
   };
 }

@@ -1,7 +1,9 @@
 import t from 'tap';
 import { parseClusterConfig } from '../config/cluster-config.ts';
+import { layoutOf } from '../layout/layout.ts';
 import type { Observed } from './observe.ts';
 import { plan } from './plan.ts';
+import { planUpgrade } from './plan-upgrade.ts';
 import { stepText } from './steps.ts';
 import type { Wanted } from './wanted.ts';
 
@@ -15,6 +17,8 @@ const stopped: Observed = {
   stored: config,
   places: 3,
   older: [],
+  outdated: [],
+  mayNeedRouter: false,
   unfinished: undefined,
   processes: {},
   members: {},
@@ -37,6 +41,8 @@ const [saveNew, certificates] = ['save the settings of a new cluster', 'make 2 c
 const noHealing = configOf('{healReplicas: false, nodes: {count: 1}}');
 
 const sized = (replicas: number, count = 1) => configOf(`{replicas: ${replicas}, nodes: {count: ${count}}}`);
+const onEtcd = (replicas: number) =>
+  configOf(`{replicas: ${replicas}, nodes: {count: 1}, store: {endpoints: 'http://e:2379'}}`);
 const resized = ['save the changed settings: replicas', kubeconfig];
 const join = (...names: string[]) => [
   ...names.map((name) => `add ${name} as a learner, and start it`),
@@ -58,6 +64,28 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     [saveNew, 'fill the store from a.db', certificates, kubeconfig, ...start(all), wait(all), ...inApi, volumes],
     { config, snapshot: 'a.db' },
   ],
+  'a new cluster whose nodes may run real containers': [
+    { ...absent, mayNeedRouter: true },
+    [
+      saveNew,
+      certificates,
+      kubeconfig,
+      ...start(except('node-1')),
+      'start node-1, and the router (boundary) if the node runs real containers',
+      wait(all),
+      objects,
+    ],
+  ],
+  'fewer replicas on an external etcd': [
+    { stored: onEtcd(3), processes: run(all) },
+    ['stop replica-2, replica-3, because the size of the cluster changes', ...resized, wait(first), ...inApi],
+    { config: onEtcd(1) },
+  ],
+  'more replicas on an external etcd': [
+    { stored: onEtcd(1), places: 1, processes: run(first) },
+    [...resized, ...start(['replica-2', 'replica-3']), wait(all), ...inApi],
+    { config: onEtcd(3) },
+  ],
   'a stopped cluster': [{}, [...unchanged, ...start(all), wait(all), healAny, ...inApi]],
   'a running cluster': [{ processes: run(all) }, [...unchanged, wait(all), ...inApi]],
   'a stopped node, a stopped router and a paused replica': [
@@ -73,7 +101,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     { stored: configOf('nodes: {count: 2}'), processes: run([...all, 'node-2', 'boundary']), needsRouter: true },
     [
       'drain node-2',
-      'stop node-2, because the number of nodes changes',
+      'stop node-2, because the size of the cluster changes',
       'save the changed settings: nodes.count',
       kubeconfig,
       wait(all),
@@ -155,7 +183,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     { stored: sized(3, 70), processes: run([...except('node-1'), 'nodes']) },
     [
       'drain node-61 to node-70',
-      'stop nodes, because the number of nodes changes',
+      'stop nodes, because the size of the cluster changes',
       'save the changed settings: nodes.count',
       kubeconfig,
       'start nodes',
@@ -205,5 +233,30 @@ void t.test('plan names the settings that running components do not apply', (t) 
   ]);
   t.strictSame(running.stopped, ['node-2']);
   t.strictSame(plan(wanted, stopped).notes, []);
+  t.end();
+});
+
+const upgradeOf = (running: string[], outdated: string[], allowsOutage = false, of = config): string[] =>
+  planUpgrade(layoutOf(of), { ...stopped, processes: run(running), outdated }, { leader: 'replica-1', allowsOutage })
+    .steps.filter((step) => step.do === 'restart')
+    .map(stepText);
+
+void t.test('planUpgrade restarts the outdated replicas with their leader last, and then the others', (t) => {
+  const leader = 'restart replica-1, which leads now';
+  const others = ['restart front', 'restart boundary', 'restart the kubelet of node-1'];
+  const every = [...all, 'boundary'];
+  t.strictSame(upgradeOf(every, every), ['restart replica-2', 'restart replica-3', leader, ...others]);
+  t.strictSame(upgradeOf(every, ['replica-1']), [leader], 'after an interruption');
+  t.strictSame(upgradeOf(every, []), []);
+  t.end();
+});
+
+void t.test('planUpgrade refuses a restart that would cost the majority', (t) => {
+  const two = except('replica-3');
+  t.throws(() => upgradeOf(two, two), /restart of replica-2 would cost the majority, because replica-3 is not healthy/);
+  t.throws(() => upgradeOf(first, first, false, sized(1)), /because the cluster has 1 replica. .*--allow-outage/);
+  t.equal(upgradeOf(two, two, true).length, 4);
+  t.equal(upgradeOf(two, two, false, onEtcd(3)).length, 4, 'one replica is enough on an external etcd');
+  t.strictSame(upgradeOf(two, ['front']), ['restart front']);
   t.end();
 });

@@ -1,10 +1,11 @@
 import { UserError } from '../../base/user-error.ts';
 import { changedKeys, valuesOf } from '../config/config-keys.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
-import { routerName, componentsOf, fleetName, layoutOf } from '../layout/layout.ts';
+import { routerName, componentsOf, fleetName, layoutOf, placesOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { canHeal } from '../membership/damage.ts';
 import { checkMajorityLeft } from '../membership/lost-replicas.ts';
+import { quorumOf } from '../membership/majority.ts';
 import { nodesText } from '../objects/drain-nodes.ts';
 import type { RunState } from '../processes/processes.ts';
 import type { Membership, Observed } from './observe.ts';
@@ -44,6 +45,8 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
     .filter((component) => observed.members[component] === undefined)
     .map((component) => ({ component, was: stateIn(observed, component) }));
   const starts = components.filter(({ was }) => was === 'stopped').map(({ component }) => component);
+  const mayStartRouter = observed.mayNeedRouter && !observed.needsRouter && stateIn(observed, routerName) === 'stopped';
+  const opener = mayStartRouter ? layout.nodes.find(({ name }) => starts.includes(name))?.name : undefined;
   // the others may need their votes
   const leaving = replicasThat(layout, observed, 'leaves').filter((name) => stateIn(observed, name) === 'stopped');
   const known = canHeal(layout)
@@ -52,7 +55,11 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
   const mayFindDamage =
     canHeal(layout) && observed.hasStarted && layout.replicas.some(({ name }) => starts.includes(name));
   return [
-    ...[...starts, ...leaving].map((component): Step => ({ do: 'start', component })),
+    ...[...starts, ...leaving].map((component): Step => ({
+      do: 'start',
+      component,
+      mayStartRouter: component === opener,
+    })),
     ...replicasThat(layout, observed, 'lost').map((replica): Step => ({ do: 'skip-lost', replica })),
     { do: 'wait', components },
     ...when(known.length > 0 || mayFindDamage, { do: 'heal', known }),
@@ -60,8 +67,7 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
 }
 
 /** Returns the layout while the plan runs, in which replicas that leave still have their places. */
-export const layoutDuring = (config: ClusterConfig, places = 0): Layout =>
-  layoutOf(config, Math.max(config.replicas, places));
+export const layoutDuring = (config: ClusterConfig, places = 0): Layout => layoutOf(config, placesOf(config, places));
 
 /** Returns the running components that must stop. A fleet reads its nodes only at its start. */
 function surplusOf(layout: Layout, observed: Observed): string[] {
@@ -74,7 +80,7 @@ function surplusOf(layout: Layout, observed: Observed): string[] {
 
 function hasMajority(layout: Layout, observed: Observed): boolean {
   const voters = replicasThat(layout, observed, undefined, 'lost');
-  return voters.filter((name) => stateIn(observed, name) === 'running').length > voters.length / 2;
+  return voters.filter((name) => stateIn(observed, name) === 'running').length >= quorumOf(layout.config, voters);
 }
 
 function notesOn(observed: Observed, changed: readonly string[], undrained: readonly string[]): string[] {

@@ -7,7 +7,8 @@ import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
 import { type Layout, replicaNamed } from '../layout/layout.ts';
 import { keepSchedulerFile } from '../layout/scheduler-configuration.ts';
 import { findState, loadState, saveState } from '../layout/state.ts';
-import { everStarted, lossText } from '../membership/lost-replicas.ts';
+import { checkDamage, everStarted, lossText } from '../membership/lost-replicas.ts';
+import { quorumOf } from '../membership/majority.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
@@ -16,12 +17,14 @@ import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
 import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
 import { adminClient } from '../pki/admin-client.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
+import { endClients } from '../processes/component-signals.ts';
 import { haltsOf } from '../processes/fleet.ts';
 import { stateOf } from '../processes/processes.ts';
 import { endUnusedNamespaces, stopComponents } from '../processes/stop-components.ts';
 import { noteOrigin } from '../project/origin.ts';
 import { healReplicas, replicasToHeal } from '../start/heal-replicas.ts';
 import { readinessChecks } from '../start/readiness.ts';
+import { restartComponent } from '../start/restart-component.ts';
 import { runningStart, startNow, untilReady } from '../start/start-one.ts';
 import type { Start } from '../start/start-one.ts';
 import { changeMembers } from './change-members.ts';
@@ -103,8 +106,11 @@ async function perform(step: Step, run: Run): Promise<unknown> {
     case 'reserve':
       return step.replicas.forEach((name) => setReplicaRole(layout, name, 'joins'));
     case 'stop':
+      await Promise.all(
+        step.components.filter((name) => name.startsWith('replica-')).map((name) => endClients(layout, name)),
+      );
       await stopComponents(layout, step.components);
-      return say(`Stopped ${step.components.join(', ')}, because the number of nodes changes`);
+      return say(`Stopped ${step.components.join(', ')}, because the size of the cluster changes`);
     case 'save':
       saveState(layout.config, everStarted(findState(layout.dataDir) ?? layout));
       keepSchedulerFile(layout);
@@ -120,6 +126,9 @@ async function perform(step: Step, run: Run): Promise<unknown> {
       return renewKubeconfigs(layout);
     case 'start':
       return run.starts.set(step.component, startNow(layout, step.component));
+    case 'restart':
+      await restartComponent(layout, step.component, step.allowsOutage);
+      return report(step.component, 'restarted');
     case 'skip-lost':
       return outcome.faults.set(step.replica, lossText(replicaNamed(layout, step.replica)));
     case 'wait':
@@ -154,7 +163,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
   const servers = layout.replicas.map(({ apiUrl }) => apiUrl);
   let connected: KubeClient | undefined;
   const client = (): KubeClient => (connected ??= adminClient(layout, servers, 'kuorum-up'));
-  const outcome = new StartOutcome({ members: voters, isNew, progress });
+  const outcome = new StartOutcome({ members: voters, quorum: quorumOf(layout.config, voters), isNew, progress });
   const run: Run = { layout, isNew, progress, say, options, outcome, starts: new Map(), client };
   try {
     for (const step of planned.steps) {
@@ -165,6 +174,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
     // do not stop components that have ended by themselves, so that the status still shows why
     const started = planned.stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
+    checkDamage(layout);
     throw error;
   } finally {
     await connected?.close();

@@ -1,5 +1,6 @@
 import { UserError } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
+import { hasOwnStore } from '../config/external-store.ts';
 import { fleetName, layoutOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { Observed } from './observe.ts';
@@ -25,7 +26,7 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
     );
   }
   const isAdded = (name: string, at: number): boolean => at >= places || members[name] === 'left';
-  return { added: stored === undefined ? [] : kept.filter(isAdded), leaving };
+  return { added: stored === undefined || !hasOwnStore(config) ? [] : kept.filter(isAdded), leaving };
 }
 
 /** Returns the steps that change the store's members. New ones come first, so that the store never has fewer copies than wanted. */

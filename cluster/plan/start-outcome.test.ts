@@ -12,7 +12,7 @@ const cases: readonly [string, boolean, readonly string[], boolean][] = [
 
 for (const [name, isNew, failing, goesOn] of cases) {
   void t.test(`StartOutcome: without ${name} the others ${goesOn ? 'stay' : 'are given up'}`, async (t) => {
-    const outcome = new StartOutcome({ members, isNew, progress: () => {} });
+    const outcome = new StartOutcome({ members, quorum: 2, isNew, progress: () => {} });
     const ready = async (component: string): Promise<number> => {
       if (failing.includes(component)) throw new Error(`${component} broke`);
       return 1;

@@ -6,6 +6,8 @@ export type Progress = (component: string, what: string, ms: number) => void;
 interface StartOutcomeOptions {
   /** the voting replicas */
   readonly members: readonly string[];
+  /** how many of them must work */
+  readonly quorum: number;
   /** true for the first start, at which every failure counts, because there is no data to lose yet */
   readonly isNew: boolean;
   readonly progress: Progress;
@@ -38,9 +40,9 @@ export class StartOutcome {
   }
 
   #worksWithout(): boolean {
-    const { members, isNew } = this.#options;
+    const { members, quorum, isNew } = this.#options;
     const left = members.filter((name) => !this.faults.has(name)).length;
-    return !isNew && !this.faults.has('front') && left > members.length / 2;
+    return !isNew && !this.faults.has('front') && left >= quorum;
   }
 
   #whatToDo(component: string): string {

@@ -1,5 +1,6 @@
 import { counted } from '../../base/counted.ts';
 import type { Work } from '../changes/unfinished-work.ts';
+import { routerName } from '../layout/layout.ts';
 import { nodesText } from '../objects/drain-nodes.ts';
 import type { RunState } from '../processes/processes.ts';
 import type { Origin } from '../project/origin.ts';
@@ -24,7 +25,8 @@ export type Step =
   | { readonly do: 'certificates'; readonly names: readonly string[] }
   | { readonly do: 'kubeconfig' }
   /** does not wait, so that all components start at the same time */
-  | { readonly do: 'start'; readonly component: string }
+  | { readonly do: 'start'; readonly component: string; readonly mayStartRouter?: boolean }
+  | { readonly do: 'restart'; readonly component: string; readonly leads: boolean; readonly allowsOutage: boolean }
   /** a replica without its data would vote without regard to its earlier promises */
   | { readonly do: 'skip-lost'; readonly replica: string }
   | { readonly do: 'wait'; readonly components: readonly Awaited[] }
@@ -51,7 +53,7 @@ export function stepText(step: Step): string {
     case 'reserve':
       return `record that these replicas are new: ${list(step.replicas)}`;
     case 'stop':
-      return `stop ${list(step.components)}, because the number of nodes changes`;
+      return `stop ${list(step.components)}, because the size of the cluster changes`;
     case 'save':
       if (step.changed === undefined) return 'save the settings of a new cluster';
       return step.changed.length === 0 ? 'keep the settings' : `save the changed settings: ${list(step.changed)}`;
@@ -62,7 +64,10 @@ export function stepText(step: Step): string {
     case 'kubeconfig':
       return 'keep the kubeconfig up to date';
     case 'start':
-      return `start ${step.component}`;
+      return `start ${step.component}${step.mayStartRouter ? `, and the router (${routerName}) if the node runs real containers` : ''}`;
+    case 'restart':
+      if (step.component.startsWith('node-')) return `restart the kubelet of ${step.component}`;
+      return `restart ${step.component}${step.leads ? ', which leads now' : ''}`;
     case 'skip-lost':
       return `do not start ${step.replica}, because it has lost its data`;
     case 'wait': {

@@ -32,7 +32,9 @@ function homes(): string[] {
 /** Returns what the volumes of this cluster's pods must not show. */
 export function hiddenPathsOf({ dataDir, config }: Layout): HiddenPaths {
   const { hideHome, readablePaths, writablePaths } = config.nodes;
-  const ofKuorum = [dataDir, imagesFolder(), dirname(clustersFolder())].flatMap(everywhere);
+  const ofKuorum = [dataDir, imagesFolder(), dirname(clustersFolder()), config.store.keyFile]
+    .filter(Boolean)
+    .flatMap(everywhere);
   return {
     homes: homes(),
     linksToHidden: [clustersFolder()],

@@ -1,5 +1,6 @@
 import { createServer } from 'node:net';
 import { UserError } from '../../base/user-error.ts';
+import { hasOwnStore } from '../config/external-store.ts';
 import type { Layout } from '../layout/layout.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { portOwner } from './port-owner.ts';
@@ -27,8 +28,8 @@ export interface TakenPort {
 export async function takenPorts(layout: Layout): Promise<TakenPort[]> {
   const wanted: [string, string, number][] = [
     ['front', 'the Kubernetes API', layout.config.port],
-    ...layout.replicas.flatMap((r): [string, string, number][] => [
-      [r.name, `${r.name}'s API server`, r.apiPort],
+    ...layout.replicas.flatMap((r): [string, string, number][] => [[r.name, `${r.name}'s API server`, r.apiPort]]),
+    ...(hasOwnStore(layout.config) ? layout.replicas : []).flatMap((r): [string, string, number][] => [
       [r.name, `${r.name}'s etcd clients`, r.clientPort],
       [r.name, `${r.name}'s etcd peers`, r.peerPort],
     ]),
@@ -41,7 +42,7 @@ export async function takenPorts(layout: Layout): Promise<TakenPort[]> {
     if (code !== 'EADDRINUSE') throw new UserError(`cannot listen on 127.0.0.1:${port} (${purpose}): ${code}`);
     taken.push({ port, purpose, owner: portOwner(port) });
   }
-  return taken;
+  return taken.sort((a, b) => a.port - b.port);
 }
 
 const ownerText = ({ pid, command, cluster }: PortOwner): string =>

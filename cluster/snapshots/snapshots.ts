@@ -16,6 +16,7 @@ import { planRestore } from './plan-restore.ts';
 import { eventSeconds } from './snapshot-file.ts';
 import { readState } from './stored-state.ts';
 import type { StoredState } from './stored-state.ts';
+import { requireOwnStore } from '../config/external-store.ts';
 
 /** The store's default limits are 128 operations and 1.5 MB for a transaction. */
 const operationsMax = 100;
@@ -57,6 +58,7 @@ export class Snapshots {
   readonly #clients = new Map<string, KubeClient>();
 
   constructor(layout: Layout, apiUrls: () => readonly string[]) {
+    requireOwnStore(layout.config, 'a snapshot');
     this.#layout = layout;
     this.#apiUrls = apiUrls;
     const ca = readFileSync(join(layout.pkiDir, 'etcd-ca.crt'), 'utf8');

@@ -13,7 +13,7 @@ import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { canHeal, damageToHeal, healingText, healingsOf, isRejoining, noteHealing } from '../membership/damage.ts';
 import type { Healing } from '../membership/damage.ts';
 import { healingObstacle } from '../membership/healing-obstacle.ts';
-import { lostReplicas } from '../membership/lost-replicas.ts';
+import { checkDamage, lostReplicas } from '../membership/lost-replicas.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import { setAside } from '../membership/set-aside.ts';
 import type { Say } from '../membership/set-aside.ts';
@@ -129,6 +129,7 @@ async function finish(layout: Layout, { name }: ReplicaPlace, say: Say): Promise
 /** Heals all damaged replicas. Throws a UserError with the obstacle if the others are not healthy enough. */
 export async function healReplicas(layout: Layout, say: Say, withLock: WithLock = (step) => step()): Promise<void> {
   if (damagedReplicas(layout).size > 0) {
+    checkDamage(layout);
     await checkOthersAreHealthy(layout); // do not take the lock in vain
     await withLock(() => removeDamaged(layout, say));
   }

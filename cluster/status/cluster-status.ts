@@ -24,6 +24,8 @@ import { runtimeNoteOf } from '../runtime/choose-runtime.ts';
 import { systemClock } from '../../base/clock.ts';
 import { damageToHeal, healingsOf, isRejoining } from '../membership/damage.ts';
 import type { Healing } from '../membership/damage.ts';
+import { damagesOf, repairOf } from '../membership/lost-replicas.ts';
+import { hasOwnStore } from '../config/external-store.ts';
 import { hasRouter } from '../processes/own-components.ts';
 import { stateOf, stopReasonOf } from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
@@ -36,6 +38,8 @@ export interface ClusterStatus {
   readonly server: string;
   /** the URL at which Services open by their names; null before the balancer's first start */
   readonly serviceUrl: string | null;
+  /** the URLs of `store.endpoints`; absent if the cluster has its own store */
+  readonly externalStore?: readonly string[];
   readonly front: ProcessStatus;
   /** the process that connects real pods with the API, names and addresses outside */
   readonly boundary?: ProcessStatus;
@@ -76,6 +80,8 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly apiReady: boolean;
   /** the replacement of its member because of damage; null if there was none in the last day, and no old data is left */
   readonly healing: HealingStatus | null;
+  /** why it cannot start with its data, and the command that repairs that; the command is null if it heals. Null without damage */
+  readonly damage: { readonly cause: string; readonly repair: string | null } | null;
   /** this and the following fields are null if the member does not answer */
   readonly role: string | null;
   readonly term: number | null;
@@ -143,9 +149,9 @@ function processStatus(layout: Layout, name: string): ProcessStatus {
   };
 }
 
-function healthOf(state: RunState, member: MemberDescription | undefined, problems: string[]): ReplicaStatus['health'] {
+function healthOf(state: RunState, answers: boolean, problems: string[]): ReplicaStatus['health'] {
   if (state !== 'running') return state;
-  if (member === undefined) return 'unreachable';
+  if (!answers) return 'unreachable';
   return problems.length === 0 ? 'healthy' : 'degraded';
 }
 
@@ -164,14 +170,16 @@ function healingOf(layout: Layout, replica: string): HealingStatus | null {
 async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
   const process = processStatus(layout, replica.name);
   const problems: string[] = [];
+  const isOwn = hasOwnStore(layout.config);
+  const cause = process.state === 'stopped' ? damagesOf(layout)[replica.name] : undefined;
   let member: MemberDescription | undefined;
   if (process.state === 'running') {
     const [description, apiProblem] = await Promise.all([
-      describeMember(layout, replica, askTimeoutMs).catch((error: Error) => error),
+      isOwn ? describeMember(layout, replica, askTimeoutMs).catch((error: Error) => error) : undefined,
       apiReadiness(layout, replica.apiPort),
     ]);
     if (description instanceof Error) problems.push(`store member: ${description.message}`);
-    else {
+    else if (description !== undefined) {
       member = description;
       problems.push(...description.errors);
     }
@@ -182,10 +190,11 @@ async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<Rep
   const change = member?.lastLeaderChange;
   return {
     ...process,
-    health: healthOf(process.state, member, problems),
+    health: healthOf(process.state, member !== undefined || !isOwn, problems),
     problems,
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
     healing: healingOf(layout, replica.name),
+    damage: cause === undefined ? null : { cause, repair: repairOf(layout, replica.name) ?? null },
     role: member?.role ?? null,
     term: member?.term ?? null,
     revision: member?.revision ?? null,
@@ -278,6 +287,7 @@ export async function clusterStatus(layout: Layout): Promise<ClusterStatus> {
     kubeconfig: layout.kubeconfig,
     server: layout.balancerUrl,
     serviceUrl: serviceUrlOf(layout) ?? null,
+    ...(!hasOwnStore(layout.config) && { externalStore: layout.config.store.endpoints }),
     front: processStatus(layout, 'front'),
     ...(hasRouter(layout) && { boundary: processStatus(layout, routerName) }),
     replicas,

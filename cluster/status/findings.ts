@@ -8,7 +8,7 @@ import { everyComponent, stateOf, stopReasonOf } from '../processes/processes.ts
 import { prefersOci } from '../layout/node-network.ts';
 import { checkIpv6 } from '../config/check-kernel.ts';
 import { checkNetworks } from '../config/check-networks.ts';
-import { lossText, lostReplicas } from '../membership/lost-replicas.ts';
+import { damagesOf, lossText, lostReplicas, repairOf } from '../membership/lost-replicas.ts';
 import { familiesOf } from '../config/network-ranges.ts';
 import { networkLack } from '../runtime/network-note.ts';
 import { probeOci } from '../runtime/probe-oci.ts';
@@ -16,6 +16,7 @@ import { runtimeProblem } from '../runtime/probe-runtime.ts';
 import { containerdSocket } from '../runtime/choose-runtime.ts';
 import { fault, faultOf, ok, warning } from '../../base/finding.ts';
 import type { Finding } from '../../base/finding.ts';
+import { hasOwnStore } from '../config/external-store.ts';
 
 export async function checkPorts(layout: Layout, hasData: boolean): Promise<Finding> {
   try {
@@ -69,6 +70,7 @@ async function checkSocket(runtime: string): Promise<Finding> {
 
 /** Finds data of an unknown version, and lost data. */
 export function checkData(layout: Layout): Finding[] {
+  if (!hasOwnStore(layout.config)) return [ok('data', 'the data is in the etcd of store.endpoints')];
   const findings: Finding[] = [];
   for (const { name, dir } of layout.replicas) {
     try {
@@ -88,11 +90,12 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const components = everyComponent(layout);
   const states = components.map((component) => stateOf(layout, component));
   const findings: Finding[] = [];
+  const damages = damagesOf(layout);
   const running = states.filter(({ state }) => state === 'running').length;
   for (const { component, state } of states) {
     if (state === 'paused') findings.push(warning('processes', `${component} is paused`, `kuorum resume ${component}`));
     const reason = stopReasonOf(layout, component);
-    const start = `kuorum start ${component}`;
+    const start = (component in damages && repairOf(layout, component)) || `kuorum start ${component}`;
     if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${component} ${reason}`, start));
     else if (reason !== undefined && running > 0 && componentsOf(layout).includes(component)) {
       findings.push(warning('processes', `${component} does not run: ${reason}`, start));

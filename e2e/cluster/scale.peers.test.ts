@@ -9,7 +9,9 @@ import { strictWriter } from '../testing/writers.ts';
 
 t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
 
-const cluster = await startCluster({ replicas: 1, nodes: 1, lease: '30s' });
+/** Long enough for five replicas on a busy machine. */
+const timeouts = { heartbeat: '1s', election: '10s', lease: '60s', nodeGracePeriod: '5m' };
+const cluster = await startCluster({ replicas: 1, nodes: 1, settings: { timeouts } });
 t.teardown(() => cluster.destroy());
 
 const voters = async (): Promise<number> => (await cluster.run('member', 'list')).match(/ voter /g)?.length ?? 0;
@@ -34,7 +36,7 @@ void t.test('1 → 3 → 5 → 3 replicas without a failed write', async (t) => 
   // these connect to the new replicas, too
   writers.push(...['d', 'e', 'f', 'g', 'h'].map((name) => strictWriter(cluster.kubeconfig, name, 300)));
   const file = join(cluster.dataDir, 'cluster.yaml');
-  writeFileSync(file, 'replicas: 3\nnodes: {count: 2, runtime: simulated}\nport: ' + cluster.port);
+  writeFileSync(file, JSON.stringify({ timeouts, replicas: 3 }));
   t.match(await cluster.run('up', '--detach', '--file', file), /replica-5 +removed[^]*replica-4 +removed/);
   t.equal(await voters(), 3);
   t.strictSame(filesOf('replica-5'), []);

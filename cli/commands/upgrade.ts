@@ -1,0 +1,28 @@
+import { print } from '../../base/print.ts';
+import { version } from '../../base/version.ts';
+import { Cluster, runningComponents } from '../../cluster/cluster.ts';
+import { loadState } from '../../cluster/files.ts';
+import type { Layout } from '../../cluster/files.ts';
+import { changeCluster } from '../choice/change-cluster.ts';
+import { printProgress, printSteps } from './plan-text.ts';
+
+export interface UpgradeOptions {
+  readonly allowOutage?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** Restarts the components that run another installation than this command's. */
+export async function upgrade(dataDir: string, { allowOutage = false, dryRun = false }: UpgradeOptions): Promise<void> {
+  const change = async (layout: Layout): Promise<void> => {
+    const { name } = layout.config;
+    if (runningComponents(layout).length === 0)
+      return print(`${name} is stopped; \`kuorum up\` starts it with kuorum ${version}`);
+    const cluster = new Cluster(layout);
+    const plan = await cluster.planUpgrade(allowOutage);
+    if (plan.steps.length === 0) return print(`${name} already runs this installation of kuorum ${version}`);
+    if (dryRun) return printSteps(plan);
+    await cluster.run(plan, { progress: printProgress, say: print });
+    print(`${name} runs kuorum ${version}`);
+  };
+  await (dryRun ? change(loadState(dataDir)) : changeCluster(dataDir, change));
+}

@@ -1,0 +1,117 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { isAbsolute, join } from 'node:path';
+import { makeFolderSync } from '../../base/make-folder.ts';
+import { print } from '../../base/print.ts';
+import { UserError } from '../../base/user-error.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
+import { loadState } from '../../cluster/files.ts';
+import { ownProgram } from '../../cluster/process.ts';
+import { conditionOf, unitMark, unitText } from './unit-text.ts';
+
+export interface ServiceOptions {
+  readonly system?: boolean;
+  readonly unit?: string;
+  readonly dryRun?: boolean;
+}
+
+/** The variables that say where programs, clusters and images are. Others may hold secrets, and all users can read a unit. */
+const keptVariables = ['PATH', 'KUORUM_IMAGES', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_DATA_HOME'];
+
+function unitFolder(isSystem: boolean): string {
+  const configHome = process.env['XDG_CONFIG_HOME'] ?? '';
+  if (isSystem) return '/etc/systemd/system';
+  return join(isAbsolute(configHome) ? configHome : join(homedir(), '.config'), 'systemd', 'user');
+}
+
+function unitNamed(name: string): string {
+  if (/^\w[\w.-]{0,200}$/.test(name)) return `${name.replace(/\.service$/, '')}.service`;
+  throw new UserError(`--unit must consist of letters, digits, -, _ and dots, not ${JSON.stringify(name)}`);
+}
+
+/** Returns the texts of the units that `install` has written, by their names. */
+function ownUnits(folder: string): Map<string, string> {
+  const files = existsSync(folder) ? readdirSync(folder, { withFileTypes: true }) : [];
+  const units = files.filter((file) => file.isFile() && file.name.endsWith('.service'));
+  const texts = units.map(({ name }) => [name, readFileSync(join(folder, name), 'utf8')] as const);
+  return new Map(texts.filter(([, text]) => text.startsWith(unitMark)));
+}
+
+const unitOfCluster = (folder: string, dataDir: string): string | undefined =>
+  [...ownUnits(folder)].find(([, text]) => text.split('\n').includes(conditionOf(dataDir)))?.[0];
+
+const scopeOf = (isSystem: boolean): string[] => (isSystem ? [] : ['--user']);
+const commandText = (isSystem: boolean, ...args: string[]): string =>
+  ['systemctl', ...scopeOf(isSystem), ...args].join(' ');
+
+/** Returns the reason if it fails. */
+function systemctl(isSystem: boolean, ...args: string[]): string | undefined {
+  const { status, stderr, error } = spawnSync('systemctl', [...scopeOf(isSystem), ...args], { encoding: 'utf8' });
+  return status === 0 ? undefined : `\`${commandText(isSystem, ...args)}\` failed: ${error?.message ?? stderr.trim()}`;
+}
+
+function checkMayChange(isSystem: boolean): void {
+  if (process.platform !== 'linux') throw new UserError('`kuorum service` needs Linux with systemd');
+  if (isSystem && process.getuid?.() !== 0)
+    throw new UserError('--system needs root. Leave it out for a unit of your own user');
+}
+
+/** Writes and enables a unit that runs the cluster. A system unit runs it as the owner of its folder. */
+export function install(dataDir: string, { system = false, unit, dryRun }: ServiceOptions): void {
+  const { name } = loadState(dataDir).config;
+  const { uid } = statSync(dataDir);
+  if (!system && uid !== process.getuid?.())
+    throw new UserError(`${dataDir} belongs to another user. Run this as that user, or add --system`);
+  const text = unitText({
+    clusterName: name,
+    dataDir,
+    program: [process.execPath, ownProgram().file],
+    environment: Object.fromEntries(
+      keptVariables.flatMap((key) => (process.env[key] ? [[key, process.env[key]]] : [])),
+    ),
+    uid: system ? uid : undefined,
+  });
+  if (dryRun === true) return print(text.trimEnd());
+  checkMayChange(system);
+  const folder = unitFolder(system);
+  const existing = unitOfCluster(folder, dataDir);
+  const chosen = unitNamed(unit ?? existing ?? (name === 'kuorum' ? name : `kuorum-${name}`));
+  const file = join(folder, chosen);
+  if (existing !== undefined && existing !== chosen) {
+    throw new UserError(`${existing} runs this cluster already. Remove it first with \`kuorum service uninstall\``);
+  }
+  if (existing === undefined && existsSync(file)) {
+    throw new UserError(`${file} exists, and does not run this cluster. Choose another name with --unit`);
+  }
+  makeFolderSync(folder);
+  writeWholeSync(file, text, { mode: 0o644 });
+  print(`Wrote ${file}`);
+  const failure = systemctl(system, 'enable', chosen);
+  if (failure !== undefined)
+    throw new UserError(`${failure}\nThe unit is written. Run that command again where systemd runs`);
+  print(
+    `The cluster starts when ${system ? 'the machine starts' : 'you log in'}. To start it now: ${commandText(system, 'start', chosen)}`,
+  );
+  if (!system) print('To start it with the machine, and keep it after you log out: loginctl enable-linger');
+}
+
+/** Stops, disables and deletes the cluster's unit. `dataDir` is not needed with `--unit`. */
+export function uninstall(dataDir: () => string, { system = false, unit }: ServiceOptions): void {
+  checkMayChange(system);
+  const folder = unitFolder(system);
+  const known = [...ownUnits(folder).keys()];
+  const chosen = unit === undefined ? unitOfCluster(folder, dataDir()) : unitNamed(unit);
+  if (chosen === undefined || !known.includes(chosen)) {
+    const others =
+      known.length > 0
+        ? `Name one of these with --unit: ${known.join(', ')}`
+        : `Try it ${system ? 'without' : 'with'} --system`;
+    throw new UserError(`${folder} has no ${chosen ? `${chosen} of Kuorum` : 'unit of this cluster'}. ${others}`);
+  }
+  const failure = systemctl(system, 'disable', '--now', chosen);
+  rmSync(join(folder, chosen));
+  if (failure === undefined) systemctl(system, 'daemon-reload');
+  print(`Removed ${join(folder, chosen)}. The cluster's data is kept`);
+  if (failure !== undefined) print(`${failure}\nIf the cluster still runs, stop it with \`kuorum down\``);
+}

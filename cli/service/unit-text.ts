@@ -1,0 +1,66 @@
+import { join } from 'node:path';
+import { UserError } from '../../base/user-error.ts';
+
+/** What a systemd unit needs to run a cluster. */
+export interface UnitFacts {
+  readonly clusterName: string;
+  readonly dataDir: string;
+  /** Node.js and the `kuorum` command, as absolute paths */
+  readonly program: readonly [string, string];
+  readonly environment: Readonly<Record<string, string>>;
+  /** the user of a system unit; undefined for a unit of the user's own systemd */
+  readonly uid: number | undefined;
+}
+
+/** The first line of each unit, by which later commands recognize it. */
+export const unitMark =
+  '# Written by `kuorum service install`, which overwrites changes. Use `systemctl edit` for yours.';
+
+/** Escapes the value of a setting that takes the rest of its line. systemd expands specifiers such as %h in all settings. */
+function plain(text: string): string {
+  if (/\p{Cc}/u.test(text)) throw new UserError(`a unit cannot contain control characters: ${JSON.stringify(text)}`);
+  return text.replaceAll('%', '%%');
+}
+
+const quoted = (text: string): string => `"${plain(text).replaceAll(/["\\]/g, '\\$&')}"`;
+
+/** systemd also expands variables in the arguments of a command. */
+const argument = (text: string): string => quoted(text).replaceAll('$', '$$$$');
+
+/** The line that ties a unit to its cluster. Without it, the unit would create a new cluster after `kuorum reset`. */
+export const conditionOf = (dataDir: string): string => `ConditionPathExists=${plain(join(dataDir, 'cluster.json'))}`;
+
+export function unitText({ clusterName, dataDir, program: [node, kuorum], environment, uid }: UnitFacts): string {
+  if (/["'\\]/.test(node))
+    throw new UserError(`systemd cannot run ${node}, because the path has a quote or a backslash`);
+  const command = (verb: string): string =>
+    `${quoted(node)} ${argument(kuorum)} ${verb} --data-dir ${argument(dataDir)}`;
+  const isSystem = uid !== undefined;
+  return [
+    unitMark,
+    '[Unit]',
+    `Description=Kuorum cluster ${clusterName}`,
+    conditionOf(dataDir),
+    ...(isSystem ? [`RequiresMountsFor=${quoted(dataDir)}`, 'After=network.target'] : []),
+    '',
+    '[Service]',
+    'Type=notify',
+    ...(isSystem ? [`User=${uid}`] : []),
+    ...Object.entries(environment).map(([name, value]) => `Environment=${quoted(`${name}=${value}`)}`),
+    `ExecStart=${command('up')}`,
+    `ExecReload=${command('upgrade')}`,
+    'Restart=on-failure',
+    'RestartSec=5',
+    'TimeoutSec=15min',
+    '# `kuorum up` stops the nodes before the replicas',
+    'KillMode=mixed',
+    '# a container that exceeds its memory limit must not stop the cluster',
+    'OOMPolicy=continue',
+    'Delegate=yes',
+    'TasksMax=infinity',
+    '',
+    '[Install]',
+    `WantedBy=${isSystem ? 'multi-user.target' : 'default.target'}`,
+    '',
+  ].join('\n');
+}

@@ -1,0 +1,85 @@
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
+import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
+import { pemTls } from '../../wire/grpc/tls.ts';
+import { parseClusterConfig } from '../config/cluster-config.ts';
+import { changedKeys, valuesOf } from '../config/config-keys.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { externalTls, hasOwnStore } from '../config/external-store.ts';
+import type { Layout } from '../layout/layout.ts';
+import { everStarted } from '../membership/lost-replicas.ts';
+import type { Say } from '../membership/set-aside.ts';
+import { runningComponents } from '../processes/processes.ts';
+
+const askTimeoutMs = 10_000;
+const guide = 'docs/guides/standard-parts.md';
+/** Each cluster that has started has this key. */
+const firstKey = '/registry/namespaces/kube-system';
+const keysOfOwnStore = [
+  'healReplicas',
+  'timeouts.heartbeat',
+  'timeouts.election',
+  'store.snapshotCount',
+  'store.catchUpEntries',
+];
+
+function checkKeys({ store: { endpoints, caFile, certFile, keyFile } }: ClusterConfig): void {
+  const secure = endpoints.filter((url) => /^https:/i.test(url));
+  if (secure.length > 0 && secure.length < endpoints.length)
+    throw new UserError('store.endpoints mixes http:// and https://');
+  if (secure.length === 0 && caFile + certFile + keyFile !== '') {
+    throw new UserError('store.caFile, store.certFile and store.keyFile need https:// URLs in store.endpoints');
+  }
+  if ((certFile === '') !== (keyFile === ''))
+    throw new UserError('store.certFile and store.keyFile must be used together');
+}
+
+/** Resolves with true if the etcd has the data of a cluster. Rejects if no endpoint answers. */
+async function hasClusterData(config: ClusterConfig): Promise<boolean> {
+  const tls = externalTls(config);
+  const clients: GrpcClient[] = [];
+  const ask = async (url: string): Promise<boolean> => {
+    try {
+      const client = new GrpcClient(url, pemTls(tls));
+      clients.push(client);
+      const request = { key: Buffer.from(firstKey), countOnly: true };
+      return (await callEtcd<{ count: number }>(client, 'KV/Range', request, askTimeoutMs)).count > 0;
+    } catch (error) {
+      throw new Error(`${url}: ${messageOf(error)}`, { cause: error });
+    }
+  };
+  try {
+    return await Promise.any(config.store.endpoints.map(ask));
+  } catch (error) {
+    const reasons = (error as AggregateError).errors.map((each) => `\n  ${messageOf(each)}`).join('');
+    const next =
+      'Check that etcd runs, and that store.caFile, store.certFile and store.keyFile are those for its clients';
+    throw new UserError(`no etcd of store.endpoints answers:${reasons}\n${next}`);
+  } finally {
+    for (const client of clients) client.close();
+  }
+}
+
+/** Refuses an external etcd that does not work, and a change of the store that would leave the cluster's data behind. */
+export async function checkStore(config: ClusterConfig, existing: Layout | undefined, say: Say): Promise<void> {
+  checkKeys(config);
+  const wasOwn = existing !== undefined && hasOwnStore(existing.config);
+  if (hasOwnStore(config)) {
+    if (existing === undefined || wasOwn) return;
+    throw new UserError(
+      `the data of this cluster is in the etcd at ${existing.config.store.endpoints.join(', ')}, so store.endpoints cannot be empty. See ${guide}`,
+    );
+  }
+  if (wasOwn && runningComponents(existing).length > 0) {
+    throw new UserError(`a running cluster cannot change to an external etcd. Move its data as in ${guide}`);
+  }
+  const defaults = valuesOf(parseClusterConfig('', ''), keysOfOwnStore);
+  const unused = changedKeys(defaults, valuesOf(config, keysOfOwnStore));
+  if (unused.length > 0) say(`These keys have no effect with store.endpoints: ${unused.join(', ')}`);
+  const hasData = await hasClusterData(config);
+  if (wasOwn && !hasData && everStarted(existing).length > 0) {
+    throw new UserError(`the etcd of store.endpoints has no data of this cluster. Move it there first, as in ${guide}`);
+  }
+  if (existing === undefined && hasData)
+    say('The etcd of store.endpoints has the data of a cluster, which this one takes over');
+}

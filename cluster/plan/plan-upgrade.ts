@@ -1,0 +1,51 @@
+import { UserError } from '../../base/user-error.ts';
+import { routerName } from '../layout/layout.ts';
+import type { Layout } from '../layout/layout.ts';
+import { outageAdvice, restartObstacle } from '../membership/majority.ts';
+import type { Observed } from './observe.ts';
+import type { Plan } from './plan.ts';
+import type { Step } from './steps.ts';
+
+export interface UpgradeWish {
+  /** the replica that leads now */
+  readonly leader: string | undefined;
+  /** restarts replicas even if the others are no majority */
+  readonly allowsOutage: boolean;
+}
+
+/**
+ * Returns the steps that restart each running component of another build. Pure. The replicas come first, because kubelets must not be newer than
+ * API servers, and their leader is the last of them, so that the leadership moves once. Stopped components stay down.
+ */
+export function planUpgrade(layout: Layout, observed: Observed, { leader, allowsOutage }: UpgradeWish): Plan {
+  const { processes, members, outdated, dueCertificates } = observed;
+  const paused = Object.keys(processes).filter((name) => processes[name] === 'paused');
+  if (paused.length > 0) {
+    throw new UserError(`${paused.join(', ')} is paused. First run \`kuorum resume ${paused[0]}\``);
+  }
+  const replicas = layout.replicas.map(({ name }) => name);
+  const voters = replicas.filter((name) => members[name] === undefined || members[name] === 'lost');
+  const running = voters.filter((name) => processes[name] === 'running');
+  const first = [...replicas.filter((name) => name !== leader), ...(leader ? [leader] : []), 'front', routerName];
+  const order = [...new Set([...first, ...outdated])].filter((name) => outdated.includes(name));
+  for (const name of allowsOutage ? [] : order) {
+    const obstacle = restartObstacle(layout, name, voters, running);
+    if (obstacle !== undefined) throw new UserError(`Nothing was changed: ${obstacle}. ${outageAdvice(voters)}`);
+  }
+  const restarts = order.map((component): Step => ({
+    do: 'restart',
+    component,
+    leads: component === leader,
+    allowsOutage,
+  }));
+  const certificates: Step[] = dueCertificates.length > 0 ? [{ do: 'certificates', names: dueCertificates }] : [];
+  return {
+    wanted: { config: layout.config },
+    steps: restarts.length === 0 ? [] : [...certificates, { do: 'kubeconfig' }, ...restarts, { do: 'objects' }],
+    notes: [],
+    stopped: [],
+    ranBefore: true,
+    voters,
+    isNew: false,
+  };
+}

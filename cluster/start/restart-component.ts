@@ -1,0 +1,69 @@
+import { existsSync } from 'node:fs';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { hasOwnStore } from '../config/external-store.ts';
+import type { Layout, ReplicaPlace } from '../layout/layout.ts';
+import { programFolders } from '../layout/own-program.ts';
+import { outageAdvice, restartObstacle } from '../membership/majority.ts';
+import { votersOf } from '../membership/replica-roles.ts';
+import { endClients, killComponent } from '../processes/component-signals.ts';
+import { stateOf, stopProcesses } from '../processes/processes.ts';
+import { namespacesOf } from '../processes/real-nodes.ts';
+import { apiReadiness } from '../status/cluster-status.ts';
+import { describeMember } from '../status/describe.ts';
+import { startOne } from './start-one.ts';
+
+const [askTimeoutMs, healthyWithinMs, pauseMs, graceMs] = [5000, 60_000, 200, 10_000];
+
+/** True if the replica's API server is ready, and its member follows a leader. A ready API server may use another member. */
+async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean> {
+  if ((await apiReadiness(layout, replica.apiPort, askTimeoutMs)) !== undefined) return false;
+  if (!hasOwnStore(layout.config)) return true;
+  const member = await describeMember(layout, replica, askTimeoutMs).catch(() => undefined);
+  return member !== undefined && member.leader !== '' && member.errors.length === 0;
+}
+
+/** Waits until the other replicas can serve without this one. */
+async function untilDispensable(layout: Layout, name: string): Promise<void> {
+  const deadlineMs = systemClock.monotonicMs() + healthyWithinMs;
+  const voters = votersOf(layout);
+  for (;;) {
+    const others = layout.replicas.filter(
+      (each) => each.name !== name && stateOf(layout, each.name).state === 'running',
+    );
+    const healthy = await Promise.all(others.map(async (each) => ((await isHealthy(layout, each)) ? [each.name] : [])));
+    const obstacle = restartObstacle(layout, name, voters, healthy.flat());
+    if (obstacle === undefined) return;
+    if (systemClock.monotonicMs() > deadlineMs) throw new UserError(`${obstacle}. ${outageAdvice(voters)}`);
+    await sleep(pauseMs);
+  }
+}
+
+/** Refuses if a running node cannot see this program. It has its own /tmp and /run, with only the folders that it needed at its start. */
+export function checkNodesSeeProgram(layout: Layout): void {
+  for (const { name } of layout.nodes) {
+    const { pid } = namespacesOf(layout).initOf(name);
+    const root = `/proc/${pid}/root`;
+    const hidden = existsSync(`${root}/proc`) && programFolders().find((folder) => !existsSync(root + folder));
+    if (!hidden) continue;
+    throw new UserError(
+      `Nothing was changed: ${name} cannot see ${hidden}. Install Kuorum and Node.js outside of /tmp and /run, or ` +
+        `end the node's containers with \`kuorum stop ${name}\` and start it after the upgrade`,
+    );
+  }
+}
+
+/** Ends a running component and starts it with this program. A node's containers keep running. */
+export async function restartComponent(layout: Layout, name: string, allowsOutage: boolean): Promise<void> {
+  if (layout.replicas.some((replica) => replica.name === name)) {
+    if (!allowsOutage) await untilDispensable(layout, name);
+    await endClients(layout, name);
+  }
+  // a kubelet that gets SIGTERM ends its pods
+  if (layout.nodes.some((node) => node.name === name)) await killComponent(layout, name, true);
+  else await stopProcesses(layout, [name], graceMs);
+  await startOne(layout, name).catch((error: unknown) => {
+    const next = `The other components keep running. Start it with \`kuorum start ${name}\` of either version`;
+    throw new UserError(`${messageOf(error)}\n${next}`, 1, { cause: error });
+  });
+}
