@@ -32,6 +32,9 @@ cloud: local
 schedulerConfig: ''
 
 apiServer:
+  # An address of this machine at which the API also listens, so that stock kubelets can join with kubeadm
+  # (docs/guides/kubeadm-nodes.md). It needs nodes.count: 0.
+  address: ''
   # Features of Kubernetes that are off by default, as with kube-apiserver's --feature-gates: [GenericWorkload=true] for
   # gangs of pods (docs/guides/gang-scheduling.md).
   featureGates: []

@@ -16,6 +16,7 @@ import {
   dataBehind,
   findFolder,
   hasCluster,
+  hasOwnStore,
   linkTarget,
   loadStateOrDefaults,
   originOf,
@@ -45,6 +46,7 @@ export async function deleteCluster(folder: string): Promise<void> {
   forgetGoneClusters();
   const stay = kept.length === 0 ? '' : `. Other files in that folder stay: ${kept.join(', ')}`;
   print(`Deleted ${config.name} and all its data in ${dataDir}${stay}`);
+  if (!hasOwnStore(config)) print(`Its objects stay in the etcd at ${config.store.endpoints.join(', ')}`);
 }
 
 /** Deletes the remains of a cluster that is not there, or that belongs to another project. Returns false if there are none. */

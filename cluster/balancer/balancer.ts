@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
@@ -13,6 +14,8 @@ import { releasedConnections } from './released-connections.ts';
 export interface BalancerOptions {
   readonly host: string;
   readonly port: number;
+  /** a second address with the same port, for other machines */
+  readonly outerHost?: string;
   /** a unix socket for the nodes' own networks, which cannot reach `host` */
   readonly socket?: string;
   /** returns the API servers on `host`. Called for each connection */
@@ -37,6 +40,7 @@ class TcpBalancer {
   readonly #server: Server;
   /** the same server at the unix socket */
   readonly #inner: Server;
+  readonly #outer: Server;
   #removeSocket = (): void => {};
   #prober: Prober | undefined;
   #next = 0;
@@ -49,18 +53,13 @@ class TcpBalancer {
       server.maxConnections = connectionsMax;
       return server;
     };
-    [this.#server, this.#inner] = [newServer(), newServer()];
+    [this.#server, this.#inner, this.#outer] = [newServer(), newServer(), newServer()];
   }
 
   async listen(): Promise<number> {
-    const { host, port, socket, ca, log } = this.#options;
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(port, host, () => {
-        this.#server.off('error', reject);
-        resolve();
-      });
-    });
+    const { host, outerHost = host, port, socket, ca, log } = this.#options;
+    await once(this.#server.listen(port, host), 'listening');
+    if (outerHost !== host) await once(this.#outer.listen(port, outerHost), 'listening');
     if (socket !== undefined) await this.#listenInside(socket);
     this.#prober = new Prober(this.#backends, { host, ca, onPinged: (backend) => this.#release(backend) });
     const { port: bound } = this.#server.address() as { port: number };
@@ -84,7 +83,9 @@ class TcpBalancer {
   async stop(): Promise<void> {
     this.#prober?.stop();
     this.#removeSocket();
-    const closed = [this.#server, this.#inner].map((server) => new Promise((resolve) => server.close(resolve)));
+    const closed = [this.#server, this.#inner, this.#outer].map(
+      (server) => new Promise((resolve) => server.close(resolve)),
+    );
     for (const backend of this.#backends) for (const connection of backend.connections) connection.cut();
     await Promise.all(closed);
   }

@@ -106,6 +106,7 @@ async function runBalancer(layout: Layout): Promise<void> {
   const latest = latestLayout(layout);
   const balancer = await startBalancer({
     host: '127.0.0.1',
+    ...(layout.config.apiServer.address !== '' && { outerHost: layout.config.apiServer.address }),
     port: layout.config.port,
     ...(hasProc && { socket: socketIn(layout.runDir, 'front') }), // only Linux has nodes with their own network
     backends: () =>

@@ -152,7 +152,13 @@ async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServer
  * Returns the connections to the nodes. Nodes with real containers have their own network, and the balancer connects it with this machine's. Pods reach all
  * API servers at one address, and API servers reach nodes, pods and Services through a proxy.
  */
-function networkOf(layout: Layout): Pick<ApiServerOptions, 'egress' | 'advertiseAddress' | 'advertisePort'> {
+function networkOf(
+  layout: Layout,
+): Pick<ApiServerOptions, 'egress' | 'advertiseAddress' | 'advertisePort' | 'bootstrapTokens'> {
+  const { apiServer, port } = layout.config;
+  // stock kubelets join with a token, and their pods reach the balancer directly
+  if (apiServer.address !== '')
+    return { advertiseAddress: apiServer.address, advertisePort: port, bootstrapTokens: true };
   if (!hasNodeNetwork(layout)) return {};
   const proxy = { socketPath: socketIn(layout.runDir, 'cluster'), isLocal: true };
   return {

@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { gatePattern } from '../../api/schema/features.ts';
 import { IpBlock } from '../../base/ip-block.ts';
 import { goDurationMs, wholeOrDecimal } from '../../base/go-duration.ts';
@@ -201,6 +202,15 @@ const urlList: Rule<readonly string[]> = {
   },
 };
 
+/** One address, because clients must be able to dial it. '' means none. */
+const ownAddress: Rule<string> = {
+  fallback: '',
+  read: (value) =>
+    typeof value === 'string' && (value === '' || (isIP(value) !== 0 && !/^[0.:]+$/.test(value)))
+      ? { value }
+      : { problem: `must be one IP address of this machine, such as 192.168.1.10, not ${show(value)}` },
+};
+
 /** '' means none. */
 const optionalFile = text('', /^[^\0]*$/, 'the path of a file');
 
@@ -215,6 +225,7 @@ export const configSchema = {
   cloud,
   schedulerConfig: optionalFile,
   apiServer: {
+    address: ownAddress,
     featureGates: textList(gatePattern, 'feature gates that Kuorum follows, such as GenericWorkload=true'),
     runtimeConfig: textList(/^[^=\s]+(=(true|false))?$/, 'API versions such as scheduling.k8s.io/v1beta1=true'),
   },

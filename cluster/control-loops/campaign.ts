@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { familyItems } from '../../base/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { startLeaderElection } from '../../client/leader-election.ts';
@@ -7,6 +8,7 @@ import type { LeaderElectionOptions } from '../../client/leader-election.ts';
 import type { LeaseWitness } from '../../client/lease-witness.ts';
 import type { EtcdMember } from '../../store/etcd/member/member.ts';
 import { socketIn } from '../../base/unix-socket.ts';
+import { familiesOf, nodeBits } from '../config/network-ranges.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
 import { schedulerFileOf } from '../layout/scheduler-configuration.ts';
@@ -37,8 +39,15 @@ function electionTimes(
   };
 }
 
-function controllerSettings({ config: { timeouts }, pkiDir }: Layout): ControlLoopTask['settings'] {
+function controllerSettings({ config, pkiDir }: Layout): ControlLoopTask['settings'] {
+  const { timeouts, network, apiServer } = config;
+  const clusterCidrs = familyItems(network.podCidr);
+  const maskSizes = familiesOf(network.podCidr).map((family) => nodeBits[family]);
   return {
+    // our own nodes know their ranges, and stock kubelets do not
+    ...(apiServer.address !== '' && {
+      nodeRanges: { clusterCidrs, maskSizes, serviceCidrs: familyItems(network.serviceCidr) },
+    }),
     rootCa: readFileSync(join(pkiDir, 'ca.crt'), 'utf8'),
     clusterSigning: readPair(pkiDir, 'ca'),
     serviceAccountKey: readFileSync(join(pkiDir, 'sa.key'), 'utf8'),

@@ -34,6 +34,7 @@ function leavesOf({ config, replicas, nodes, fleet, apiAddresses, apiServiceAddr
     ...apiServiceAddresses,
     ...apiAddresses,
     ...config.tls.extraNames,
+    ...(config.apiServer.address === '' ? [] : [config.apiServer.address]),
   ];
   const client = (commonName: string, ...organizations: string[]): Leaf => ({
     ca: 'ca',

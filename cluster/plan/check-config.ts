@@ -4,10 +4,11 @@ import { refuseFault } from '../../base/finding.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { checkIpv6 } from '../config/check-kernel.ts';
 import { checkNetworks } from '../config/check-networks.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
 import { nodesApartMax } from '../config/network-ranges.ts';
 import { readKubeletConfiguration } from '../layout/kubelet-configuration.ts';
 import type { Layout } from '../layout/layout.ts';
-import { checkPorts } from '../processes/ports.ts';
+import { checkPorts, listenError } from '../processes/ports.ts';
 import { readSchedulerFile } from '../layout/scheduler-configuration.ts';
 import { checkSameCluster } from '../layout/state.ts';
 import type { Say } from '../membership/set-aside.ts';
@@ -15,6 +16,17 @@ import { checkMachinePaths } from '../processes/real-nodes.ts';
 import { chooseRuntime } from '../runtime/choose-runtime.ts';
 import { checkLoopback } from '../start/loopback.ts';
 import { checkStore } from './check-store.ts';
+
+async function checkApiAddress({ apiServer: { address }, nodes }: ClusterConfig): Promise<void> {
+  if (address === '') return;
+  if (nodes.count > 0) {
+    throw new UserError(
+      "apiServer.address needs nodes.count: 0, because the pods of Kuorum's nodes and of stock kubelets cannot reach each other",
+    );
+  }
+  const code = await listenError(0, address);
+  if (code !== undefined) throw new UserError(`apiServer.address ${address} is no address of this machine (${code})`);
+}
 
 /**
  * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a failed try does not fix
@@ -31,6 +43,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
     );
   }
   checkMachinePaths(config);
+  await checkApiAddress(config);
   const lastOfGroups = Math.max(0, ...config.nodes.groups.flatMap(({ nodes }) => nodes.map(([, last]) => last)));
   if (lastOfGroups > count)
     say(`nodes.groups names node-${lastOfGroups}, but the cluster has ${counted(count, 'node')}`);

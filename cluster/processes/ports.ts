@@ -8,11 +8,11 @@ import type { PortOwner } from './port-owner.ts';
 import { stateOf } from './processes.ts';
 
 /** Tries to listen. Resolves with the error's code, or undefined if the port is free. */
-function listenError(port: number): Promise<string | undefined> {
+export function listenError(port: number, host = '127.0.0.1'): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = createServer();
     probe.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
-    probe.listen(port, '127.0.0.1', () => probe.close(() => resolve(undefined)));
+    probe.listen(port, host, () => probe.close(() => resolve(undefined)));
   });
 }
 

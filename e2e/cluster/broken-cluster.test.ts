@@ -77,10 +77,11 @@ void t.test('`up` with fewer nodes stops the surplus nodes and starts stopped co
   if (existsSync('/proc/self/fd')) t.equal(processes().length, 5, 'the other node has ended');
 });
 
-async function damageLog(): Promise<void> {
+async function damageLog(replicas = ['replica-2']): Promise<void> {
   await cluster.run('down');
-  const folder = join(cluster.dataDir, 'replica-2', 'raft', 'wal');
-  for (const name of readdirSync(folder)) writeFileSync(join(folder, name), 'not a log');
+  for (const folder of replicas.map((replica) => join(cluster.dataDir, replica, 'raft', 'wal'))) {
+    for (const name of readdirSync(folder)) writeFileSync(join(folder, name), 'not a log');
+  }
 }
 
 void t.test('`up` heals a damaged replica, and the status and an event tell of it', async (t) => {
@@ -105,6 +106,9 @@ void t.test('without healing, a replica that cannot start does not stop the othe
   const status = await cluster.status();
   t.equal(runningOf(status), 'replica-1 replica-3 front node-1');
   t.match(status.replicas[1], { stopReason: /^ended by itself: replica-2 could not start: .* is corrupt/ });
+  const advice = await cluster.run('status');
+  t.match(advice, /run `kuorum replace replica-2`/);
+  t.notMatch(advice, /kuorum start/);
   t.ok(await exists('kept'));
 });
 
@@ -138,6 +142,14 @@ void t.test('`up` starts nothing when a majority lost its data', async (t) => {
   await cluster.run('up', '--detach');
   await cluster.until('all is well', converged);
   t.ok(await exists('kept'));
+});
+
+void t.test('`up` and the status name `recover` when a majority is damaged', async (t) => {
+  await damageLog(['replica-1', 'replica-2']);
+  const { stderr } = await cluster.tryRun('up', '--detach');
+  t.match(stderr, /replica-1 is damaged: .* is corrupt at byte 0\nreplica-2 is damaged: .*\n.*`kuorum recover`/);
+  t.notMatch(stderr, /remove|replace /);
+  t.match(await cluster.run('status'), /none can heal. Run `kuorum recover`/);
 });
 
 void t.test('reset deletes the cluster and keeps other files in its folder', async (t) => {
