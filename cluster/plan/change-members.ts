@@ -51,6 +51,6 @@ export async function changeMembers(step: MemberStep, run: Run, report: Report):
   if (faults.has(faultName)) return;
   await perform(step, run, report).catch((error: unknown) => {
     const next = '`kuorum up` continues the change, and `kuorum scale` with the former number takes it back';
-    faults.set(faultName, `could not ${stepText(step)}: ${messageOf(error)}\n    ${next}`);
+    faults.set(faultName, `${stepText(step)}\n    failed: ${messageOf(error)}\n    ${next}`);
   });
 }
