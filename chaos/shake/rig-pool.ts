@@ -22,9 +22,13 @@ export class RigPool {
   readonly #ends = new Map<ChildProcess, Promise<string>>();
   readonly #free: ChildProcess[] = [];
   readonly #waiting: ((rig: ChildProcess) => void)[] = [];
+  /** receives each warning of the API about the steps once */
+  readonly #warn: (text: string) => void;
+  readonly #warnings = new Set<string>();
   #isClosed = false;
 
-  constructor(options: RigOptions) {
+  constructor(options: RigOptions, warn: (text: string) => void) {
+    this.#warn = warn;
     this.#options = options;
   }
 
@@ -55,7 +59,11 @@ export class RigPool {
     const rig =
       this.#free.shift() ??
       (await new Promise<ChildProcess>((resolve) => this.#waiting[isUrgent ? 'unshift' : 'push'](resolve)));
-    const { run, error } = await this.#ask(rig, trial);
+    const { run, error, warnings = [] } = await this.#ask(rig, trial);
+    for (const text of warnings.filter((one) => !this.#warnings.has(one))) {
+      this.#warnings.add(text);
+      this.#warn(text);
+    }
     this.#release(rig);
     if (run === undefined) throw new UserError(error ?? '');
     return run;

@@ -211,7 +211,7 @@ async function startRigs(pool: RigPool, { jobs, patienceMs, note }: ShakeSetting
 export async function shake(settings: ShakeSettings): Promise<ShakeResult> {
   const { scenario, command, controllers, patienceMs, timeMs, signal, note } = settings;
   const beganMs = systemClock.monotonicMs();
-  const pool = new RigPool({ scenario, command, controllers });
+  const pool = new RigPool({ scenario, command, controllers }, note);
   let search: Search | undefined;
   const searchAll = async (): Promise<void> => {
     const jobs = await startRigs(pool, settings);

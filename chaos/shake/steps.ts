@@ -52,16 +52,28 @@ function namesIn(folder: string): string[] {
   return names.sort((a, b) => numberOf(a) - numberOf(b) || (a < b ? -1 : 1));
 }
 
-/** Returns the ServiceAccount that has rights. Of several, it is the one that a Deployment uses. */
-function accountIn(setup: readonly Manifest[]): string | undefined {
-  const idOf = ({ name, namespace }: { name?: string; namespace?: string } = {}) => `${namespace || 'default'}/${name}`;
-  const bound = ofKind<RoleBinding>(setup, /RoleBinding$/).flatMap(({ subjects = [], metadata }) =>
+const idOf = ({ name, namespace }: { name?: string; namespace?: string }): string =>
+  `${namespace || 'default'}/${name}`;
+const accountOf = ({ metadata, spec }: Deployment): string =>
+  idOf({ ...metadata, name: spec?.template.spec?.serviceAccountName ?? 'default' });
+
+const accountsWithRights = (setup: readonly Manifest[]): string[] =>
+  ofKind<RoleBinding>(setup, /RoleBinding$/).flatMap(({ subjects = [], metadata }) =>
     subjects.filter(({ kind }) => kind === 'ServiceAccount').map((one) => idOf({ ...metadata, ...one })),
   );
-  const used = ofKind<Deployment>(setup, /^Deployment$/).map(({ metadata, spec }) =>
-    idOf({ ...metadata, name: spec?.template.spec?.serviceAccountName ?? 'default' }),
-  );
-  const all = [...new Set(bound)];
+
+/** The operator's own Deployment gets no pods, because the process stands for them. */
+function stopOwnDeployment(setup: readonly Manifest[]): void {
+  const accounts = accountsWithRights(setup);
+  for (const deployment of ofKind<Deployment>(setup, /^Deployment$/)) {
+    if (deployment.spec && accounts.includes(accountOf(deployment))) deployment.spec.replicas = 0;
+  }
+}
+
+/** Returns the ServiceAccount that has rights. Of several, it is the one that a Deployment uses. */
+function accountIn(setup: readonly Manifest[]): string | undefined {
+  const used = ofKind<Deployment>(setup, /^Deployment$/).map(accountOf);
+  const all = [...new Set(accountsWithRights(setup))];
   const [first, second] = all.some((id) => used.includes(id)) ? all.filter((id) => used.includes(id)) : all;
   if (second === undefined) return first;
   throw new UserError(`the steps give rights to ${all.join(' and ')}: name the operator's with --service-account`);
@@ -101,6 +113,7 @@ export async function readScenario(folder: string, account: string | undefined, 
     }
     if (own.length > 0) steps.push({ name, action, objects: own });
   }
+  stopOwnDeployment(setup);
   const chosen = account === undefined || account.includes('/') ? account : `default/${account}`;
   return { setup, steps, account: account === 'none' ? undefined : (chosen ?? accountIn(setup)) } satisfies Scenario;
 }

@@ -48,7 +48,7 @@ function writePlans(run: Run, naming: Naming): Ranked[] {
     counts.set(id, occurrence);
     if (occurrence > occurrencesMax) return [];
     // deletions cannot be undone, and a status or a repeated write rarely shows something new
-    const sort = `${write.verb} ${write.resource} ${write.subresource}`;
+    const sort = `${write.step} ${write.verb} ${write.resource} ${write.subresource}`;
     const delay = (write.verb.startsWith('delete') ? -1 : 0) + (write.subresource ? 2 : 0) + (seen.has(sort) ? 2 : 0);
     seen.add(sort);
     const isPossible = (type: WriteFault): boolean =>

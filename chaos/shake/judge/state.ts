@@ -19,7 +19,7 @@ export const noNaming: Naming = { stable: new Set(), prefixes: [] };
 
 /** The cluster derives these from other objects, so they count only if the operator writes them. */
 const derived =
-  /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|IPAddress|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle)$/;
+  /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle)$/;
 
 /** True for the locks of leader election: Leases, and the ConfigMaps and Endpoints of older clients. */
 export const isLock = ({ kind, metadata }: KubeObject): boolean =>
@@ -30,7 +30,7 @@ export const isLock = ({ kind, metadata }: KubeObject): boolean =>
 /** False for objects that change all the time, and those that every cluster has. */
 export const matters = (object: KubeObject): boolean =>
   object.kind !== undefined &&
-  object.kind !== 'Event' &&
+  !['Event', 'IPAddress'].includes(object.kind) &&
   !isLock(object) &&
   !/^(system:|kubernetes$|kube-root-ca\.crt$|extension-apiserver-authentication$|kube-apiserver-legacy-)/.test(
     object.metadata?.name ?? '',

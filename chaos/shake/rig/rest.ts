@@ -9,6 +9,8 @@ const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quie
 const requestMs = 25;
 /** A program that never stops computing must not hold a run up for ever, so busy time counts a little. */
 const busyShare = 1 / 20;
+/** After this quiet time the cluster has done its part, and only collects garbage and sends heartbeats. */
+const clusterRestsMs = 400;
 /** A field that changes this often in a step is a counter or a heartbeat. */
 const restlessFrom = 5;
 
@@ -27,14 +29,14 @@ export class Rest {
   pauseMs = 0;
   readonly #history: History;
   readonly #traffic: Traffic;
-  readonly #isBusy: () => boolean;
+  readonly #isBusy: (withCluster: boolean) => boolean;
   readonly #fieldChanges = new Map<string, number>();
   /** fields that have changed during the present quiet time */
   readonly #restless = new Map<string, readonly [id: string, path: string]>();
   #seen: { changes: number; new: number; repeated: number };
   #quietSinceMs = systemClock.monotonicMs();
 
-  constructor(history: History, traffic: Traffic, isBusy: () => boolean) {
+  constructor(history: History, traffic: Traffic, isBusy: (withCluster: boolean) => boolean) {
     this.#history = history;
     this.#traffic = traffic;
     this.#isBusy = isBusy;
@@ -63,7 +65,7 @@ export class Rest {
       this.#traffic.forgetRequests();
     }
     const isActive = hasChanged || now.new > before.new;
-    const passedMs = tickMs * (isActive || this.#isBusy() ? busyShare : 1);
+    const passedMs = tickMs * (isActive || this.#isBusy(this.quietMs < clusterRestsMs) ? busyShare : 1);
     this.totalMs += hasChanged ? tickMs / 4 : passedMs;
     if (isActive) return this.restart();
     const countedMs = this.quietMs + passedMs + requestMs * (now.repeated - before.repeated);

@@ -2,7 +2,6 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeYaml } from '../../../api/codec/yaml.ts';
 import type { TokenRequest } from '../../../api/types/authentication-v1.ts';
-import { sleep } from '../../../base/clock.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { discoverResources } from '../../../client/discovery.ts';
 import { serviceAccounts } from '../../../client/resources.ts';
@@ -17,6 +16,8 @@ import { History } from './history.ts';
 import { Operator } from './operator.ts';
 import { descendantsOf, isAnyRunnable } from '../../cluster/process-tree.ts';
 import { Proxy } from './proxy.ts';
+import { Rest } from './rest.ts';
+import { Traffic } from './traffic.ts';
 import { withLocalWebhooks } from './webhooks.ts';
 
 export interface RigOptions {
@@ -37,6 +38,7 @@ const allRights = [
     subjects: [{ kind: 'ServiceAccount', ...administrator }],
   },
 ];
+const [setupQuietMs, setupMsMax] = [200, 10_000];
 const tokenSeconds = 30 * 86_400;
 
 /** A cluster with the scenario's setup, a proxy before it, and the operator. It serves one run at a time. */
@@ -89,15 +91,17 @@ export class Rig {
     await cluster.apply(...allRights, ...setup.map((object) => withLocalWebhooks(object, setup, rig.#tls.ca)));
     await rig.history.start();
     // on a busy machine, the snapshot's own wait may end before the setup's pods run
-    for (let quiet = 0, ticks = 0; quiet < 8 && ticks < 1200; ticks++)
-      quiet = (await sleep(25), rig.isBusy) ? 0 : quiet + 1;
+    const rest = new Rest(rig.history, new Traffic(rig.history), () => rig.isBusy(true));
+    while (rest.quietMs < setupQuietMs && rest.totalMs < setupMsMax) await rest.tick();
     rig.#prepared = await cluster.snapshot();
     await rig.#writeKubeconfig(await rig.proxy.listen());
     return rig;
   }
 
-  get isBusy(): boolean {
-    return this.proxy.underWay > 0 || isAnyRunnable(this.#clusterPids) || isAnyRunnable(this.operator.pids);
+  isBusy(withCluster: boolean): boolean {
+    return (
+      this.proxy.underWay > 0 || (withCluster && isAnyRunnable(this.#clusterPids)) || isAnyRunnable(this.operator.pids)
+    );
   }
 
   /** Returns the cluster to its setup. The operator must be gone. */

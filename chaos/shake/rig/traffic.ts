@@ -51,13 +51,13 @@ export class Traffic {
   readonly watches = new Set<string>();
   /** name and namespace of its locks */
   readonly locks = new Map<string, readonly [string, string]>();
-  /** requests that the API has refused so far, and will refuse again */
-  readonly refusals = new Map<string, string>();
   /** the number of writes that have failed */
   failedWrites = 0;
   /** the number of requests that are new since `forgetRequests`, and of repeated ones */
   readonly counts = { new: 0, repeated: 0 };
   readonly #history: History;
+  /** the messages by request; undefined for a read that was refused once, as probes are */
+  readonly #refusals = new Map<string, string | undefined>();
   readonly #seen = new Set<string>();
   readonly #own = new WeakSet<Change>();
   /** the index of each step's first change */
@@ -83,6 +83,11 @@ export class Traffic {
         return what === undefined ? [] : [{ ...namedOf(change.after ?? change.before!), step, what }];
       }),
     );
+  }
+
+  /** Requests that the API has refused so far, and will refuse again. */
+  get refusals(): string[] {
+    return [...this.#refusals.values()].flatMap((text) => text ?? []);
   }
 
   get created(): Named[] {
@@ -114,9 +119,11 @@ export class Traffic {
     const isWrite = writingVerbs.has(info.verb);
     const id = `${info.verb} ${info.path}`;
     if (isWrite && code >= 400 && code !== 404 && info.resource !== 'leases') this.failedWrites++;
-    if (code < 300) this.refusals.delete(id);
-    else if ([401, 403].includes(code) || (isWrite && ([400, 405, 415, 422].includes(code) || code >= 500))) {
-      if (this.refusals.size < requestsMax) this.refusals.set(id, `${id}: ${code} ${objectIn(body).message ?? ''}`);
+    const isWrong = [400, 405, 415, 422].includes(code) || code >= 500 || (code === 404 && info.verb === 'create');
+    if (code < 300) this.#refusals.delete(id);
+    else if (([401, 403].includes(code) || (isWrite && isWrong)) && this.#refusals.size < requestsMax) {
+      const counts = isWrite || this.#refusals.has(id);
+      this.#refusals.set(id, counts ? `${id}: ${code} ${objectIn(body).message ?? ''}` : undefined);
     }
   }
 

@@ -54,6 +54,8 @@ export class Trial {
   #life = 0;
   #hasStarted = false;
   #comparedFrom = 0;
+  /** the resources that the operator watched at the end of the last step */
+  #watched: readonly string[] = [];
   #reactionMs: number | undefined;
   /** the objects that the last step has deleted */
   #deleted: Step['objects'] = [];
@@ -180,6 +182,7 @@ export class Trial {
       return undefined;
     }
     let differences = await this.#settle();
+    this.#watched = [...this.#rig.proxy.watchedResources];
     if (differences.length === 0 && (await injector.afterStep(number))) differences = await this.#settle();
     this.#comparedFrom = number + 1;
     return differences;
@@ -213,10 +216,8 @@ export class Trial {
   /** True if the operator has all watches that it had before, or if it seems to need no more. */
   #isUp(): boolean {
     const open = this.#rig.proxy.watchedResources;
-    const hasAll = this.#traffic.step > 0 && [...this.#traffic.watches].every((resource) => open.has(resource));
-    return (
-      this.#hasStarted && (hasAll || (open.size > 0 && this.#traffic.step === 0) || this.#rest.quietMs >= startedMs)
-    );
+    const hasAll = this.#traffic.step === 0 ? open.size > 0 : this.#watched.every((resource) => open.has(resource));
+    return this.#hasStarted && (hasAll || this.#rest.quietMs >= startedMs);
   }
 
   /** Resolves with false if the step has taken too long. */
@@ -276,7 +277,7 @@ export class Trial {
     const problems = (): string[] => {
       const isLast = traffic.step === scenario.steps.length && lastStep === undefined;
       const isIdle = isLast && traffic.writes.length === 0;
-      const refused = [...traffic.refusals.values()].map((text) => `the API refuses its request ${text}`);
+      const refused = traffic.refusals.map((text) => `the API refuses its request ${text}`);
       return [
         ...refused,
         ...unhealthy(history.objects),
@@ -326,6 +327,6 @@ export class Trial {
   }
 
   #newRest(): Rest {
-    return new Rest(this.#rig.history, this.#traffic, () => this.#rig.isBusy);
+    return new Rest(this.#rig.history, this.#traffic, (withCluster) => this.#rig.isBusy(withCluster));
   }
 }

@@ -1,0 +1,119 @@
+import t from 'tap';
+import type { KubeObject } from '../../../client/types.ts';
+import type { Act, Run, Write } from '../run.ts';
+import { fieldsOf } from './fields.ts';
+import { parseIgnored } from './ignored.ts';
+import { plansOf } from './plans.ts';
+import { differencesOf, referenceOf } from './reference.ts';
+import { namedOf, noNaming } from './state.ts';
+import { unhealthy } from './unhealthy.ts';
+
+const object = (kind: string, name: string, rest: object = {}, metadata: object = {}): KubeObject => ({
+  kind,
+  metadata: { name, namespace: 'default', ...metadata },
+  ...rest,
+});
+
+/** A run whose one step makes these objects. */
+function runOf(objects: readonly KubeObject[], more: Partial<Run> = {}): Run {
+  const outcome = { restless: [], turns: { Shop: 1 }, reactionMs: 0, pauseMs: 0 };
+  const steps = [[], objects].map((all) => ({ ...outcome, objects: all }));
+  const flags = { electsLeader: false, listens: false, isInjected: false };
+  return { steps, writes: [], acts: [], created: objects.map(namedOf), watched: [], durationMs: 0, ...flags, ...more };
+}
+
+const secret = (password: string) => object('Secret', 'a', { data: { password } });
+const generated = (suffix: string) => object('Job', `job-${suffix}`, {}, { generateName: 'job-', uid: `u${suffix}` });
+const shop = (status: object) => object('Shop', 'a', { status });
+const deletion: Act = { ...namedOf(secret('')), step: 1, what: 'deleted' };
+
+type Case = [first: KubeObject[], second: KubeObject[], got: KubeObject[], texts: string[], acts?: Act[]];
+const cases: Record<string, Case> = {
+  'a random value': [[secret('x')], [secret('y')], [secret('z')], []],
+  'a random value that is absent': [
+    [secret('x')],
+    [secret('y')],
+    [object('Secret', 'a')],
+    ['Secret a has data.password absent instead of a secret value'],
+  ],
+  'a missing object': [[secret('x')], [secret('x')], [], ['Secret a is never made']],
+  'a generated name in another object': [
+    [generated('aaaaa'), shop({ job: 'job-aaaaa' })],
+    [generated('aaaaa'), shop({ job: 'job-aaaaa' })],
+    [generated('ccccc'), shop({ job: 'job-ccccc' })],
+    [],
+  ],
+  'a surplus object with a name that the operator makes up': [
+    [object('Job', 'run-1f')],
+    [object('Job', 'run-1e')],
+    [object('Job', 'run-77'), object('Job', 'run-88')],
+    ['Job run-* exists 2 times instead of 1'],
+  ],
+  'times, and the order of a list': [
+    [shop({ at: 1_798_257_739, names: ['a', 'b'] })],
+    [shop({ at: 1_798_257_739, names: ['a', 'b'] })],
+    [shop({ at: 1_798_257_800, names: ['b', 'a'] })],
+    [],
+  ],
+  'an ignored field': [[shop({ tries: { all: 1 } })], [shop({ tries: { all: 1 } })], [shop({ tries: { all: 2 } })], []],
+  'a deletion that is repaired': [
+    [secret('x')],
+    [secret('x')],
+    [secret('x')],
+    ['Secret a is deleted, although it is still needed'],
+    [deletion],
+  ],
+  'the deletion of a surplus object': [[], [], [], [], [deletion]],
+};
+
+for (const [name, [first, second, got, texts, acts = []]] of Object.entries(cases)) {
+  void t.test(`differencesOf: ${name}`, async (t) => {
+    const ignored = parseIgnored(['# comment', '', 'shop status.tries\r'], 'ignore.txt');
+    const reference = referenceOf([runOf(first), runOf(second)], ignored);
+    const found = differencesOf(reference, { from: 1, to: 1 }, got, runOf(got, { acts }));
+    t.strictSame(
+      found.map(({ text }) => text),
+      texts,
+    );
+  });
+}
+
+void t.test('fieldsOf names the elements of a list by their key, and replaces times', async (t) => {
+  const fields = fieldsOf(shop({ conditions: [{ type: 'Ready', at: '2026-01-02T03:04:05Z' }] }));
+  t.strictSame(Object.fromEntries(fields), {
+    'status.conditions[Ready].type': '"Ready"',
+    'status.conditions[Ready].at': '"<time>"',
+  });
+});
+
+void t.test('parseIgnored names the line that it cannot read', async (t) => {
+  t.throws(() => parseIgnored(['', 'Shop a b'], 'ignore.txt'), /ignore\.txt:2: write KIND/);
+});
+
+void t.test('unhealthy names pods that are not ready, and deleted objects that stay', async (t) => {
+  const pod = object('Pod', 'a', { status: { conditions: [{ type: 'PodScheduled', message: 'no node fits' }] } });
+  const stuck = object('Shop', 'a', {}, { deletionTimestamp: '2026-01-02T03:04:05Z', finalizers: ['x'] });
+  t.strictSame(unhealthy([pod, stuck, secret('x')]), [
+    'Pod a is not ready: no node fits',
+    'Shop a is deleted, but stays; its finalizers are x',
+  ]);
+});
+
+void t.test('plansOf has only faults that are possible for this client', async (t) => {
+  const types = (isConditional: boolean, electsLeader: boolean, allowsOld: boolean): string[] => {
+    const write: Write = {
+      ...namedOf(shop({})),
+      step: 1,
+      verb: 'patch',
+      resource: 'shops',
+      subresource: '',
+      isConditional,
+    };
+    const run = runOf([], { writes: [write], electsLeader, watched: [{ resource: 'shops', kind: 'Shop', allowsOld }] });
+    const plans = plansOf([run, run], [{ name: '01-apply.yaml', action: 'apply', objects: [] }], noNaming);
+    return [...new Set(plans.map(({ fault }) => fault.type))].sort();
+  };
+  const always = ['crash', 'down', 'lost', 'missed', 'refused', 'stale', 'throttled'];
+  t.strictSame(types(false, false, false), always);
+  t.strictSame(types(true, true, true), [...always, 'conflict', 'old-state', 'second-leader'].sort());
+});
