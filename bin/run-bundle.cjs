@@ -14,6 +14,7 @@ const Module = require('node:module');
 const { dirname, join } = require('node:path');
 const { setFlagsFromString } = require('node:v8');
 const vm = require('node:vm');
+const { isMainThread, workerData } = require('node:worker_threads');
 
 const dist = join(__dirname, '..', 'dist');
 const wholeProgram = join(dist, 'kuorum.cjs');
@@ -25,15 +26,26 @@ const apiserverProgram = join(dist, 'apiserver.cjs');
 const controllersProgram = join(dist, 'controllers.cjs');
 /** `kuorum dashboard` is open for hours. */
 const dashboardProgram = join(dist, 'dashboard.cjs');
+/** The processes of a cluster that run no replica need less than half of the text. */
+const nodeProgram = join(dist, 'node.cjs');
+/** The threads of the controllers and the scheduler. */
+const loopsProgram = join(dist, 'control-loops.cjs');
 const ownPrograms = {
   etcd: etcdProgram,
   apiserver: apiserverProgram,
   'controller-manager': controllersProgram,
   scheduler: controllersProgram,
   dashboard: dashboardProgram,
+  'component-front': nodeProgram,
+  'component-node': nodeProgram,
+  'component-nodes': nodeProgram,
+  'try-node': nodeProgram,
 };
+/** Returns the command, and for a process of a cluster also its kind: `component-replica`. */
+const roleOf = ([, , command, name = '']) =>
+  command === 'component' ? `${command}-${name.replace(/-\d+$/, '')}` : command;
 /** Only the whole program can serve fault points. */
-const programFor = ([, , command]) => (!process.env.GOFAIL_HTTP && ownPrograms[command]) || wholeProgram;
+const programFor = (argv) => (!process.env.GOFAIL_HTTP && ownPrograms[roleOf(argv)]) || wholeProgram;
 
 const helpWords = ['--help', '-h', 'help', '--version', '-V', 'envtest'];
 /** True if the command may only want a text. If not, the small program says so before anything has happened. */
@@ -48,14 +60,21 @@ const componentCommands = [
   'controller-manager',
   'scheduler',
   'kubelet',
+  'component',
 ];
-const codeFor = ([, , command, component]) =>
-  componentCommands.includes(command) || (command === 'component' && component !== 'front') ? 'components' : 'commands';
+const codeFor = (argv) => (componentCommands.includes(argv[2]) && argv[3] !== 'front' ? 'components' : 'commands');
+
+/**
+ * The build only loads modules, so its code lacks their functions. tools/rehearse.mjs starts a cluster with this variable, and each of these
+ * roles keeps the code that it has run.
+ */
+const isRehearsal = process.env.KUORUM_REHEARSAL !== undefined;
+const rehearsedRoles = ['up', 'component-replica', 'component-node', 'component-front', 'controllers', 'scheduler'];
 
 const firstLineMax = 200;
 
 /**
- * The compiled code of exactly this source, by the build id in its first line. `code`: 'components' or 'commands'. A package may
+ * The compiled code of exactly this source, by the build id in its first line. `code`: 'components', 'commands' or a role. A package may
  * be installed on another kind of machine than it was built on, which V8 does not check, and run by several versions of Node.js.
  */
 const cacheFile = (bundle, source, code) => {
@@ -91,36 +110,44 @@ function readAsFunction(bundle) {
   }
 }
 
-/** Components of a cluster start with it (cluster/processes). V8 reads it when it makes a heap. */
-const heapFlag = '--no-memory-reducer';
-const hasHeapFlag = process.execArgv.includes(heapFlag);
+/** V8 takes compiled code only under the flags with which it was kept. These undo all that our processes change. */
+const flagsOfCaches = [
+  '--flush-bytecode',
+  '--memory-reducer',
+  '--no-optimize-for-size',
+  '--max-semi-space-size=0',
+  '--heap-growing-percent=0',
+];
+/** Components of a cluster start with such flags (cluster/processes). V8 reads them again when it makes the heap of a thread. */
+const heapFlags = process.execArgv.filter((flag) =>
+  /^--(no-memory-reducer|optimize-for-size|max-semi-space-size=)/.test(flag),
+);
 
-function compile(bundle, code) {
+/** Flags belong to the process, so a thread leaves them alone. Its code is kept under those of a replica. */
+const setFlags = (flags) => isMainThread && flags.forEach((flag) => setFlagsFromString(flag));
+
+function compile(bundle, ...codes) {
   const source = readAsFunction(bundle);
-  // V8 takes compiled code only under the flags of the build
-  if (hasHeapFlag) setFlagsFromString('--memory-reducer');
+  const code = codes.find((each) => existsSync(cacheFile(bundle, source, each)));
+  if (heapFlags.length > 0) setFlags(flagsOfCaches);
   const script = new vm.Script(source, {
     filename: bundle,
     cachedData: cachedCode(bundle, source, code),
     importModuleDynamically: vm.constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   });
-  if (hasHeapFlag) setFlagsFromString(heapFlag); // for the heaps of threads
-  return { script, source };
+  setFlags(heapFlags);
+  return { script, source, isCached: code !== undefined };
 }
 
-/** V8 takes no code that was kept under other flags than these, which a program may have changed. */
-const flagsOfCaches = ['--flush-bytecode', '--memory-reducer', '--no-optimize-for-size', '--max-semi-space-size=0'];
-
 function keep(bundle, { script, source }, code) {
-  for (const flag of flagsOfCaches) setFlagsFromString(flag);
+  setFlags(flagsOfCaches);
   const file = cacheFile(bundle, source, code);
   writeFileSync(`${file}.${process.pid}`, script.createCachedData());
   renameSync(`${file}.${process.pid}`, file);
 }
 
-/** For a version of Node.js that has not built the package. It stays without compiled code if its user may not write there. */
+/** The program stays without compiled code if its user may not write there. */
 function keepAtExit(bundle, compiled, code) {
-  setFlagsFromString('--no-flush-bytecode'); // V8 drops the code of functions that have not run for a while
   process.on('exit', () => {
     try {
       keep(bundle, compiled, code);
@@ -138,9 +165,16 @@ function evaluate(script, bundle) {
   return module.exports;
 }
 
-function load(bundle, code) {
-  const compiled = compile(bundle, code);
-  if (!existsSync(cacheFile(bundle, compiled.source, code))) keepAtExit(bundle, compiled, code);
+function load(bundle, code, role) {
+  const own = rehearsedRoles.includes(role) ? role : undefined;
+  const rehearses = isRehearsal && own !== undefined;
+  const compiled = rehearses ? compile(bundle) : compile(bundle, own, code);
+  if (rehearses) keepAtExit(bundle, compiled, own);
+  else if (!compiled.isCached && isMainThread) {
+    // this version of Node.js has not built the package
+    setFlagsFromString('--no-flush-bytecode'); // V8 drops the code of functions that have not run for a while
+    keepAtExit(bundle, compiled, code);
+  }
   return evaluate(compiled.script, bundle);
 }
 
@@ -150,7 +184,7 @@ async function run() {
     const { printHelp } = load(helpProgram, 'commands');
     if (await printHelp(process.argv)) return;
   }
-  load(programFor(process.argv), codeFor(process.argv));
+  load(programFor(process.argv), codeFor(process.argv), roleOf(process.argv));
 }
 
 module.exports = {
@@ -160,10 +194,13 @@ module.exports = {
   apiserverProgram,
   controllersProgram,
   dashboardProgram,
+  nodeProgram,
+  loopsProgram,
   mayWantHelp,
   keep,
   compile,
   evaluate,
   run,
 };
-if (require.main === module) void run();
+if (require.main === module && isMainThread) void run();
+else if (require.main === module) load(loopsProgram, undefined, workerData.loop);

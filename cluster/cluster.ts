@@ -3,9 +3,7 @@
  *
  * This is the main entry. files.ts, process.ts and host.ts are the others; they are apart because an import loads all of an entry.
  */
-export { namesPortOf, serviceUrlOf } from './balancer/names/names-port.ts';
-export { serviceUrls } from './balancer/services/service-urls.ts';
-export { silenceOf } from './balancer/services/silence.ts';
+export { serviceUrlOf } from './balancer/names/names-port.ts';
 export { dataDirFor, withClusterFolder } from './changes/cluster-folder.ts';
 export { changeCluster, withClusterLock } from './changes/cluster-lock.ts';
 export { restoredDirOf } from './changes/restored-stores.ts';

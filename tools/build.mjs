@@ -16,11 +16,11 @@ import { thirdPartyNotices } from './third-party-notices.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = join(root, 'dist');
 const { wholeProgram, helpProgram, etcdProgram, apiserverProgram, controllersProgram, dashboardProgram } = runBundle;
+const { nodeProgram, loopsProgram } = runBundle;
 /** Programs of threads and of one process, and the package's library. Without the rest of the code they are smaller and start sooner. */
 const parts = {
   'boundary.cjs': 'cluster/components/router-main.ts',
   'apiserver-thread.cjs': 'apiserver/thread-program/thread-main.ts',
-  'control-loops.cjs': 'cluster/control-loops/thread.ts',
   'log-export.cjs': 'cluster/log-export/thread.ts',
   'library.cjs': 'library/library.ts',
 };
@@ -81,7 +81,7 @@ const allSources = () => [
 function isCurrent(wanted) {
   const others = [...Object.keys(parts), 'dashboard'].map((file) => join(dist, file));
   const programs = [wholeProgram, helpProgram, etcdProgram, apiserverProgram, controllersProgram, dashboardProgram];
-  const outputs = [stamp, ...programs, libraryTypes.to, notices, ...others];
+  const outputs = [stamp, ...programs, nodeProgram, loopsProgram, libraryTypes.to, notices, ...others];
   return outputs.every((file) => existsSync(file)) && readFileSync(stamp, 'utf8') === wanted;
 }
 
@@ -142,18 +142,18 @@ const onlyHelp = {
   },
 };
 
-/** Leaves out all commands but one, whose code cli/commands imports by this path. */
-const onlyCommand = (wanted) => ({
+/** Leaves out all commands but those whose code cli/commands imports by these paths. */
+const onlyCommand = (...wanted) => ({
   name: 'only-command',
   setup(build) {
     build.onResolve({ filter: /./ }, ({ kind, path, importer }) => {
       const isCommand = kind === 'dynamic-import' && importer.startsWith(join(root, 'cli', 'commands'));
-      return isCommand && path !== wanted ? { path: './not-in-this-bundle.cjs', external: true } : undefined;
+      return isCommand && !wanted.includes(path) ? { path: './not-in-this-bundle.cjs', external: true } : undefined;
     });
   },
 });
 
-/** Leaves out a library that the command does not load, because a process keeps the text of its bundle in memory. */
+/** Leaves out a library or a module that the command does not load, because a process keeps the text of its bundle in memory. */
 const withoutLibrary = (filter) => ({
   name: 'without-library',
   setup: (build) => build.onResolve({ filter }, () => ({ path: './not-in-this-bundle.cjs', external: true })),
@@ -201,6 +201,8 @@ async function recordingBundler() {
   return { build: record, inputs };
 }
 
+const nodeCommands = ['../../cluster/components/local-component.ts', '../../cluster/runtime/node-trial.ts'];
+
 /** Returns all files of dist/ except the compiled code and the stamp. */
 async function bundleAll(wanted) {
   const esbuild = await recordingBundler();
@@ -222,9 +224,11 @@ async function bundleAll(wanted) {
     [apiserverProgram, onlyCommand('../components/apiserver.ts')],
     [controllersProgram, onlyCommand('../components/controllers.ts')],
     [dashboardProgram, onlyCommand('./dashboard.ts'), withoutLibrary(/^@grpc\/grpc-js$/)],
+    [nodeProgram, onlyCommand(...nodeCommands), withoutLibrary(/^\.\/replica\.ts$|\/audit-log\.ts$/)],
   ]) {
     files.push(...(await bundleProgram(esbuild, 'cli/main.ts', program, wanted, plugins)).files);
   }
+  files.push(...(await bundleProgram(esbuild, 'cluster/control-loops/thread.ts', loopsProgram, wanted, [])).files);
   const help = await bundleProgram(esbuild, 'cli/help-main.ts', helpProgram, wanted, [onlyHelp]);
   const ownInputs = help.inputs.filter((file) => !/^(node_modules|empty:)/.test(file));
   const helpSources = fingerprint([...ownInputs, 'package-lock.json'].map((file) => join(root, file)));
@@ -243,7 +247,7 @@ export async function build({ force = false } = {}) {
     const wanted = fingerprint(allSources());
     if (!force && isCurrent(wanted)) return false;
     replaceFiles(dist, await bundleAll(wanted), isOfOthers);
-    for (const program of ['whole', 'etcd', 'apiserver', 'controllers', 'dashboard', 'help']) {
+    for (const program of ['whole', 'etcd', 'apiserver', 'controllers', 'dashboard', 'node', 'help']) {
       // help texts and an expected error are for nobody
       const stdio = program === 'whole' ? 'inherit' : 'ignore';
       await once(spawn(process.execPath, [join(root, 'tools', 'keep-compiled.cjs'), program], { stdio }), 'close');

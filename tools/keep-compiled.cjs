@@ -9,6 +9,7 @@ const {
   apiserverProgram,
   controllersProgram,
   dashboardProgram,
+  nodeProgram,
   keep,
   compile,
   evaluate,
@@ -26,10 +27,10 @@ function keepComponents(program, compiled, args, endsWith = 0) {
 }
 
 /** Keeps what V8 compiles at once, which is what a command runs, and then the code of all components. */
-function keepWholeProgram() {
-  const compiled = compile(wholeProgram);
-  keep(wholeProgram, compiled, 'commands');
-  keepComponents(wholeProgram, compiled, ['load-components']);
+function keepBoth(program, command) {
+  const compiled = compile(program);
+  keep(program, compiled, 'commands');
+  keepComponents(program, compiled, [command]);
 }
 
 /** These flags contradict each other, which `kuorum etcd` finds when it has loaded everything. */
@@ -63,6 +64,7 @@ const actions = {
   apiserver: keepApiserver,
   controllers: keepControllers,
   dashboard: keepDashboard,
-  whole: keepWholeProgram,
+  node: () => keepBoth(nodeProgram, 'load-node'),
+  whole: () => keepBoth(wholeProgram, 'load-components'),
 };
 actions[process.argv[2]]();

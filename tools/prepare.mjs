@@ -25,3 +25,4 @@ function installBuildTools() {
 if (!hasBundler()) installBuildTools();
 const { build } = await import('./build.mjs');
 await build();
+(await import('./rehearse.mjs')).rehearse();

@@ -178,6 +178,10 @@ export function registerComponentCommands(program: Command): void {
     command.action(async () => run(read()));
   }
   program.command('load-components', { hidden: true }).action(loadComponents);
+  program.command('load-node', { hidden: true }).action(async () => {
+    await (await import('../../cluster/components/local-component.ts')).loadNode();
+    process.exit(0);
+  });
   program
     .command('host-cluster', { hidden: true })
     .description('run a cluster for the library, which sends requests to this process')

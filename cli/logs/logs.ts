@@ -1,6 +1,6 @@
 import { didYouMean } from '../../base/suggest.ts';
 import { UserError } from '../../base/user-error.ts';
-import { ownComponents } from '../../cluster/cluster.ts';
+import { ownComponents } from '../../cluster/processes/own-components.ts';
 import { dataDirOf, loadState } from '../../cluster/files.ts';
 import { componentLog } from './component-log.ts';
 import { printPodLogs } from './pod-logs.ts';

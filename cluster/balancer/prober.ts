@@ -1,4 +1,5 @@
 import { Agent, request } from 'node:https';
+import { createSecureContext } from 'node:tls';
 import { systemClock } from '../../base/clock.ts';
 import type { Backend } from './backend.ts';
 import { isAtRest } from './is-at-rest.ts';
@@ -28,7 +29,7 @@ export class Prober {
   readonly #options: ProberOptions;
   readonly #backends: readonly Backend[];
   /** keeps connections, because a handshake for each probe would cost idle servers too much */
-  readonly #agent = new Agent({ keepAlive: true });
+  readonly #agent: Agent;
   readonly #underWay = new Set<string>();
   /** the requests that the servers have not answered, including late ones */
   readonly #unanswered = new Set<string>();
@@ -40,6 +41,7 @@ export class Prober {
   constructor(backends: readonly Backend[], options: ProberOptions) {
     this.#backends = backends;
     this.#options = options;
+    this.#agent = new Agent({ keepAlive: true, secureContext: createSecureContext({ ca: options.ca }) });
     this.#cancel = systemClock.every(restingPeriodMs, () => this.#lookAtRest());
     this.hurry();
   }
@@ -103,8 +105,8 @@ export class Prober {
     // A server accepts one connection per turn of its event loop. New ones for each probe would crowd out its clients.
     if (this.#unanswered.has(question)) return;
     this.#unanswered.add(question);
-    const { host, ca } = this.#options;
-    const probe = request({ host, port: backend.port, path, ca, agent: this.#agent }, (answer) => {
+    const { host } = this.#options;
+    const probe = request({ host, port: backend.port, path, agent: this.#agent }, (answer) => {
       answer.resume();
       done(answer.statusCode);
     });

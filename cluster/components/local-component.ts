@@ -11,6 +11,7 @@ import type { Layout, NodePlace } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
 import { damageIn } from '../membership/damage.ts';
 import { onEndClients } from '../processes/component-signals.ts';
+import { restoreAuthorities } from '../processes/component-environment.ts';
 import { noteEnd, stateOf } from '../processes/processes.ts';
 import { hasProc } from '../../base/process-table.ts';
 import { latestLayout, loadState } from '../layout/state.ts';
@@ -90,7 +91,12 @@ async function namesPort(layout: Layout, log: Log): Promise<Part[]> {
   }
 }
 
+/** Loads the modules of a node. The build calls this once and stores the compiled code. */
+export const loadNode = (): Promise<unknown> =>
+  Promise.all([import('./node.ts'), import('../../node/kubelet/kubelet.ts')]);
+
 async function runNode(layout: Layout, node: NodePlace, inNode: boolean): Promise<void> {
+  restoreAuthorities();
   const log = createLog(node.name);
   dieLoudly(log);
   const { startNode } = await import('./node.ts');

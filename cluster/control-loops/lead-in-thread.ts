@@ -7,8 +7,8 @@ import type { LoopMonitor } from './loop-monitor.ts';
 import { ownProgram } from '../layout/own-program.ts';
 import type { ControlLoopTask, ThreadMessage } from './task.ts';
 
-/** Returns the built program. Threads always use it, even if the process runs from its sources. */
-const builtThread = (): string => join(dirname(ownProgram().file), '..', 'dist', 'control-loops.cjs');
+/** Returns the loader of dist/control-loops.cjs. Threads always use the build, even if the process runs from its sources. */
+const builtThread = (): string => join(dirname(ownProgram().file), '..', 'bin', 'run-bundle.cjs');
 
 /** V8 would let the space for new objects grow to 48 MB, of which control loops need little. */
 const resourceLimits = { maxYoungGenerationSizeMb: 12 };

@@ -6,3 +6,16 @@ export const componentEnvironment = {
   // glibc's default. Without a fixed value, each freed large buffer raises the limit, and a replica keeps 15 MB more
   MALLOC_TRIM_THRESHOLD_: '131072',
 };
+
+/**
+ * With NODE_EXTRA_CA_CERTS, Node.js parses all authorities at its start, which takes longer than the rest of it. Nodes need them only for pulls,
+ * which read the variable themselves. So their processes start with it under another name.
+ */
+export const postponedAuthorities = (): Record<string, string | undefined> => ({
+  NODE_EXTRA_CA_CERTS: undefined,
+  KUORUM_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
+});
+
+export function restoreAuthorities({ env } = process): void {
+  if (env['KUORUM_EXTRA_CA_CERTS'] !== undefined) env['NODE_EXTRA_CA_CERTS'] = env['KUORUM_EXTRA_CA_CERTS'];
+}

@@ -9,7 +9,7 @@ import { routerName, componentsOf, fleetName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/process-table.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
-import { componentEnvironment } from './component-environment.ts';
+import { componentEnvironment, postponedAuthorities } from './component-environment.ts';
 import { ownBuild, ownProgram } from '../layout/own-program.ts';
 
 /** The record of a component's process in <data-dir>/run. No other process has to supervise it. */
@@ -107,9 +107,13 @@ const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
  */
 const steadyHeap = ['--no-memory-reducer'];
 
+/** V8 would let the space for new objects grow to 48 MB, which only a replica's throughput needs. */
+const smallNursery = '--max-semi-space-size=1';
+
 function heapFlagsOf(component: string): readonly string[] {
   if (component === fleetName || component === routerName) return smallHeap;
-  return component === 'front' ? [] : steadyHeap;
+  if (component.startsWith('replica-')) return steadyHeap;
+  return component === 'front' ? [smallNursery] : [...steadyHeap, smallNursery];
 }
 
 export function programOf(layout: Layout, component: string): ComponentProgram {
@@ -127,6 +131,7 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
     environment: {
       ...componentEnvironment,
       ...process.env,
+      ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedAuthorities()),
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
       // the balancer cannot start replicas whose environment it does not know
       KUORUM_FRONT_HEALS: component === 'front' && layout.environment === undefined ? '1' : undefined,

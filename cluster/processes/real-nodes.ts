@@ -52,7 +52,7 @@ export function programText({ words, environment }: ComponentProgram, logFile: s
       : [`export ${name}=${shellQuote(value)}`],
   );
   return [
-    `unset ${ofMachine.join(' ')}`,
+    `unset ${ofMachine.join(' ')} NODE_EXTRA_CA_CERTS`,
     ...exports,
     `exec ${words.map(shellQuote).join(' ')} >>${shellQuote(logFile)} 2>&1`,
   ].join('\n');

@@ -26,7 +26,8 @@ async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> 
   const { file, flags } = ownProgram();
   const words = [process.execPath, ...flags, file, 'try-node', ...families].map(shellQuote).join(' ');
   // the machine's /tmp may forbid programs, and the node's /run does not
-  const output = await tryInNode(`cd ${shellQuote(dirname(file))} && TMPDIR=/run ${words}`, programFolders());
+  const commands = `cd ${shellQuote(dirname(file))} && unset NODE_EXTRA_CA_CERTS && TMPDIR=/run ${words}`;
+  const output = await tryInNode(commands, programFolders());
   const report = /^\{.*\}$/m.exec(output)?.[0];
   if (report === undefined) throw new Error(`Kuorum does not run in it: ${output.trim().slice(0, outputLengthMax)}`);
   return JSON.parse(report) as TrialReport;

@@ -1,0 +1,33 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const timeout = 120_000;
+
+/**
+ * Starts and stops a small cluster on loopback, whose processes keep the code that V8 has compiled for them (bin/run-bundle.cjs). If that fails,
+ * clusters only start more slowly. A rebuild removes this code.
+ */
+export function rehearse() {
+  if (readdirSync(join(root, 'dist')).some((name) => name.endsWith('.component-replica.cache'))) return;
+  const home = mkdtempSync(join(tmpdir(), 'kuorum-rehearsal-'));
+  // none of the user's files and settings
+  const env = { PATH: process.env.PATH, HOME: home, KUORUM_REHEARSAL: '1' };
+  const program = join(root, 'bin', 'run-bundle.cjs');
+  const kuorum = (words) =>
+    spawnSync(process.execPath, [program, ...words.split(' '), '--data-dir', join(home, 'cluster')], {
+      cwd: home,
+      env,
+      timeout,
+      stdio: 'ignore',
+    });
+  try {
+    kuorum('up --detach --port 0 --replicas 1 --nodes 1 --runtime simulated');
+    kuorum('down');
+  } finally {
+    rmSync(home, { recursive: true, force: true });
+  }
+}
