@@ -45,7 +45,8 @@ export async function measureOwnStores(
     }
     for (const group of killsLeader ? groups : []) {
       progress(`killing the leader under load: ${sideName(sideOf(group.peer))}`);
-      run.failovers.push({ ...sideOf(group.peer), ...(await killLeader(group, signal)) });
+      const puts = run.measurements.find((one) => sideName(one) === sideName(sideOf(group.peer)) && !one.isCold);
+      run.failovers.push({ ...sideOf(group.peer), ...(await killLeader(group, puts?.perSecond ?? Infinity, signal)) });
     }
   } finally {
     await Promise.all(groups.map((group) => group.stop()));

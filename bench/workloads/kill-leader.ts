@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { generate, numbered } from '../load/generate.ts';
-import { rounded } from '../load/measure.ts';
+import { rateFor, rounded } from '../load/measure.ts';
 import type { StoreClient } from '../targets/store-client.ts';
 import type { StoreProcesses } from '../targets/store-processes.ts';
 import { keysBelow } from '../targets/store-target.ts';
@@ -22,10 +22,11 @@ export interface Failover {
   readonly rates: readonly number[];
 }
 
-const perSecond = 1000;
+const wantedRate = 1000;
 const killAfterMs = 1500;
 const durationMs = 5000;
-const putTimeoutMs = 2000;
+const putTimeoutMs = 5000;
+const outageMsMax = 60_000;
 const bucketMs = 100;
 const prefix = '/kuorum-bench/failover/';
 
@@ -36,8 +37,16 @@ async function storedAt(client: StoreClient): Promise<Set<string>> {
   return new Set(pairs.flatMap(([key, value = '']) => (key === prefix + value ? [value] : [])));
 }
 
-/** Puts new keys at a fixed rate through the followers, kills the leader, and then looks for each acknowledged key in each member. */
-export async function killLeader(group: StoreProcesses, signal: AbortSignal | undefined): Promise<Failover> {
+/**
+ * Puts new keys at a fixed rate through the followers, kills the leader, and then looks for each acknowledged key in each member.
+ * `highestRate` is that of puts through the leader.
+ */
+export async function killLeader(
+  group: StoreProcesses,
+  highestRate: number,
+  signal: AbortSignal | undefined,
+): Promise<Failover> {
+  const perSecond = rateFor(wantedRate, highestRate / 2);
   const leader = await group.healthy();
   const survivors = group.members.filter((member) => member !== leader);
   const acknowledged: string[] = [];
@@ -47,7 +56,7 @@ export async function killLeader(group: StoreProcesses, signal: AbortSignal | un
   const call = numbered(async (number) => {
     const startedMs = systemClock.monotonicMs();
     beginMs = Math.min(beginMs, startedMs);
-    if (number === (killAfterMs * perSecond) / 1000) {
+    if (number === Math.floor((killAfterMs * perSecond) / 1000)) {
       killedMs = startedMs;
       killed = group.signal(leader, 'SIGKILL');
     }
@@ -62,6 +71,9 @@ export async function killLeader(group: StoreProcesses, signal: AbortSignal | un
     else if (bucket < rates.length) rates[bucket]! += 1000 / bucketMs;
   };
   await generate(call, { perSecond }, { durationMs, signal, onEnd });
+  // on a slow machine the outage may last longer than the picture
+  const isOut = (): boolean => resumedMs === Infinity && systemClock.monotonicMs() - killedMs < outageMsMax;
+  while (isOut()) await generate(call, { perSecond: 10 }, { durationMs: 500, signal, onEnd });
   await killed;
   group.restart(leader);
   await group.healthy();
