@@ -121,7 +121,7 @@ export function createAuth(options: AuthOptions): Auth {
     authorizer,
     stages: [
       ...(audit === undefined ? [] : [failedAuthenticationAudit(audit)]),
-      authenticationStage(authenticators, anonymousPolicy(options.anonymous)),
+      authenticationStage(authenticators, anonymousPolicy(options.anonymous, options.bootstrapTokens)),
       ...(forgetful === undefined ? [] : [forgetful]),
       ...(audit === undefined ? [] : [auditStage(audit)]),
       impersonationStage(authorizer),

@@ -8,11 +8,15 @@ export interface AnonymousSettings {
 /** The paths for health and version, including all paths below them. */
 const openRoots: readonly string[] = ['/livez', '/readyz', '/healthz', '/version'];
 
+/** A node that joins with a bootstrap token reads this before it trusts the server with its token. */
+const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info';
+
 export type AllowsAnonymous = (path: string) => boolean;
 
-/** Without settings, anonymous requests can read only health and version. */
-export function anonymousPolicy(settings: AnonymousSettings | undefined): AllowsAnonymous {
-  if (settings === undefined) return (path) => openRoots.some((root) => path === root || path.startsWith(`${root}/`));
+/** Without settings, anonymous requests can read only health and version, and with bootstrap tokens the public facts for new nodes. */
+export function anonymousPolicy(settings: AnonymousSettings | undefined, bootstrapTokens = false): AllowsAnonymous {
+  const roots = bootstrapTokens ? [...openRoots, clusterInfoPath] : openRoots;
+  if (settings === undefined) return (path) => roots.some((root) => path === root || path.startsWith(`${root}/`));
   if (!settings.enabled) return () => false;
   const { paths } = settings;
   return paths === undefined ? () => true : (path) => paths.includes(path);

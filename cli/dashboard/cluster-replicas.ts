@@ -52,11 +52,14 @@ export function replicasOf(
 
 /** `teaches` allows the page to kill, pause and cut off replicas. */
 export function clusterReplicas(dataDir: string, teaches: boolean): ReplicaSource {
-  const cluster = Cluster.open(dataDir);
   const actions: readonly ReplicaAction[] = teaches ? replicaActions : [];
   return {
-    read: async () => replicasOf(await cluster.status(), actions, (name) => cluster.isCutOff(name)),
+    async read() {
+      const cluster = Cluster.open(dataDir); // `kuorum scale` may have changed it
+      return replicasOf(await cluster.status(), actions, (name) => cluster.isCutOff(name));
+    },
     async act(action, name) {
+      const cluster = Cluster.open(dataDir);
       if (!actions.includes(action)) throw new UserError('start the dashboard with --teach to change replicas');
       if (!cluster.layout.replicas.some((replica) => replica.name === name))
         throw new UserError(`no replica "${name}"`);

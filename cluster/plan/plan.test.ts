@@ -179,6 +179,17 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     { stored: sized(3, 2) },
     ['save the changed settings: nodes.count', kubeconfig, ...start(all), wait(all), healAny, ...inApi],
   ],
+  'the first node that may run real containers': [
+    { stored: sized(3, 0), processes: run(except('node-1')), mayNeedRouter: true, needsRouter: true },
+    [
+      'save the changed settings: nodes.count',
+      kubeconfig,
+      ...except('node-1').map((name) => `restart ${name}`),
+      ...start(['node-1', 'boundary']),
+      wait([...all, 'boundary']),
+      ...inApi,
+    ],
+  ],
   'a smaller fleet': [
     { stored: sized(3, 70), processes: run([...except('node-1'), 'nodes']) },
     [

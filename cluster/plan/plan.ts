@@ -78,6 +78,14 @@ function surplusOf(layout: Layout, observed: Observed): string[] {
   return runningIn(observed).filter((name) => !stays(name));
 }
 
+/** The replicas and the balancer connect with the nodes' own network only if there were nodes at their start. */
+function restartsForFirstNode(observed: Observed): Step[] {
+  if (!observed.mayNeedRouter || observed.stored?.nodes.count !== 0) return [];
+  return runningIn(observed)
+    .filter((name) => stateIn(observed, name) === 'running' && observed.members[name] === undefined)
+    .map((component) => ({ do: 'restart', component, leads: false, allowsOutage: true }));
+}
+
 function hasMajority(layout: Layout, observed: Observed): boolean {
   const voters = replicasThat(layout, observed, undefined, 'lost');
   return voters.filter((name) => stateIn(observed, name) === 'running').length >= quorumOf(layout.config, voters);
@@ -115,10 +123,10 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   const changed = stored && changedKeys(valuesOf(stored), valuesOf(config));
   const stopped = componentsOf(layout).filter((name) => stateIn(found, name) === 'stopped');
   const drained = nodesToDrain(config, found);
-  const canDrain = hasMajority(layout, observed);
+  const isServing = hasMajority(layout, observed);
   const facts = {
     wanted,
-    notes: notesOn(found, changed ?? [], canDrain ? [] : drained),
+    notes: notesOn(found, changed ?? [], isServing ? [] : drained),
     stopped,
     ranBefore: stored !== undefined && !componentsOf(layoutOf(stored)).some((name) => stopped.includes(name)),
     voters: replicasThat(layout, observed, undefined, 'lost'),
@@ -129,13 +137,14 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   if (resize.leaving.length > 0 || replicasThat(layout, observed, 'joins').length > 1) checkCanResize(found);
   const isRestored = found.isRestored || snapshot !== undefined;
   const steps: Step[] = [
-    ...when(canDrain && drained.length > 0, { do: 'drain', nodes: drained }),
+    ...when(isServing && drained.length > 0, { do: 'drain', nodes: drained }),
     ...when(surplus.length > 0, { do: 'stop', components: surplus }),
     ...when(resize.added.length > 0, { do: 'reserve', replicas: resize.added }),
     { do: 'save', changed, origin },
     ...(snapshot === undefined ? [] : [{ do: 'load-snapshot', file: snapshot } as const]),
     ...when(dueCertificates.length > 0, { do: 'certificates', names: dueCertificates }),
     { do: 'kubeconfig' },
+    ...(isServing ? restartsForFirstNode(observed) : []),
     ...processSteps(layout, observed),
     ...memberSteps(layout, observed, resize),
     { do: 'objects' },
