@@ -85,7 +85,9 @@ else {
 
       const [cluster = '', kubeadm = ''] = [...page.matchAll(/```yaml\n([^]*?)```/g)].map(([, text]) => text);
       const documents = kubeadm.split('---\n');
-      const forKubelet = stringify({ ...parse(documents.pop() ?? ''), ...modestKubelet });
+      // kubeadm drops an empty list
+      const modest = { ...modestKubelet, enforceNodeAllocatable: ['none'] };
+      const forKubelet = stringify({ ...parse(documents.pop() ?? ''), ...modest });
       writeFileSync(join(folder, 'cluster.yaml'), `${cluster}replicas: 1\ntimeouts: { nodeGracePeriod: 5m }\n`);
       writeFileSync(join(folder, 'kubeadm.yaml'), [...documents, forKubelet].join('---\n'));
       await playSession(t, sessionOf(page), onControl);
