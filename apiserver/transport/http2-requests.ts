@@ -7,7 +7,7 @@ import { Connection, type StreamTable } from '../../wire/http2/connection.ts';
 import { errorCode, StreamError } from '../../wire/http2/frame.ts';
 import type { DecodedBlock } from '../../wire/http2/head-cache.ts';
 import type { HeaderFields } from '../../wire/http2/hpack.ts';
-import { checkTrailers, requestHead, type RequestHead } from '../../wire/http2/request-head.ts';
+import { checkTrailers, fieldOf, requestHead, type RequestHead } from '../../wire/http2/request-head.ts';
 import { parseHead, type ParsedHead } from './parsed-head.ts';
 import { RequestStream } from './http2-stream.ts';
 import { ResponseWriter } from './http2-writer.ts';
@@ -48,7 +48,7 @@ function readHead(streamId: number, fields: HeaderFields): ApiHead {
     if (before === undefined) headers[name] = value;
     else if (!singleFields.has(name)) headers[name] = `${before}${name === 'cookie' ? '; ' : ', '}${value}`;
   }
-  const authority = head.first[':authority'];
+  const authority = fieldOf(fields, ':authority');
   if (authority !== undefined) headers['host'] ??= authority;
   return { ...head, headers, parsed: parseHead(head.method, head.path, headers) };
 }

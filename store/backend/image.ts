@@ -21,46 +21,28 @@ function frame(first: number, second: number): Buffer {
   return header;
 }
 
-/** Joins pieces into chunks of at most `imageChunkBytesMax`. */
-class Chunker {
-  #pieces: Uint8Array[] = [];
-  #bytes = 0;
-
-  *add(piece: Uint8Array): Iterable<Uint8Array> {
-    let rest = piece;
-    while (this.#bytes + rest.length >= imageChunkBytesMax) {
-      const room = imageChunkBytesMax - this.#bytes;
-      this.#pieces.push(rest.subarray(0, room));
-      yield this.take();
-      rest = rest.subarray(room);
-    }
-    if (rest.length === 0) return;
-    this.#pieces.push(rest);
-    this.#bytes += rest.length;
+function joined(batch: readonly BackendEntry[]): Buffer {
+  const bytes = Buffer.allocUnsafe(batch.reduce((sum, { key, value }) => sum + 8 + key.length + value.length, 0));
+  let at = 0;
+  for (const { key, value } of batch) {
+    bytes.writeUInt32BE(key.length, at);
+    bytes.writeUInt32BE(value.length, at + 4);
+    bytes.set(key, at + 8);
+    bytes.set(value, at + 8 + key.length);
+    at += 8 + key.length + value.length;
   }
-
-  take(): Uint8Array {
-    const chunk = Buffer.concat(this.#pieces);
-    this.#pieces = [];
-    this.#bytes = 0;
-    return chunk;
-  }
+  return bytes;
 }
 
 export async function* encodeImage(entries: AsyncIterable<readonly BackendEntry[]>): AsyncIterable<Uint8Array> {
-  const chunker = new Chunker();
-  yield* chunker.add(magic);
+  yield magic;
   let count = 0;
   for await (const batch of entries) {
-    for (const { key, value } of batch) {
-      count++;
-      yield* chunker.add(frame(key.length, value.length));
-      yield* chunker.add(key);
-      yield* chunker.add(value);
-    }
+    count += batch.length;
+    const bytes = joined(batch);
+    for (let at = 0; at < bytes.length; at += imageChunkBytesMax) yield bytes.subarray(at, at + imageChunkBytesMax);
   }
-  yield* chunker.add(frame(endMark, count >>> 0));
-  yield chunker.take();
+  yield frame(endMark, count >>> 0);
 }
 
 const damaged = (what: string): BackendError =>

@@ -113,10 +113,12 @@ async function* read(
     ...(snapshot && { snapshot }),
   });
   try {
-    for (;;) {
-      const batch = await iterator.nextv(readBatchEntries);
-      if (batch.length === 0) return;
-      yield batch.filter(([key]) => !isFormatKey(key)).map(([key, value]) => ({ key, value }));
+    for (let batch = await iterator.nextv(readBatchEntries); batch.length > 0;) {
+      // LevelDB's thread reads the next batch while the caller works on this one
+      const next = iterator.nextv(readBatchEntries);
+      next.catch(() => {}); // thrown below, unless the caller stops
+      yield batch.map((entry) => ({ key: entry[0], value: entry[1] })).filter(({ key }) => !isFormatKey(key));
+      batch = await next;
     }
   } finally {
     await iterator.close();
@@ -126,21 +128,30 @@ async function* read(
 const isFormatKey = (key: Uint8Array): boolean => key[0] === formatKey[0] && Buffer.compare(key, formatKey) === 0;
 
 async function fill(db: Db, entries: AsyncIterable<readonly BackendEntry[]>): Promise<void> {
-  let ops: { type: 'put'; key: Uint8Array; value: Uint8Array }[] = [];
+  // we fill one batch while LevelDB's thread writes the other
+  let [filling, writing] = [rawBatch(db), rawBatch(db)];
+  let written = Promise.resolve();
   let bytes = 0;
   const flush = async (): Promise<void> => {
-    if (ops.length > 0) await db.batch(ops, views);
-    ops = [];
+    await written;
+    writing._clear();
+    [filling, writing] = [writing, filling];
+    written = writing._write({});
+    written.catch(() => {}); // thrown at the next wait
     bytes = 0;
   };
-  for await (const batch of entries) {
-    for (const { key, value } of batch) {
-      ops.push({ type: 'put', key, value });
-      bytes += key.length + value.length;
-      if (bytes > replaceBatchBytes) await flush();
+  try {
+    for await (const batch of entries) {
+      for (const { key, value } of batch) {
+        filling._put(key, value);
+        bytes += key.length + value.length;
+        if (bytes > replaceBatchBytes) await flush();
+      }
     }
+    await flush();
+  } finally {
+    await written;
   }
-  await flush();
 }
 
 /**

@@ -1,6 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import { DurationHistogram } from '../../base/duration-histogram.ts';
+import { latin1Of } from '../../base/latin1.ts';
 import type { Backend, WriteOp } from './backend.ts';
 
 export interface WriteBehindOptions {
@@ -97,8 +98,7 @@ export class WriteBehind {
 
   /** Like `stage`, but replaces an earlier change of the same key if that is not being written yet. */
   stageLatest(op: WriteOp): void {
-    const name = Buffer.from(op.key.buffer, op.key.byteOffset, op.key.length).toString('latin1');
-    this.#staged.latest.set(name, op);
+    this.#staged.latest.set(latin1Of(op.key), op);
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;
   }
 

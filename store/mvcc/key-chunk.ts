@@ -95,13 +95,15 @@ export class KeyChunk {
     const upper = new KeyChunk(this.#log, this.#table, this.#nameAt(place));
     upper.#resize(chunkSizeMax);
     upper.#ids.set(this.#ids.subarray(place, this.#count));
+    upper.#heads.set(this.#heads.subarray(place, this.#count));
+    upper.#prefix = this.#prefix;
     upper.#count = this.#count - place;
     this.#count = place;
     for (const half of [this, upper]) {
       const [first, last] = [half.#nameAt(0), half.#nameAt(half.#count - 1)];
       half.#frame(first.slice(0, commonLength(first, last)));
     }
-    for (let i = 0; i < upper.#count; i++) if (upper.#isLive(i)) upper.live++;
+    upper.live = this.live === this.#count + upper.#count ? upper.#count : upper.countLive(0, upper.#count);
     this.live -= upper.live;
     return upper;
   }
@@ -126,8 +128,11 @@ export class KeyChunk {
   }
 
   #frame(prefix: KeyName): void {
+    if (prefix === this.#prefix) return;
     this.#prefix = prefix;
-    for (let i = 0; i < this.#count; i++) this.#heads[i] = headOf(this.#nameAt(i), prefix.length);
+    for (let i = 0; i < this.#count; i++) {
+      this.#heads[i] = this.#log.keyHead(this.#table.newest(this.#ids[i]!), prefix.length);
+    }
   }
 
   #resize(room: number): void {

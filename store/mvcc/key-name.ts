@@ -1,11 +1,12 @@
+import { latin1Of } from '../../base/latin1.ts';
+
 /**
  * Keys are bytes. The index has them as strings with one character per byte (latin-1), which sort
  * like the bytes and compare fast.
  */
 export type KeyName = string;
 
-export const keyName = (key: Uint8Array): KeyName =>
-  Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1');
+export const keyName: (key: Uint8Array) => KeyName = latin1Of;
 
 export const keyBytes = (name: KeyName): Uint8Array => {
   const bytes = new Uint8Array(name.length);

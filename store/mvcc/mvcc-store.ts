@@ -63,6 +63,8 @@ export class MvccStore {
   #sweepNext = 1;
   /** tombstones below the compaction revision that the clean-up has seen and that a newer record follows */
   readonly #ended = new Set<Position>();
+  /** true if the loaded records include some that a compaction has made unreadable */
+  #loadedUnswept = false;
   #sizeBytes = 0;
   #hashSum = 0;
   readonly #base: TxnBase;
@@ -291,6 +293,7 @@ export class MvccStore {
     const name = keyName(key);
     const id = this.#index.find(name);
     const before = id === noKey ? noPosition : this.#index.latest(id);
+    this.#loadedUnswept ||= modRevision <= this.#compactRevision && (id !== noKey || version === 0);
     const hash = recordHash(key, value, modRevision, sub, createRevision, version, lease);
     const kept = { key, createRevision, modRevision, version, value, lease, sub, hash };
     this.#add(name, id, kept, before === noPosition ? 0n : this.#log.lease(before));
@@ -309,7 +312,7 @@ export class MvccStore {
       `each revision since the compaction has its records (history to ${lastRevision}, revision ${this.#revision})`,
     );
     // finish a clean-up that a crash interrupted
-    this.#finishCompaction();
+    if (this.#loadedUnswept) this.#finishCompaction();
     this.#sweepNext = Math.max(1, this.#compactRevision + 1);
     this.#log.settleBefore(firstRevision);
   }

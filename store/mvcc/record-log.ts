@@ -119,6 +119,10 @@ export class RecordLog {
     return this.#at(position).compareKey(position & slotMask, name);
   }
 
+  keyHead(position: Position, from: number): number {
+    return this.#at(position).keyHead(position & slotMask, from);
+  }
+
   read(position: Position): StoredValue {
     return this.#at(position).read(position & slotMask);
   }

@@ -46,6 +46,8 @@ export class RecordSegment {
   #numbers: Float64Array;
   #words: Uint32Array;
   #bytes: Uint8Array;
+  /** kept, because reading `bytes.buffer` is a call into V8 */
+  #buffer: ArrayBufferLike;
   /** exists only if a record has a lease */
   #leases: BigInt64Array | undefined;
 
@@ -55,6 +57,7 @@ export class RecordSegment {
     this.#numbers = new Float64Array(slots * numbersPerSlot);
     this.#words = new Uint32Array(slots * wordsPerSlot);
     this.#bytes = new Uint8Array(bytes);
+    this.#buffer = this.#bytes.buffer;
   }
 
   get count(): number {
@@ -158,6 +161,15 @@ export class RecordSegment {
     return length - name.length;
   }
 
+  /** four bytes of the key from `from` on as a number that sorts like them, filled up with zeros */
+  keyHead(slot: number, from: number): number {
+    const length = this.#words[slot * wordsPerSlot + keyLengthAt]!;
+    const at = this.#keyAt(slot);
+    let head = 0;
+    for (let i = from; i < from + 4; i++) head = (head << 8) | (i < length ? this.#bytes[at + i]! : 0);
+    return head >>> 0;
+  }
+
   value(slot: number): Uint8Array {
     const w = slot * wordsPerSlot;
     return this.#view(this.#words[w + valueAt]!, this.#words[w + valueLengthAt]!);
@@ -203,6 +215,7 @@ export class RecordSegment {
       this.#leases = this.#leases?.slice(0, this.#count);
     }
     if (this.#used < this.#bytes.length * (1 - slackMax)) this.#bytes = this.#bytes.slice(0, this.#used);
+    this.#buffer = this.#bytes.buffer;
   }
 
   #keyAt(slot: number): number {
@@ -218,6 +231,6 @@ export class RecordSegment {
   }
 
   #view(at: number, length: number): Uint8Array {
-    return new Uint8Array(this.#bytes.buffer, at, length);
+    return new Uint8Array(this.#buffer, at, length);
   }
 }

@@ -1,3 +1,4 @@
+import { latin1Of } from '../../base/latin1.ts';
 import { ConnectionError, errorCode } from './frame.ts';
 import { decodeHuffman } from './huffman.ts';
 
@@ -132,7 +133,7 @@ export class HpackDecoder {
     if (end > this.#block.length) throw broken('a string is cut off');
     const bytes = this.#block.subarray(this.#at, end);
     this.#at = end;
-    if (!huffman) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+    if (!huffman) return latin1Of(bytes);
     const text = decodeHuffman(bytes);
     if (text === undefined) throw broken('a string is not a valid Huffman code');
     return text;

@@ -5,11 +5,9 @@ export interface RequestHead {
   readonly method: string;
   readonly path: string;
   readonly contentLength: number | undefined;
-  /** the first value of each field by name; pseudo-fields start with a colon */
-  readonly first: Readonly<Record<string, string>>;
 }
 
-const pseudoFields: ReadonlySet<string> = new Set([':method', ':path', ':scheme', ':authority']);
+const pseudoFields = [':method', ':path', ':scheme', ':authority'];
 /** Fields for HTTP/1 connections, which HTTP/2 forbids (RFC 9113, section 8.2.2). */
 export const connectionFields: ReadonlySet<string> = new Set([
   'connection',
@@ -22,27 +20,34 @@ export const connectionFields: ReadonlySet<string> = new Set([
 /** Reads the header list of a request. Throws StreamError if it is malformed (RFC 9113, section 8.1.1). */
 export function requestHead(streamId: number, fields: HeaderFields): RequestHead {
   const malformed = (why: string): StreamError => new StreamError(streamId, errorCode.protocolError, why);
-  const first: Record<string, string> = Object.create(null) as Record<string, string>;
+  const pseudo: (string | undefined)[] = [undefined, undefined, undefined, undefined];
   let regularSeen = false;
   for (let i = 0; i < fields.length; i += 2) {
     const name = fields[i]!;
     const value = fields[i + 1]!;
     if (name.charCodeAt(0) === 58) {
-      if (regularSeen || !pseudoFields.has(name) || name in first) throw malformed(`${name} may not be here`);
-      first[name] = value;
+      const at = pseudoFields.indexOf(name);
+      if (regularSeen || at < 0 || pseudo[at] !== undefined) throw malformed(`${name} may not be here`);
+      pseudo[at] = value;
       continue;
     }
     regularSeen = true;
     const problem = fieldProblem(name, value);
     if (problem !== undefined) throw malformed(problem);
-    first[name] ??= value;
   }
-  const { ':method': method, ':path': path, ':scheme': scheme, 'content-length': length } = first;
+  const [method, path, scheme] = pseudo;
+  const length = fieldOf(fields, 'content-length');
   if (method === undefined || scheme === undefined || path === undefined || path === '') {
     throw malformed('a request needs :method, :scheme and :path');
   }
   if (length !== undefined && !/^\d{1,15}$/.test(length)) throw malformed('content-length is no number');
-  return { method, path, contentLength: length === undefined ? undefined : Number(length), first };
+  return { method, path, contentLength: length === undefined ? undefined : Number(length) };
+}
+
+/** Returns the first field with this name. */
+export function fieldOf(headers: HeaderFields, name: string): string | undefined {
+  for (let i = 0; i < headers.length; i += 2) if (headers[i] === name) return headers[i + 1];
+  return undefined;
 }
 
 /** Returns the fault of a regular field; undefined if it is valid. */

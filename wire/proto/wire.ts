@@ -21,6 +21,8 @@ export class WireError extends Error {
 export class WireReader {
   readonly bytes: Uint8Array;
   pos = 0;
+  /** kept, because reading `bytes.buffer` is a call into V8 */
+  #buffer: ArrayBufferLike | undefined;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
@@ -120,7 +122,7 @@ export class WireReader {
     this.#need(length);
     const start = this.pos;
     this.pos += length;
-    return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + start, length);
+    return new Uint8Array((this.#buffer ??= this.bytes.buffer), this.bytes.byteOffset + start, length);
   }
 
   string(): string {
@@ -209,11 +211,12 @@ export class WireReader {
 /** Fields are to be written last to first. One writer is used again and again; `finish` copies the result out. */
 export class WireWriter {
   #buffer: Buffer = Buffer.allocUnsafeSlow(8192);
+  #memory = this.#buffer.buffer;
   #pos = 8192;
 
   reset(): void {
     // a rare huge message must not stay in memory for ever
-    if (this.#buffer.length > 4 * 1024 * 1024) this.#buffer = Buffer.allocUnsafeSlow(8192);
+    if (this.#buffer.length > 4 * 1024 * 1024) this.#use(Buffer.allocUnsafeSlow(8192));
     this.#pos = this.#buffer.length;
   }
 
@@ -221,7 +224,7 @@ export class WireWriter {
   finish(): Uint8Array {
     const size = this.#buffer.length - this.#pos;
     const out = Buffer.allocUnsafe(size);
-    if (size > loopBytesMax) this.#buffer.copy(out, 0, this.#pos);
+    if (size > loopBytesMax) out.set(new Uint8Array(this.#memory, this.#pos, size));
     else for (let i = 0; i < size; i++) out[i] = this.#buffer[this.#pos + i]!;
     return out;
   }
@@ -355,7 +358,12 @@ export class WireWriter {
     const grown = Buffer.allocUnsafeSlow(capacity);
     grown.set(this.#buffer.subarray(this.#pos), capacity - used);
     this.#pos = capacity - used;
-    this.#buffer = grown;
+    this.#use(grown);
+  }
+
+  #use(buffer: Buffer): void {
+    this.#buffer = buffer;
+    this.#memory = buffer.buffer;
   }
 }
 

@@ -7,7 +7,6 @@ import { httpEndpoints, monitoringEndpoints } from './http-endpoints.ts';
 import { withPolicy } from './http-policy.ts';
 import { type EtcdMemberOptions, memberDefaults } from '../options/member-options.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { tellingSlowOnes } from './slow-requests.ts';
 
 /** the limit of a request's size beyond its content, as in etcd */
 const grpcOverheadBytes = 512 * 1024;
@@ -40,7 +39,7 @@ export async function openClientPort(
 ): Promise<ClientPort> {
   const { listenClientUrls, clientTls, connections, log, listenClientHttpUrls = [], listenMetricsUrls = [] } = options;
   const { httpPolicy = memberDefaults.httpPolicy, enableGrpcGateway = true } = options;
-  const methods = tellingSlowOnes(clientMethods(context), options, context.clock);
+  const methods = clientMethods(context);
   const maxRequestBytes = context.limits.maxRequestBytes + grpcOverheadBytes;
   const json = enableGrpcGateway ? gateway({ context, methods, maxRequestBytes }) : undefined;
   const http = withPolicy(httpPolicy, httpEndpoints(context, json));

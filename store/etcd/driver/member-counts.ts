@@ -1,5 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import { DurationHistogram } from '../../../base/duration-histogram.ts';
+import type { Log } from '../../../base/log.ts';
 import { type CallContext, type Method, type Traffic, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 
 /** Counts the calls of one method. */
@@ -25,9 +26,14 @@ export class MemberCounts {
   readonly #probes = new Map<string, { kind: string; name: string; good: number; bad: number; last: boolean }>();
   readonly #calls: CallCounts[] = [];
   readonly #clock: Clock;
+  readonly #log: Log;
+  readonly #slowRequestMs: number;
 
-  constructor(clock: Clock) {
+  /** Logs a warning for each unary request that takes `slowRequestMs` or longer, like etcd; 0 disables that. */
+  constructor(clock: Clock, log: Log, slowRequestMs = 0) {
     this.#clock = clock;
+    this.#log = log;
+    this.#slowRequestMs = slowRequestMs;
   }
 
   /** Wraps the methods to count their calls. */
@@ -55,28 +61,40 @@ export class MemberCounts {
     const counts = new CallCounts(method);
     this.#calls.push(counts);
     const handle = method.handle as (first: unknown, call: unknown) => unknown;
-    const counted = (first: unknown, call: unknown): unknown => {
+    const ended = (code: number, startMs: number, call: CallContext): void => {
+      if (method.kind === 'unary') this.#observe(counts, this.#clock.monotonicMs() - startMs, call);
+      // a stream's handler ends normally when its client cancels
+      counts.handled[method.kind !== 'unary' && call.signal.aborted ? grpcCode.cancelled : code]!++;
+    };
+    const counted = (first: unknown, second: CallContext | undefined): unknown => {
       counts.started++;
       const startMs = this.#clock.monotonicMs();
-      const ended = (code: number): void => {
-        const isUnary = method.kind === 'unary';
-        if (isUnary) counts.durations.observe(this.#clock.monotonicMs() - startMs);
-        // a stream's handler ends normally when its client cancels
-        counts.handled[!isUnary && (first as CallContext).signal.aborted ? grpcCode.cancelled : code]!++;
-      };
-      const failed = (error: unknown): void => ended(error instanceof GrpcError ? error.code : grpcCode.unknown);
+      const call = second ?? (first as CallContext);
       let result: unknown;
       try {
-        result = handle(first, call);
+        result = handle(first, second);
       } catch (error) {
-        failed(error);
+        ended(codeOf(error), startMs, call);
         throw error;
       }
       // count without delaying the answer
-      if (result instanceof Promise) void result.then(() => ended(grpcCode.ok), failed);
-      else ended(grpcCode.ok);
+      if (result instanceof Promise) {
+        result.then(
+          () => ended(grpcCode.ok, startMs, call),
+          (error: unknown) => ended(codeOf(error), startMs, call),
+        );
+      } else ended(grpcCode.ok, startMs, call);
       return result;
     };
     return { ...method, handle: counted } as Method;
   }
+
+  #observe({ durations, path }: CallCounts, tookMs: number, call: CallContext): void {
+    durations.observe(tookMs);
+    const expectedMs = this.#slowRequestMs;
+    if (expectedMs <= 0 || tookMs < expectedMs) return;
+    this.#log.warn({ method: path, remote: call.peer, tookMs: Math.round(tookMs), expectedMs }, 'slow request');
+  }
 }
+
+const codeOf = (error: unknown): number => (error instanceof GrpcError ? error.code : grpcCode.unknown);

@@ -64,7 +64,7 @@ export function recordKey(record: RecordId): Uint8Array {
 export const recordValue = (record: StoredValue): Uint8Array => kvCodec.encode(record);
 
 export function parseRecord(key: Uint8Array, value: Uint8Array): LoadedRecord {
-  const sub = Buffer.from(key.buffer, key.byteOffset, key.byteLength).readUInt32BE(9);
+  const sub = ((key[9]! << 24) | (key[10]! << 16) | (key[11]! << 8) | key[12]!) >>> 0;
   const { key: name, createRevision, modRevision, version, value: content, lease } = kvCodec.decode(value);
   return { key: name, createRevision, modRevision, version, value: content, lease, sub };
 }

@@ -327,8 +327,9 @@ export class StoreMachine implements StateMachine {
     const context = { state, observer: this.#observer, term, index };
     const outcomes = entry.commands.map((bytes): Outcome => {
       try {
-        const result = applyCommand(context, commandCodec.decode(bytes));
-        if ('responses' in result) this.operations.ranTxn(result as TxnResult);
+        const command = commandCodec.decode(bytes);
+        const result = applyCommand(context, command);
+        if (command.txn !== undefined) this.operations.ranTxn(result as TxnResult);
         return { result };
       } catch (error) {
         return { error };

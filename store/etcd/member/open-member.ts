@@ -326,7 +326,7 @@ class Member implements EtcdMember {
       arrival: this.#arrival,
       auth: this.#auth,
       serving: this.#serving,
-      counts: new MemberCounts(this.#clock),
+      counts: new MemberCounts(this.#clock, this.#options.log, this.#options.slowRequestMs),
       askPeer: askPeerThrough(
         this.#platform.callPeer?.(this.#options.peerTls),
         () => this.#started,

@@ -30,12 +30,23 @@ function range(context: MemberContext, request: RangeRequest, call: Caller): obj
   return request.serializable ? read() : context.barrier.at(read);
 }
 
-async function txn(context: MemberContext, t: TxnRequest, call: Caller): Promise<object> {
+function put(context: MemberContext, request: PutRequest, call: Caller): Promise<object> {
+  checkPut(request);
+  return ensureSpace(context, request.key.length + request.value.length) ?? propose(context, call, { put: request });
+}
+
+function deleteRange(context: MemberContext, request: DeleteRangeRequest, call: Caller): Promise<object> {
+  checkDelete(request);
+  return propose(context, call, { deleteRange: request });
+}
+
+function txn(context: MemberContext, t: TxnRequest, call: Caller): Promise<object> {
   checkTxn(t, context.limits.maxTxnOps);
-  if (!isReadOnly(t)) {
-    await ensureSpace(context, putBytes(t));
-    return propose(context, call, { txn: t });
-  }
+  if (isReadOnly(t)) return readTxn(context, t, call);
+  return ensureSpace(context, putBytes(t)) ?? propose(context, call, { txn: t });
+}
+
+async function readTxn(context: MemberContext, t: TxnRequest, call: Caller): Promise<object> {
   if (!serializable(t.success) || !serializable(t.failure)) await context.barrier.wait();
   const act = (): object => {
     const result = context.machine.state.mvcc.readTxn(t);
@@ -57,6 +68,18 @@ async function compact(context: MemberContext, request: CompactionRequest, call:
   return result;
 }
 
+const writing = <Req>(
+  context: MemberContext,
+  name: string,
+  handle: (context: MemberContext, request: Req, call: Caller) => Promise<object>,
+): Method =>
+  unary<Req, object>(
+    context,
+    `/etcdserverpb.KV/${name}`,
+    (request, call) => handle(context, request, call),
+    (result) => withHeader(context, result),
+  );
+
 export const kvMethods = (context: MemberContext): Method[] => [
   {
     ...unary(context, '/etcdserverpb.KV/Range', (request: RangeRequest, call) => range(context, request, call)),
@@ -70,20 +93,8 @@ export const kvMethods = (context: MemberContext): Method[] => [
     },
     context,
   ),
-  unary(context, '/etcdserverpb.KV/Put', (request: PutRequest, call) => {
-    checkPut(request);
-    const act = (): Promise<object> => propose(context, call, { put: request });
-    const refused = ensureSpace(context, request.key.length + request.value.length);
-    return (refused === undefined ? act() : refused.then(act)).then((result) => withHeader(context, result));
-  }),
-  unary(context, '/etcdserverpb.KV/DeleteRange', async (request: DeleteRangeRequest, call) => {
-    checkDelete(request);
-    return withHeader(context, await propose(context, call, { deleteRange: request }));
-  }),
-  unary(context, '/etcdserverpb.KV/Txn', async (request: TxnRequest, call) =>
-    withHeader(context, await txn(context, request, call)),
-  ),
-  unary(context, '/etcdserverpb.KV/Compact', async (request: CompactionRequest, call) =>
-    withHeader(context, await compact(context, request, call)),
-  ),
+  writing(context, 'Put', put),
+  writing(context, 'DeleteRange', deleteRange),
+  writing(context, 'Txn', txn),
+  writing(context, 'Compact', compact),
 ];

@@ -25,9 +25,11 @@ export function checkDelete(d: { key: Uint8Array }): void {
 /** Throws if a transaction has too many operations. Each level of nesting reduces the limit for the levels below. */
 export function checkTxn(t: TxnRequest, maxOps: number): void {
   checkShape(t, maxOps);
-  checkOverlaps(t.success);
-  checkOverlaps(t.failure);
+  if (mayOverlap(t.success)) checkOverlaps(t.success);
+  if (mayOverlap(t.failure)) checkOverlaps(t.failure);
 }
+
+const mayOverlap = (ops: readonly RequestOp[]): boolean => ops.length > 1 || ops[0]?.requestTxn !== undefined;
 
 function checkShape(t: TxnRequest, maxOps: number): void {
   const ops = Math.max(t.compare.length, t.success.length, t.failure.length);

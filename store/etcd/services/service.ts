@@ -23,7 +23,13 @@ function rethrown(error: unknown): never {
   throw toGrpcError(error);
 }
 
-export function unary<Req, Res>(context: MemberContext, path: string, handle: UnaryHandler<Req, Res>): Method {
+/** `complete` changes the answer of a handler that returns a promise. It saves the handler a further promise for each call. */
+export function unary<Req, Res>(
+  context: MemberContext,
+  path: string,
+  handle: UnaryHandler<Req, Res>,
+  complete?: (answer: Res) => Res,
+): Method {
   const found = etcd.methods.get(path);
   if (found === undefined) throw new Error(`no method ${path}`);
   return {
@@ -36,7 +42,7 @@ export function unary<Req, Res>(context: MemberContext, path: string, handle: Un
         if (needsLeader(call) && context.node.standing.leader === '') throw etcdError('no-leader');
         if (isLearner(context) && learnersAnswer[path]?.(request) !== true) throw etcdError('not-for-learners');
         const answer = handle(request, call);
-        return answer instanceof Promise ? answer.catch(rethrown) : answer;
+        return answer instanceof Promise ? answer.then(complete, rethrown) : answer;
       } catch (error) {
         throw toGrpcError(error);
       }

@@ -1,7 +1,7 @@
 import type { HeaderFields } from '../../http2/hpack.ts';
 import { grpcCode } from '../server.ts';
 import type { GrpcCode } from '../server.ts';
-import { fieldOf } from './call.ts';
+import { fieldOf } from '../../http2/request-head.ts';
 
 /** How a server ends a call. */
 export interface CallEnd {

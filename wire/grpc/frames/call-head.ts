@@ -1,11 +1,12 @@
 import { requestBlock } from '../../http2/hpack.ts';
 import type { HeaderFields } from '../../http2/hpack.ts';
-import { requestHead } from '../../http2/request-head.ts';
+import { fieldOf, requestHead } from '../../http2/request-head.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 
 /** The values of a call's headers. */
 export interface CallHead extends RequestHead {
-  readonly contentType: string;
+  /** false for plain HTTP */
+  readonly isGrpc: boolean;
   readonly encoding: string | undefined;
   /** undefined without a time limit */
   readonly timeoutMs: number | undefined;
@@ -19,10 +20,14 @@ export function timeoutMsOf(text: string | undefined): number | undefined {
   return match === null ? undefined : Number(match[1]) * unitMs[match[2]!]!;
 }
 
+/** gRPC's content type: `application/grpc`, possibly with `+proto` or parameters */
+const grpcContentType = /^application\/grpc(?:$|[+;])/;
+
 export function callHead(streamId: number, fields: HeaderFields): CallHead {
-  const head = requestHead(streamId, fields);
-  const { 'content-type': contentType = '', 'grpc-encoding': encoding, 'grpc-timeout': timeout } = head.first;
-  return { ...head, contentType, encoding, timeoutMs: timeoutMsOf(timeout) };
+  const { method, path, contentLength } = requestHead(streamId, fields);
+  const isGrpc = method === 'POST' && grpcContentType.test(fieldOf(fields, 'content-type') ?? '');
+  const timeoutMs = timeoutMsOf(fieldOf(fields, 'grpc-timeout'));
+  return { method, path, contentLength, isGrpc, encoding: fieldOf(fields, 'grpc-encoding'), timeoutMs };
 }
 
 /** Returns the header block for a call of `path` at the server `url`. */

@@ -1,7 +1,8 @@
 import type { HeaderFields } from '../../http2/hpack.ts';
+import { fieldOf } from '../../http2/request-head.ts';
 import { SendingStream } from '../../http2/sending-stream.ts';
 import { GrpcError, grpcCode } from '../server.ts';
-import type { GrpcCode, Method, ServerStream } from '../server.ts';
+import type { CallContext, GrpcCode, Method, ServerStream } from '../server.ts';
 import { MessageAssembler, PartsAssembler } from './message-assembler.ts';
 import type { RequestAssembler } from './message-assembler.ts';
 import { MessageQueue } from './message-queue.ts';
@@ -10,19 +11,20 @@ import { streamWindow } from './call-settings.ts';
 
 /** The connection's methods that a call needs. */
 export interface CallOutlet {
-  readonly peer: string;
-  readonly peerCommonName: string | undefined;
   send(call: Call, message: Uint8Array): void;
   /** the handler has read a message, so the client may send more */
   taken(call: Call): void;
   finish(call: Call, code: GrpcCode, message: string): void;
+  /** the handler wants to know if the client stops waiting */
+  usesSignal?(call: Call): void;
 }
 
 /** The start of a call. */
 export interface CallRequest {
   /** the path is '' for plain HTTP */
   readonly method: Method;
-  readonly head: CallHead;
+  readonly caller: Pick<CallContext, 'peer' | 'peerCommonName'>;
+  readonly head: Pick<CallHead, 'contentLength' | 'encoding'>;
   readonly headers: HeaderFields;
   /** a time of the monotonic clock */
   readonly deadlineMs: number;
@@ -52,7 +54,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   /** true if the trailers must follow the waiting answers */
   trailers = false;
   /** the request of a unary call, until the handler runs */
-  unaryRequest: Buffer | undefined;
+  unaryRequest: Uint8Array | undefined;
   readonly #outlet: CallOutlet;
   readonly #request: CallRequest;
   #assembler: RequestAssembler | undefined;
@@ -86,18 +88,23 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
     return fieldOf(this.#request.headers, name);
   }
 
+  get fields(): HeaderFields {
+    return this.#request.headers;
+  }
+
   get peer(): string {
-    return this.#outlet.peer;
+    return this.#request.caller.peer;
   }
 
   get peerCommonName(): string | undefined {
-    return this.#outlet.peerCommonName;
+    return this.#request.caller.peerCommonName;
   }
 
   get signal(): AbortSignal {
     if (this.#abort === undefined) {
       this.#abort = new AbortController();
       if (this.#cancelled) this.#abort.abort(cancelledError());
+      else this.#outlet.usesSignal?.(this);
     }
     return this.#abort.signal;
   }
@@ -166,30 +173,31 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   }
 
   #finishLater(result: Promise<unknown>): void {
-    result.then((answer) => this.#answer(answer)).catch((error: unknown) => this.fail(error));
+    result.then(
+      (answer) => this.#answer(answer),
+      (error: unknown) => this.fail(error),
+    );
   }
 
   #answer(result: unknown): void {
     if (this.closed) return;
-    if (this.method.kind === 'unary') this.#outlet.send(this, this.method.response.encode(result));
-    this.#outlet.finish(this, grpcCode.ok, '');
+    try {
+      if (this.method.kind === 'unary') this.#outlet.send(this, this.method.response.encode(result));
+      this.#outlet.finish(this, grpcCode.ok, '');
+    } catch (error) {
+      this.fail(error);
+    }
   }
 }
 
 const emptyMessage = Buffer.alloc(0);
 const cancelledError = (): GrpcError => new GrpcError(grpcCode.cancelled, 'context canceled');
 
-export function decoded(method: Method, bytes: Buffer): unknown {
+export function decoded(method: Method, bytes: Uint8Array): unknown {
   try {
     return method.request.decode(bytes);
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error);
     throw new GrpcError(grpcCode.internal, `grpc: failed to unmarshal the received message: ${text}`);
   }
-}
-
-/** Returns the first field with this name. */
-export function fieldOf(headers: HeaderFields, name: string): string | undefined {
-  for (let i = 0; i < headers.length; i += 2) if (headers[i] === name) return headers[i + 1];
-  return undefined;
 }

@@ -37,9 +37,6 @@ export interface CallTableOptions {
 
 const takesStream = ({ method: { kind } }: Call): boolean => kind === 'bidi-stream' || kind === 'client-stream';
 
-/** gRPC's content type: `application/grpc`, possibly with `+proto` or parameters */
-const grpcContentType = /^application\/grpc(?:$|[+;])/;
-
 /** The calls of one connection. */
 export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
   readonly peer: string;
@@ -217,8 +214,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     if (this.#calls.size >= this.#options.maxConcurrentCalls || this.#isClogged()) {
       throw new StreamError(id, errorCode.refusedStream, 'too many calls, or too much that the client does not take');
     }
-    const plain = head.method !== 'POST' || !grpcContentType.test(head.contentType);
-    if (plain) {
+    if (!head.isGrpc) {
       this.#begin(id, plainMethod(this.#options, head, headers), head, headers, endStream);
       return;
     }
@@ -244,7 +240,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     const call = new Call(
       this,
       id,
-      { method, head, headers, deadlineMs, maxRequestBytes },
+      { method, caller: this, head, headers, deadlineMs, maxRequestBytes },
       this.#writer.windows.initial,
     );
     this.#calls.set(id, call);

@@ -2,7 +2,7 @@ import type { HeaderFields } from '../../http2/hpack.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 import { answerOf } from '../http-answer.ts';
 import type { HttpAnswer, HttpHandler, Method, ServerStream } from '../server.ts';
-import { fieldOf } from './call.ts';
+import { fieldOf } from '../../http2/request-head.ts';
 
 export type PlainHead = Pick<HttpAnswer, 'status' | 'headers'>;
 
@@ -14,8 +14,8 @@ const asIs = { decode: (bytes: Uint8Array) => bytes, encode: (message: unknown) 
  */
 export const plainMethod = (
   { http, encrypted }: { http: HttpHandler; encrypted: boolean },
-  { method, path }: RequestHead,
-  headers: HeaderFields,
+  { method, path }: Pick<RequestHead, 'method' | 'path'>,
+  fields: HeaderFields,
 ): Method => ({
   kind: 'bidi-stream',
   path: '',
@@ -23,15 +23,15 @@ export const plainMethod = (
   response: asIs,
   handle: async (stream: ServerStream<Uint8Array, PlainHead | Uint8Array>): Promise<void> => {
     const { signal, peer, peerCommonName } = stream;
-    const header = (name: string): string | undefined => fieldOf(headers, name);
-    const request = { method, path, header, parts: stream.requests, signal, peer, encrypted, peerCommonName };
-    const { status, headers: fields, body } = await answerOf(http, request);
+    const header = (name: string): string | undefined => fieldOf(fields, name);
+    const request = { method, path, header, fields, parts: stream.requests, signal, peer, encrypted, peerCommonName };
+    const { status, headers, body } = await answerOf(http, request);
     if (body instanceof Uint8Array) {
-      stream.send({ status, headers: { ...fields, 'content-length': String(body.length) } });
+      stream.send({ status, headers: { ...headers, 'content-length': String(body.length) } });
       stream.send(body);
       return;
     }
-    stream.send({ status, headers: fields });
+    stream.send({ status, headers });
     for await (const part of body) {
       if (signal.aborted) return;
       if (!stream.send(part)) await stream.drained();
