@@ -55,9 +55,13 @@ async function serve(): Promise<void> {
     onRefused: (remote, reason) => tell({ kind: 'refused', remote, reason }),
   });
   let trafficTimer: unknown;
+  let toldBytes = 0;
   const tellTraffic = (): void => {
-    trafficTimer = undefined;
-    tell({ kind: 'traffic', traffic: server.traffic!() });
+    const traffic = server.traffic!();
+    // long answers take a while to leave
+    trafficTimer = traffic.sentBytes === toldBytes ? undefined : startTimer(trafficEveryMs, tellTraffic);
+    toldBytes = traffic.sentBytes;
+    tell({ kind: 'traffic', traffic });
   };
   port.on('message', (message: ToThread) => {
     if (!(message instanceof ArrayBuffer)) return void server.close(message.closeWithinMs).then(() => process.exit());
