@@ -68,12 +68,12 @@ async function compact(context: MemberContext, request: CompactionRequest, call:
   return result;
 }
 
-const writing = <Req>(
+const writing = (
   context: MemberContext,
   name: string,
-  handle: (context: MemberContext, request: Req, call: Caller) => Promise<object>,
+  handle: (context: MemberContext, request: never, call: Caller) => Promise<object>,
 ): Method =>
-  unary<Req, object>(
+  unary<never, object>(
     context,
     `/etcdserverpb.KV/${name}`,
     (request, call) => handle(context, request, call),

@@ -64,8 +64,8 @@ async function serve(): Promise<void> {
     tell({ kind: 'traffic', traffic });
   };
   port.on('message', (message: ToThread) => {
-    if (!(message instanceof ArrayBuffer)) return void server.close(message.closeWithinMs).then(() => process.exit());
-    readBatch(message, relay.take);
+    if (message instanceof ArrayBuffer) readBatch(message, relay.take);
+    else void server.close(message.closeWithinMs).then(() => process.exit());
     trafficTimer ??= startTimer(trafficEveryMs, tellTraffic);
   });
   tell({ kind: 'listening', ports: server.ports });
