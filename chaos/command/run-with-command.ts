@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { constants } from 'node:os';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
@@ -227,7 +228,7 @@ async function runIn(dataDir: string, options: CommandOptions, known?: Scenario)
 
 /** Injects faults that lose no data while a command runs, and heals them all. Throws a UserError if it cannot run. */
 export async function runWithCommand(options: CommandOptions): Promise<CommandResult> {
-  const { place, progress } = options;
+  const { place, progress, signal } = options;
   if (typeof place === 'string') return runIn(place, options);
   const nodes = 2;
   const scenario = harmlessPart(options, place.replicas, nodes);
@@ -235,6 +236,11 @@ export async function runWithCommand(options: CommandOptions): Promise<CommandRe
   progress(
     `starting a new cluster${place.dataDir === undefined ? '' : ` in ${place.dataDir}`}, with the runtime ${runtime}`,
   );
-  const cluster = await startCluster({ ...place, nodes, runtime, separateProcesses: true });
+  // a cluster that still starts ends with this process
+  const interrupted = once(signal, 'abort').then(() => Promise.reject(signal.reason as Error));
+  const cluster = await Promise.race([
+    startCluster({ ...place, nodes, runtime, separateProcesses: true }),
+    interrupted,
+  ]);
   return runIn(cluster.dataDir, options, scenario).finally(() => cluster.stop());
 }

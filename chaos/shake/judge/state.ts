@@ -41,7 +41,12 @@ export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
   // the pods of a StatefulSet have a generateName, too
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
-  return { kind, namespace, name: isGenerated ? `${prefix}*` : name };
+  // clean runs side by side may have the same time in a name
+  return {
+    kind,
+    namespace,
+    name: (isGenerated ? `${prefix}*` : name).replace(/(\b\d{8,}\b|\b\d{4}-\d\d-\d\d).*/, '*'),
+  };
 }
 
 export function nameIn({ stable, prefixes }: Naming, name: string): string {

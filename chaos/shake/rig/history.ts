@@ -30,6 +30,11 @@ function objectOf({ value }: KeyValue): KubeObject | undefined {
   return text.startsWith('{') ? (JSON.parse(text) as KubeObject) : undefined;
 }
 
+/** On a very busy machine, calls of the store run out of time. All of ours may be repeated. */
+async function patiently<T>(call: () => Promise<T>, tries = 10): Promise<T> {
+  return tries === 1 ? call() : call().catch(() => sleep(100).then(() => patiently(call, tries - 1)));
+}
+
 /** Follows the store, and so sees all kinds in one order. */
 export class History {
   /** the changes of this run, without those of times and bookkeeping */
@@ -44,7 +49,7 @@ export class History {
   }
 
   async start(): Promise<void> {
-    const { kvs, revision } = await this.#store.range({ key: prefix, rangeEnd: prefixEnd(prefix) });
+    const { kvs, revision } = await patiently(() => this.#store.range({ key: prefix, rangeEnd: prefixEnd(prefix) }));
     for (const kv of kvs) this.#note(kv, objectOf(kv));
     this.revision = revision;
     this.#store.watch('/', revision + 1, {
@@ -59,7 +64,7 @@ export class History {
 
   /** Resolves when all earlier writes are known here. */
   async catchUp(): Promise<void> {
-    const { revision } = await this.#store.range({ key: `${prefix}health`, countOnly: true });
+    const { revision } = await patiently(() => this.#store.range({ key: `${prefix}health`, countOnly: true }));
     for (let waitedMs = 0; this.revision < revision && waitedMs < 5000; waitedMs++) await sleep(1);
   }
 
@@ -80,19 +85,19 @@ export class History {
 
   /** Gives an object a new resourceVersion, as any other client's write does. */
   async touch(key: string): Promise<void> {
-    const [kv] = (await this.#store.range({ key })).kvs;
+    const [kv] = (await patiently(() => this.#store.range({ key }))).kvs;
     if (kv === undefined) return;
     const guards = [{ key, modRevision: kv.modRevision }];
-    await this.#store.write({ guards, operations: [{ put: { key, value: kv.value } }] });
+    await patiently(() => this.#store.write({ guards, operations: [{ put: { key, value: kv.value } }] }));
   }
 
   async remove(key: string): Promise<void> {
-    await this.#store.write({ guards: [], operations: [{ delete: { key } }] });
+    await patiently(() => this.#store.write({ guards: [], operations: [{ delete: { key } }] }));
   }
 
   /** Drops the store's history, so that a recording shows only what follows. */
   compact(): Promise<void> {
-    return this.#store.compact(this.revision);
+    return patiently(() => this.#store.compact(this.revision));
   }
 
   #note({ key, modRevision: revision }: KeyValue, after: KubeObject | undefined): void {

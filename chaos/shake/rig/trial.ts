@@ -126,7 +126,8 @@ export class Trial {
       if (answer !== undefined) traffic.noteAnswer(request, answer);
       return answer;
     };
-    this.#rig.onExit = () => void this.#restartLater();
+    this.#rig.onExit = () =>
+      void this.#restartLater().catch((error: unknown) => this.#rig.operator.note(messageOf(error)));
   }
 
   #start(): void {
