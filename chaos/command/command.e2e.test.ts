@@ -24,7 +24,7 @@ void t.test('kuorum chaos runs a command while it kills the leader of a running 
   t.strictSame(problems, ['sh ended with exit code 3']);
   t.match(readFileSync(join(report, 'report.html'), 'utf8'), 'kubeconfig&gt;');
   t.ok(existsSync(join(report, 'recording.tgz')));
-  t.equal((await kuorum(['status', '--data-dir', cluster.dataDir])).code, 0);
+  t.equal((await cluster.status()).replicas[0]?.state, 'running');
 });
 
 void t.test('kuorum chaos refuses a scenario that loses data, and flags of its own load, with a command', async (t) => {

@@ -164,5 +164,5 @@ export function differencesOf(
   });
   return [...actDifferences(reference, acts, steps, samples[0] ?? state), ...found]
     .sort((a, b) => a.rank - b.rank || (a.symptom < b.symptom ? -1 : 1))
-    .map(({ rank: _, ...difference }) => difference);
+    .map(({ symptom, text, isFinal, isBehind }) => ({ symptom, text, isFinal, isBehind }));
 }

@@ -24,7 +24,7 @@ const derived =
 /** True for the locks of leader election: Leases, and the ConfigMaps and Endpoints of older clients. */
 export const isLock = ({ kind, metadata }: KubeObject): boolean =>
   kind === 'Lease' ||
-  /KopfPeering$/.test(kind ?? '') ||
+  kind?.endsWith('KopfPeering') === true ||
   metadata?.annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined;
 
 /** False for objects that change all the time, and those that every cluster has. */

@@ -47,9 +47,10 @@ export function inform(resource, changed) {
       changed(type, object);
     }
   };
-  return new Promise(async (filled) => {
+  const followForEver = async (filled) => {
     for (let query = '?resourceVersion=0'; ; query = '') await follow(query, filled).catch(() => sleep(100));
-  });
+  };
+  return new Promise((filled) => void followForEver(filled));
 }
 
 /** Returns a function that asks for a call of `reconcile`. Calls never overlap, and a failed one is repeated. */
@@ -62,7 +63,7 @@ export function workQueue(reconcile) {
       await sleep(20);
       isDirty = false;
       await reconcile().catch((error) => {
-        console.error(error.message);
+        process.stderr.write(`${error.message}\n`);
         isDirty = true;
       });
     }
