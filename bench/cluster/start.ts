@@ -2,7 +2,7 @@
  * Measures `kuorum up`: the CPU time of each process until the cluster is ready, first with an empty folder (it makes certificates and first
  * objects) and then with the existing data, and the memory some seconds later. --objects adds a start with that many ConfigMaps:
  *
- *   npm run bench:start -- [--rounds 3] [--objects 12000] [--save]
+ *   npm run bench:start -- [--rounds 3] [--objects 12000] [--runtime simulated|auto] [--save]
  *
  * Prints medians of the rounds. --save writes bench/results/start-<date>.json. Other work on the machine changes the elapsed time,
  * but hardly the CPU time.
@@ -26,6 +26,7 @@ const { values: flags } = parseArgs({
   options: {
     rounds: { type: 'string', default: '3' },
     objects: { type: 'string', default: '0' },
+    runtime: { type: 'string', default: 'simulated' },
     save: { type: 'boolean', default: false },
   },
 });
@@ -52,7 +53,7 @@ async function start(cluster: LocalCluster, when: string): Promise<void> {
     'up',
     '--detach',
     '--runtime',
-    'simulated',
+    flags.runtime,
     '--replicas',
     `${replicas}`,
     '--port',

@@ -45,7 +45,7 @@ export interface Measured {
   readonly isGeneratorLimit: boolean;
 }
 
-export const warmUpShare = 0.75;
+const warmUpShare = 0.75;
 /** A cold workload ends after so many durations, also if it has calls left. */
 const coldDurationsMax = 5;
 const busyShareMax = 0.9;
@@ -69,7 +69,7 @@ function cpuOf(
   count: number,
 ): Pick<Measured, `${'cpu' | 'leaderCpu' | 'leaderThreadCpu'}Us`> {
   const each = (to?: number, from?: number): number | undefined =>
-    to === undefined || from === undefined ? undefined : rounded(((to - from) * 1e6) / count);
+    to === undefined || from === undefined || to <= from ? undefined : rounded(((to - from) * 1e6) / count);
   const threads = [...(after.leaderThreads ?? [])].map(([id, used]) => used - (before.leaderThreads?.get(id) ?? 0));
   return {
     cpuUs: each(after.all, before.all),

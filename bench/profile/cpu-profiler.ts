@@ -5,8 +5,9 @@ import { sleep } from '../../base/clock.ts';
 interface CallFrame {
   readonly functionName: string;
   readonly url: string;
-  /** begins with 0 */
+  /** both begin with 0 */
   readonly lineNumber: number;
+  readonly columnNumber: number;
 }
 
 /** V8's profile: https://chromedevtools.github.io/devtools-protocol/v8/Profiler/#type-Profile */

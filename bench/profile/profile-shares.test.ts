@@ -2,17 +2,10 @@ import t from 'tap';
 import { sharesOf } from './profile-shares.ts';
 import { profileTable } from './profile-table.ts';
 
-const bundle = [
-  '"use strict";',
-  '// store/mvcc/key-table.ts',
-  'function find() {',
-  '}',
-  '// wire/grpc/frames/call.ts',
-  'function answer() {}',
-].join('\n');
+const pathOf = (line: number): string => (line < 4 ? 'store/mvcc/key-table.ts' : 'wire/grpc/frames/call.ts');
 const node = (id: number, functionName: string, url: string, lineNumber: number) => ({
   id,
-  callFrame: { functionName, url, lineNumber },
+  callFrame: { functionName, url, lineNumber, columnNumber: 0 },
 });
 
 void t.test('sharesOf assigns self time to rooms and functions, and ignores idle time', (t) => {
@@ -27,7 +20,7 @@ void t.test('sharesOf assigns self time to rooms and functions, and ignores idle
     samples: [1, 2, 3, 4, 5, 1],
     timeDeltas: [0, 500, 200, 100, 100, 100],
   };
-  const { busyPercent, rooms, functions } = sharesOf(profile, bundle);
+  const { busyPercent, rooms, functions } = sharesOf(profile, pathOf);
   t.equal(busyPercent, 50);
   t.strictSame(rooms, [
     { name: 'MVCC', percent: 40 },

@@ -28,26 +28,19 @@ const rooms: readonly (readonly [name: string, path: RegExp])[] = [
   ['metrics, log', /^(base\/|node_modules\/(pino|prom-client|sonic-boom))/],
 ];
 
-/** Finds the source of each line. esbuild writes the path before each source's code: `// store/mvcc/key-table.ts` */
-function pathsByLine(bundle: string): (line: number) => string {
-  const starts: { line: number; path: string }[] = [];
-  for (const [line, text] of bundle.split('\n').entries()) {
-    const path = /^\/\/ ((?:node_modules\/)?[\w@./-]+\.[cm]?[jt]s)$/.exec(text)?.[1];
-    if (path !== undefined) starts.push({ line, path });
-  }
-  return (line) => starts.findLast((start) => start.line <= line)?.path ?? 'the bundle';
-}
+/** Returns the path of the source for a place in the bundle. */
+type PathOf = (line: number, column: number) => string;
 
 function placeOf(
-  { functionName, url, lineNumber }: CpuProfile['nodes'][number]['callFrame'],
-  pathOf: (line: number) => string,
+  { functionName, url, lineNumber, columnNumber }: CpuProfile['nodes'][number]['callFrame'],
+  pathOf: PathOf,
 ): { room: string; function: string } | undefined {
   if (functionName === '(idle)') return undefined;
   if (functionName === '(garbage collector)') return { room: 'garbage collector', function: functionName };
   const name = functionName || '(no name)';
   if (url.startsWith('node:')) return { room: 'Node.js, in JavaScript', function: `${name} ${url}` };
   if (url === '') return { room: 'Node.js, native and the system', function: name };
-  const path = pathOf(lineNumber);
+  const path = pathOf(lineNumber, columnNumber);
   return { room: rooms.find(([, pattern]) => pattern.test(path))?.[0] ?? 'other', function: `${name} ${path}` };
 }
 
@@ -57,9 +50,8 @@ function largest(sums: ReadonlyMap<string, number>, wholeUs: number): Share[] {
     .sort((a, b) => b.percent - a.percent);
 }
 
-/** Sums up the self time by room and by function. `bundle` is the code that ran. */
-export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, bundle: string): Shares {
-  const pathOf = pathsByLine(bundle);
+/** Sums up the self time by room and by function. */
+export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, pathOf: PathOf): Shares {
   const places = new Map(nodes.map(({ id, callFrame }) => [id, placeOf(callFrame, pathOf)]));
   const [byRoom, byFunction] = [new Map<string, number>(), new Map<string, number>()];
   let [wholeUs, busyUs] = [0, 0];

@@ -6,6 +6,8 @@
  * Prints the shares, and writes them to bench/results/profile-<date>.json and as a table to .md. Takes about two minutes.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { SourceMap } from 'node:module';
+import type { SourceMapPayload } from 'node:module';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
 import { generate } from '../load/generate.ts';
@@ -28,13 +30,19 @@ const profileMs = 3000;
 const list = (shares: readonly Share[]): string =>
   shares.map(({ name, percent }) => `    ${percent.toFixed(1).padStart(5)} %  ${name}`).join('\n');
 
+const mapText = readFileSync(new URL('../../dist/etcd.cjs.map', import.meta.url), 'utf8');
+const map = new SourceMap(JSON.parse(mapText) as SourceMapPayload);
+function pathOf(line: number, column: number): string {
+  const entry = map.findEntry(line, column);
+  return 'originalSource' in entry ? entry.originalSource.replace('../', '') : 'the bundle';
+}
+
 const chosen = [...storeWorkloads, ...furtherWorkloads]
   .map((workload) => ({ ...workload, name: workloadName({ ...workload, workload: workload.name }) }))
   .filter(({ name, isCold }) => !isCold && isWanted(name));
 const group = await StoreProcesses.start('kuorum', 3);
 const found: Record<string, WorkloadProfile> = {};
 try {
-  const bundle = readFileSync(new URL('../../dist/etcd.cjs', import.meta.url), 'latin1');
   const leader = await group.healthy();
   const target = await targetOf(group);
   for (const workload of chosen) {
@@ -50,7 +58,7 @@ try {
       [leaderUs, membersUs] = [us('leader'), us('all')];
     });
     await session.close();
-    const shares = sharesOf(profile, bundle);
+    const shares = sharesOf(profile, pathOf);
     found[name] = { leaderUs, membersUs, ...shares };
     console.log(`${name}: ${leaderUs.toFixed(1)} µs of the leader an operation\n${list(shares.rooms)}`);
     console.log(`  functions:\n${list(shares.functions)}\n`);

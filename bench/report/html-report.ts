@@ -33,7 +33,9 @@ function barChart(all: readonly Measurement[], [title, valueOf]: (typeof charts)
     parts.push(`<text x="${left - 8}" y="${y + 12}" text-anchor="end">${escapeText(name)}</text>`);
     for (const one of group) {
       const length = Math.max(1, Math.round((valueOf(one)! / most || 0) * barWidthMax));
-      const side = hasSides ? ` <tspan class="dim">${escapeText(sideName(one))}</tspan>` : '';
+      const rate =
+        title.startsWith('p99') && one.latencyAtPerSecond ? ` at ${numberText(one.latencyAtPerSecond)}/s` : '';
+      const side = ` <tspan class="dim">${hasSides ? escapeText(sideName(one)) : ''}${rate}</tspan>`;
       parts.push(
         `<rect class="${colorOf(one)}" x="${left}" y="${y + 2}" width="${length}" height="${rowHeight - 4}"/>`,
       );

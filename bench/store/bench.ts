@@ -6,7 +6,7 @@
  *                    [--tls both|on|off] [--seconds 2]
  *
  * It first measures stores with a million keys, and then as many rounds as `--rounds` and `--minutes` allow, at least one. Each round has
- * new processes. `--seconds` is the length of each phase. `--quick` runs one round of the main workloads with phases of one second, and big
+ * new processes. `--seconds` is the length of each phase. `--quick` runs one round of the main workloads with phases of 1.5 s, and big
  * stores only if `--only` names them. Prints a table and writes bench/results/store-<date>.json and .svg.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -45,7 +45,7 @@ const { values: flags } = parseArgs({
   },
 });
 const rounds = Number(flags.rounds ?? (flags.quick ? 1 : 5));
-const durationMs = Number(flags.seconds ?? (flags.quick ? 1 : 2)) * 1000;
+const durationMs = Number(flags.seconds ?? (flags.quick ? 1.5 : 2)) * 1000;
 const endMs = systemClock.monotonicMs() + Number(flags.minutes) * 60_000;
 const withTls = { both: [false, true], on: [true], off: [false] }[flags.tls];
 if (withTls === undefined) throw new Error('--tls both|on|off');
