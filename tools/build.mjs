@@ -21,11 +21,7 @@ const { nodeProgram, loopsProgram } = runBundle;
 const parts = {
   'boundary.cjs': 'cluster/components/router-main.ts',
   'apiserver-thread.cjs': 'apiserver/thread-program/thread-main.ts',
-<<<<<<< HEAD
-=======
-  'control-loops.cjs': 'cluster/control-loops/thread.ts',
   'io-thread.cjs': 'wire/grpc/threads/io-thread.ts',
->>>>>>> db1d6288 (Shorten the path of a call to the store, and add threads for client connections)
   'log-export.cjs': 'cluster/log-export/thread.ts',
   'library.cjs': 'library/library.ts',
 };
