@@ -33,7 +33,10 @@ void t.test('two API servers on one store', async (t) => {
   await t.test('the ServiceCIDR of the default range is ready', async (t) => {
     const { status, json } = await two.admin.request('GET', '/apis/networking.k8s.io/v1/servicecidrs/kubernetes');
     t.equal(status, 200);
-    t.match(json, { spec: { cidrs: ['10.96.0.0/16'] }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
+    t.hasStrict(json, {
+      spec: { cidrs: ['10.96.0.0/16'] },
+      status: { conditions: [{ type: 'Ready', status: 'True' }] },
+    });
   });
 
   await t.test('no concurrent increment is lost', async (t) => {
@@ -146,7 +149,7 @@ void t.test('deletion', async (t) => {
     const namespaces = '/api/v1/namespaces';
     await admin.request('POST', namespaces, { body: { metadata: { name: 'n' } } });
     const marked = await admin.request('DELETE', `${namespaces}/n`);
-    t.match(marked.json, { status: { phase: 'Terminating' } });
+    t.hasStrict(marked.json, { status: { phase: 'Terminating' } });
     const refused = await admin.request('POST', `${namespaces}/n/configmaps`, { body: { metadata: { name: 'x' } } });
     t.equal(refused.status, 403);
     t.match(refused.text, /because it is being terminated/);
@@ -174,14 +177,14 @@ void t.test('bad requests', async (t) => {
     const body = { metadata: { name: 'big' }, data: { a: 'x'.repeat(3.5 * 1024 * 1024) } };
     const answer = await admin.request('POST', configMaps, { body });
     t.equal(answer.status, 413);
-    t.match(answer.json, { reason: 'RequestEntityTooLarge', message: 'Request entity too large: limit is 3145728' });
+    t.match(answer.json, { reason: /^RequestEntityTooLarge$/, message: 'Request entity too large: limit is 3145728' });
   });
 
   await t.test('requests without credentials are refused', async (t) => {
     const nobody = await server.clientFor(undefined);
     const answer = await nobody.request('GET', configMaps);
     t.equal(answer.status, 401);
-    t.match(answer.json, { kind: 'Status', reason: 'Unauthorized' });
+    t.hasStrict(answer.json, { kind: 'Status', reason: 'Unauthorized' });
     t.equal((await nobody.request('GET', '/version')).status, 200);
   });
 
@@ -221,7 +224,7 @@ void t.test('a review is never a table', async (t) => {
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
   const body = { spec: { nonResourceAttributes: { path: '/', verb: 'get' } } };
   const table = 'application/json;as=Table;v=v1;g=meta.k8s.io';
-  t.match(await admin.request('POST', path, { body, headers: { accept: table } }), {
+  t.hasStrict(await admin.request('POST', path, { body, headers: { accept: table } }), {
     status: 406,
     json: { reason: 'NotAcceptable' },
   });
@@ -238,7 +241,7 @@ void t.test('a store that does not answer', async (t) => {
   const answer = await admin.request('GET', configMaps);
   t.equal(answer.status, 503);
   t.equal(answer.headers.get('retry-after'), '1');
-  t.match(answer.json, { kind: 'Status', reason: 'ServiceUnavailable' });
+  t.hasStrict(answer.json, { kind: 'Status', reason: 'ServiceUnavailable' });
   etcd.down = false;
   await eventually('ready once the store is there', async () => (await admin.request('GET', '/readyz')).status === 200);
 });

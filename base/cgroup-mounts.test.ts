@@ -30,7 +30,7 @@ void t.test(
     });
     const place = (own: string, mounts: Partial<CgroupMounts> = {}) =>
       cgroupPlace({ controllers: new Map(), unified: folder, ...mounts }, own);
-    t.match(await place(`/scope/${agentsCgroup}`), { base: '/scope' });
+    t.hasStrict(await place(`/scope/${agentsCgroup}`), { base: '/scope' });
     t.match(await place('/user.slice/terminal.scope'), { base: '' });
     t.match(await place('/', { unified: join(folder, 'scope', agentsCgroup) }), { base: undefined });
     t.match(await place('/', { unified: undefined }), { base: undefined });

@@ -60,7 +60,7 @@ void t.test('discoverResources reads aggregated discovery in two requests', asyn
   });
   const { resources, failures } = await discoverResources(client);
   t.strictSame(resources, [pods, shirts]);
-  t.match(failures, [{ groupVersion: 'b.io/v1' }], 'the resources of a silent server are unknown, not absent');
+  t.hasStrict(failures, [{ groupVersion: 'b.io/v1' }], 'the resources of a silent server are unknown, not absent');
   t.strictSame(paths, ['/apis', '/api']);
 });
 

@@ -30,7 +30,7 @@ void t.test('loadUsersCluster merges files like kubectl: the first that sets a n
   writeFileSync(join(dir, 'a'), 'clusters: [{name: c, cluster: {server: "https://first:1"}}]\nusers:\n');
   writeFileSync(join(dir, 'sub', 'b'), kubeconfig('https://second:2', { tokenFile: 'token' }));
   const paths = [join(dir, 'a'), join(dir, 'missing'), join(dir, 'sub', 'b')];
-  t.match(loadUsersCluster(paths), {
+  t.hasStrict(loadUsersCluster(paths), {
     namespace: 'shop',
     context: 'main',
     config: { servers: ['https://first:1'], token: 'secret' },
@@ -71,7 +71,7 @@ echo "{\\"status\\":{\\"token\\":\\"$PREFIX$(wc -l < "$0.log" | tr -d ' ')\\"}}"
   await client.request('GET', '/version');
   const path = '/k8s/clusters/c-1/version';
   t.strictSame(asked, [`${path} Bearer t1`, `${path} Bearer t2`, `${path} Bearer t2`]);
-  t.match(JSON.parse(readFileSync(`${program}.log`, 'utf8').split('\n')[0] ?? ''), {
+  t.hasStrict(JSON.parse(readFileSync(`${program}.log`, 'utf8').split('\n')[0] ?? ''), {
     kind: 'ExecCredential',
     spec: { interactive: false },
   });

@@ -1,10 +1,9 @@
 /** Style as a test: the rules that no linter has. Run: npm run tidy */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { knownLongFunctions, looseComparisons } from './tidy-exceptions.ts';
-import { emptyPatterns } from './empty-patterns.ts';
 import { functionLengths } from './function-lengths.ts';
 import { generatedFiles } from './kind-index.ts';
+import { loosePatterns } from './loose-patterns.ts';
 
 const functionLinesMax = 70;
 const fileLinesMax = 400;
@@ -39,7 +38,7 @@ const rules: readonly Rule[] = [
     what: 'may overtake an answer after a stall; use timeoutSignal',
     except: (file) => outsideProduct(file) || file.startsWith('library/testkit/'),
   },
-  { pattern: /\bMath\.random\(/, what: 'rolls dice outside base/', except: outsideProduct },
+  { pattern: /\bMath\.random\(/, what: 'uses random numbers outside base/', except: outsideProduct },
   { pattern: /\b(TODO|FIXME|XXX)\b/, what: 'a mark of unfinished work', except: (file) => file.startsWith('tools/') },
   {
     pattern: /\bas any\b|@ts-ignore|@ts-nocheck/,
@@ -59,7 +58,7 @@ const rules: readonly Rule[] = [
   {
     pattern: /\b(t|test)\.(same|notSame)\(/,
     what: "takes '1' for 1; use strictSame or strictNotSame",
-    except: (file) => looseComparisons.test(file),
+    except: () => false,
   },
 ];
 const grabBag = /(^|\/)(utils?|helpers?|misc|common|stuff)(\.|\/)|\d+\.test\.ts$/;
@@ -87,11 +86,13 @@ for (const file of files) {
       if (rule.pattern.test(line)) problems.push(`${file}:${i + 1}: ${rule.what}`);
     });
   }
-  for (const line of file.startsWith('tools/') ? [] : emptyPatterns(text))
-    problems.push(`${file}:${line}: [] and {} match any content; use strictSame, { length: 0 } or Object`);
+  for (const line of file.startsWith('tools/') ? [] : loosePatterns(text))
+    problems.push(
+      `${file}:${line}: this pattern accepts too much; use strictSame or hasStrict, or in match: /^Name$/, { length: 0 }, Object`,
+    );
   if (isTest(file) || !/\.tsx?$/.test(file)) continue;
   for (const { name, line, length } of functionLengths(text)) {
-    if (length > functionLinesMax && !knownLongFunctions.has(`${file}#${name}`)) {
+    if (length > functionLinesMax) {
       problems.push(`${file}:${line}: ${name} has ${length} lines, more than ${functionLinesMax}`);
     }
   }

@@ -90,7 +90,7 @@ void t.test('broken bytes are refused, never misread', (t) => {
     t.throws(() => decodeObject(whole.subarray(0, length)), ProtobufError, `cut off after ${length} bytes`);
   }
   t.throws(() => decodeObject(fromHex('00000000')), { message: /does not appear to be a protobuf message/ });
-  t.match(
+  t.hasStrict(
     caught(() => decodeBody(fromHex('6b387300ff'), 'application/vnd.kubernetes.protobuf', configMap)),
     {
       code: 400,

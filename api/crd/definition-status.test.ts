@@ -19,7 +19,7 @@ const accepted = (of: CustomResourceDefinition): CustomResourceDefinition => {
 
 void t.test('withNames gives a definition names that are free in its group', (t) => {
   const first = accepted(definition('foos', 'Foo', ['f']));
-  t.match(first.status, {
+  t.hasStrict(first.status, {
     acceptedNames: { plural: 'foos', kind: 'Foo', shortNames: ['f'] },
     conditions: [
       { type: 'NamesAccepted', status: 'True', reason: 'NoConflicts', message: 'no conflicts found' },
@@ -34,20 +34,20 @@ void t.test('withNames gives a definition names that are free in its group', (t)
   ];
   for (const [other, reason, message] of rows) {
     const status = withNames(other, [first], now);
-    t.match(status?.conditions, [
+    t.hasStrict(status?.conditions, [
       { type: 'NamesAccepted', status: 'False', reason, message },
       { type: 'Established', status: 'False', reason: 'NotAccepted' },
     ]);
     t.equal(withEstablished({ ...other, ...(status && { status }) }, now), undefined, 'it is not served');
   }
   const free = withNames(definition('bars', 'Bar', ['f']), [], now);
-  t.match(free?.conditions?.[0], { status: 'True' }, 'once the other has gone they are its own');
+  t.hasStrict(free?.conditions?.[0], { status: 'True' }, 'once the other has gone they are its own');
   t.end();
 });
 
 void t.test('withCondition keeps the time if the status does not change', (t) => {
   const one = withCondition({}, { type: 'A', status: 'True', reason: 'x' }, now);
   const two = withCondition(one, { type: 'A', status: 'True', reason: 'y' }, '2026-02-02T00:00:00Z');
-  t.match(two.conditions, [{ reason: 'y', lastTransitionTime: now }]);
+  t.hasStrict(two.conditions, [{ reason: 'y', lastTransitionTime: now }]);
   t.end();
 });

@@ -192,7 +192,7 @@ void t.test('a negative index in a JSON patch counts from the end, like in Kuber
   t.strictSame(patched({ op: 'copy', from: '/list/-1', path: '/list/0' }), [3, 1, 2, 3]);
   t.strictSame(patched({ op: 'move', from: '/list/0', path: '/list/-1' }), [2, 3, 1]);
   t.throws(() => patched({ op: 'remove', path: '/list/-4' }), { code: 422 });
-  t.match(
+  t.hasStrict(
     applyJsonPatch(list, [{ op: 'replace', path: '/-1', value: 'b' }]),
     { '-1': 'b' },
     'a key of an object is itself',

@@ -40,7 +40,7 @@ void t.test('AlwaysPullImages sets the policy of every container and image volum
   };
   const request = admissionRequest('pods', { metadata: { name: 'p' }, spec });
   await admit(alwaysPullImages, request);
-  t.match(request.object['spec'], {
+  t.hasStrict(request.object['spec'], {
     initContainers: [{ imagePullPolicy: 'Always' }],
     containers: [{ imagePullPolicy: 'Always' }],
     volumes: [{ image: { pullPolicy: 'Always' } }],

@@ -162,7 +162,7 @@ void t.test('an extension API server behind the API server', async (t) => {
   await t.test('the APIs of this server have their own objects', async (t) => {
     await eventually('they are there', async () => (await admin.request('GET', `${services}/v1.apps`)).status === 200);
     const { json } = await admin.request('GET', `${services}/v1.apps`);
-    t.match(json, {
+    t.hasStrict(json, {
       metadata: { labels: { 'kube-aggregator.kubernetes.io/automanaged': 'onstart' } },
       spec: { group: 'apps', version: 'v1', groupPriorityMinimum: 17_800, versionPriority: 15 },
       status: { conditions: [{ type: 'Available', status: 'True', reason: 'Local' }] },
@@ -193,7 +193,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     };
     t.equal((await admin.request('POST', services, { body: { metadata: { name }, spec } })).status, 201);
     await reasonIs(server, 'ServiceNotFound');
-    t.match(await conditionOf(server), { status: 'False', message: 'service/ext in "default" is not present' });
+    t.match(await conditionOf(server), { status: /^False$/, message: 'service/ext in "default" is not present' });
     const unavailable = await admin.request('GET', flunders);
     t.equal(unavailable.status, 503);
     t.equal(unavailable.text, 'service unavailable\n');
@@ -214,7 +214,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     await publish(store, extension.port, false);
     await publish(store, extension.port, true);
     await reasonIs(server, 'Passed');
-    t.match(await conditionOf(server), { status: 'True', message: 'all checks passed', lastTransitionTime: String });
+    t.match(await conditionOf(server), { status: /^True$/, message: 'all checks passed', lastTransitionTime: String });
   });
 
   await t.test('answers requests, and knows the user', async (t) => {
@@ -294,20 +294,20 @@ void t.test('an extension API server behind the API server', async (t) => {
 
   await t.test('appears in discovery and OpenAPI', async (t) => {
     const groups = (await admin.request('GET', '/apis')).json['groups'] as { name: string }[];
-    t.match(
+    t.hasStrict(
       groups.find((each) => each.name === group),
       { preferredVersion: { version: 'v1alpha1' } },
     );
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
     const { json } = await admin.request('GET', '/apis', { headers: { accept } });
     const found = (json['items'] as { metadata: { name: string } }[]).find(({ metadata }) => metadata.name === group);
-    t.match(found, {
+    t.hasStrict(found, {
       versions: [
         { resources: [{ resource: 'flunders', shortNames: ['fl'], subresources: [{ subresource: 'status' }] }] },
       ],
     });
     t.match((await admin.request('GET', `/apis/${group}/v1alpha1`)).json, {
-      resources: [{ name: 'flunders' }, Object],
+      resources: [{ name: /^flunders$/ }, Object],
     });
     const path = `apis/${group}/v1alpha1`;
     t.ok(((await admin.request('GET', '/openapi/v3')).json['paths'] as Record<string, unknown>)[path]);

@@ -17,11 +17,11 @@ const metric = (name: string): APIResource => ({
 void t.test('discovery has the groups of adapters that name only subresources, or nothing yet', (t) => {
   const discoveryOf = (...resources: APIResource[]) => {
     const served = resourcesOf(adapter, { groupVersion: 'custom.metrics.k8s.io/v1beta2', resources });
-    t.match(apiGroupList(served).groups, [{ name: adapter.group, preferredVersion: { version: 'v1beta2' } }]);
+    t.hasStrict(apiGroupList(served).groups, [{ name: adapter.group, preferredVersion: { version: 'v1beta2' } }]);
     return groupDiscoveryList(served, '/apis', 'v2').items?.[0]?.versions?.[0]?.resources;
   };
   t.strictSame(discoveryOf(), []);
-  t.match(discoveryOf(metric('pods/requests'), metric('pods/errors'), metric('services/requests')), [
+  t.hasStrict(discoveryOf(metric('pods/requests'), metric('pods/errors'), metric('services/requests')), [
     { resource: 'pods', subresources: [{ subresource: 'requests' }, { subresource: 'errors' }] },
     { resource: 'services', subresources: [{ subresource: 'requests' }] },
   ]);

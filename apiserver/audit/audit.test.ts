@@ -106,7 +106,7 @@ void t.test('requests are recorded', async (t) => {
     t.equal(answer.headers.get('audit-id'), 'my-request');
     const [received, complete, ...more] = take();
     t.strictSame(more, []);
-    t.match(received, {
+    t.hasStrict(received, {
       kind: 'Event',
       apiVersion: 'audit.k8s.io/v1',
       level: 'RequestResponse',
@@ -123,9 +123,9 @@ void t.test('requests are recorded', async (t) => {
     t.match(complete, {
       stage: 'ResponseComplete',
       responseStatus: { metadata: Object, code: 201 },
-      objectRef: { resource: 'configmaps', namespace: 'default', name: 'a', apiVersion: 'v1' },
+      objectRef: { resource: 'configmaps', namespace: 'default', name: /^a$/, apiVersion: 'v1' },
       requestObject: { data: { x: 'y' } },
-      responseObject: { kind: 'ConfigMap', data: { x: 'y' }, metadata: { uid: String } },
+      responseObject: { kind: /^ConfigMap$/, data: { x: 'y' }, metadata: { uid: String } },
       annotations: { 'authorization.k8s.io/decision': 'allow', 'authorization.k8s.io/reason': '' },
     });
   });
@@ -134,7 +134,7 @@ void t.test('requests are recorded', async (t) => {
     const body = { metadata: { name: 's' }, stringData: { password: 'hunter2' } };
     await admin.request('POST', '/api/v1/namespaces/default/secrets', { body });
     const [, complete] = take();
-    t.match(complete, { level: 'Metadata', objectRef: { name: 's' }, responseStatus: { code: 201 } });
+    t.hasStrict(complete, { level: 'Metadata', objectRef: { name: 's' }, responseStatus: { code: 201 } });
     t.notMatch(JSON.stringify(complete), /hunter2|requestObject/);
   });
 
@@ -145,7 +145,7 @@ void t.test('requests are recorded', async (t) => {
     t.match(complete, {
       user: { username: 'admin' },
       impersonatedUser: { username: 'jane' },
-      responseStatus: { code: 403, reason: 'Forbidden', status: 'Failure', message: /User "jane" cannot list/ },
+      responseStatus: { code: 403, reason: /^Forbidden$/, status: /^Failure$/, message: /User "jane" cannot list/ },
       annotations: { 'authorization.k8s.io/decision': 'forbid' },
     });
   });

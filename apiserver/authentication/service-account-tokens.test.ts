@@ -39,8 +39,8 @@ for (const [name, key] of [
   void t.test(`a token signed with ${name} names its account until it expires`, async (t) => {
     const { tokens, clock } = await setup(key);
     const request = await tokens.mint({ kind: 'TokenRequest', spec: { expirationSeconds: 600 } }, 'n', 's');
-    t.match(request, { status: { expirationTimestamp: '2026-01-01T00:10:00Z' } });
-    t.match(await tokens.authenticateToken(tokenOf(request)), {
+    t.hasStrict(request, { status: { expirationTimestamp: '2026-01-01T00:10:00Z' } });
+    t.hasStrict(await tokens.authenticateToken(tokenOf(request)), {
       name: 'system:serviceaccount:n:s',
       uid: 'u1',
       groups: ['system:serviceaccounts', 'system:serviceaccounts:n'],
@@ -120,7 +120,7 @@ void t.test('a bound token becomes invalid with its object, even if a new one ha
     const user = await tokens.authenticateToken(token);
     t.equal(user?.name, 'system:serviceaccount:n:s', kind);
     if (kind === 'Pod') {
-      t.match(user?.extra, {
+      t.hasStrict(user?.extra, {
         'authentication.kubernetes.io/pod-name': ['p'],
         'authentication.kubernetes.io/node-name': ['node-1'],
         'authentication.kubernetes.io/node-uid': ['n1'],
@@ -141,7 +141,7 @@ void t.test('mint reads null as absent, because kubectl sends it', async (t) => 
     'n',
     's',
   );
-  t.match(request, { spec: { expirationSeconds: 3600 }, status: { expirationTimestamp: '2026-01-01T01:00:00Z' } });
+  t.hasStrict(request, { spec: { expirationSeconds: 3600 }, status: { expirationTimestamp: '2026-01-01T01:00:00Z' } });
 });
 
 void t.test('mint refuses impossible requests', async (t) => {
@@ -233,7 +233,7 @@ void t.test('a Secret’s token is valid while the Secret contains it', async (t
   });
   t.equal(await tokens.authenticateToken(token), undefined, 'no such Secret');
   store.objects.set('/secrets', [secretWith(token)]);
-  t.match(await tokens.authenticateToken(token), { name: 'system:serviceaccount:n:s', uid: 'u1' });
+  t.hasStrict(await tokens.authenticateToken(token), { name: 'system:serviceaccount:n:s', uid: 'u1' });
   const labels = async () => (await store.get('', 'secrets', 'n', 's-token'))?.metadata?.labels;
   t.match(await labels(), { 'kubernetes.io/legacy-token-last-used': /^\d{4}-\d\d-\d\d$/ });
   store.objects.set('/secrets', [secretWith('another')]);

@@ -316,7 +316,7 @@ void t.test('reviews report permissions', async (t) => {
         'RBAC: allowed by ClusterRoleBinding "system:kube-scheduler" of ClusterRole "system:kube-scheduler" to User "system:kube-scheduler"',
     },
   );
-  t.match(await review('selfsubjectrulesreviews', { namespace: 'default' }, user('x')), {
+  t.hasStrict(await review('selfsubjectrulesreviews', { namespace: 'default' }, user('x')), {
     status: { incomplete: false, nonResourceRules: [{ verbs: ['get'] }] },
   });
   t.strictSame((await review('selfsubjectreviews', {}, user('x')))['status'], {

@@ -102,7 +102,11 @@ void t.test('tokens of an OpenID issuer', async (t) => {
       groups: ['g:a', 'g:b'],
       extra: { 'authentication.kubernetes.io/credential-id': ['JTI=x'] },
     });
-    t.match(await issuers.authenticateToken(await token({ groups: 'a' })), { groups: ['g:a'] }, 'one group as text');
+    t.hasStrict(
+      await issuers.authenticateToken(await token({ groups: 'a' })),
+      { groups: ['g:a'] },
+      'one group as text',
+    );
     t.equal(await issuers.authenticateToken('abcdef.0123456789abcdef'), undefined, 'no token of this kind');
     t.equal(await issuers.authenticateToken(await token({ iss: 'https://elsewhere' })), undefined, 'of another issuer');
   });
@@ -154,7 +158,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
 
   await t.test('an unverified email address is no user name', async (t) => {
     const issuers = issuersWith({}, { username: { claim: 'email', prefix: '' } });
-    t.match(await issuers.authenticateToken(await token({ email: 'j@x' })), { name: 'j@x' });
+    t.hasStrict(await issuers.authenticateToken(await token({ email: 'j@x' })), { name: 'j@x' });
     await t.rejects(
       issuers.authenticateToken(await token({ email: 'j@x', email_verified: false })),
       /email not verified/,
@@ -177,13 +181,13 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     );
     t.teardown(() => issuers.close());
     const late = await token({ exp: seconds() + 100_000 });
-    t.match(await issuers.authenticateToken(late), { name: 'a:jane' });
+    t.hasStrict(await issuers.authenticateToken(late), { name: 'a:jane' });
     const answers = new Map(outside.answers);
     outside.answers.clear();
     passedMs = 3_600_000;
-    t.match(await issuers.authenticateToken(late), { name: 'a:jane' }, 'an hour later');
+    t.hasStrict(await issuers.authenticateToken(late), { name: 'a:jane' }, 'an hour later');
     settings = settingsFor('b:');
-    t.match(await issuers.authenticateToken(late), { name: 'b:jane' }, 'with another prefix');
+    t.hasStrict(await issuers.authenticateToken(late), { name: 'b:jane' }, 'with another prefix');
     for (const [path, answer] of answers) outside.answers.set(path, answer);
   });
 
@@ -199,8 +203,8 @@ void t.test('tokens of an OpenID issuer', async (t) => {
       new SignJWT({ iss: outside.url, aud: 'my-client', sub: 'jane', exp: seconds() + 600, ...more })
         .setProtectedHeader({ alg: 'RS256' })
         .sign(signer);
-    t.match(await issuers.authenticateToken(await unnamed(privateKey)), { name: 'oidc:jane' });
-    t.match(await issuers.authenticateToken(await unnamed(other.privateKey, { nbf: seconds() + 50 })), {
+    t.hasStrict(await issuers.authenticateToken(await unnamed(privateKey)), { name: 'oidc:jane' });
+    t.hasStrict(await issuers.authenticateToken(await unnamed(other.privateKey, { nbf: seconds() + 50 })), {
       name: 'oidc:jane',
     });
     const stranger = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey;
@@ -319,7 +323,7 @@ void t.test('WebhookTokenAuthenticator returns the webhook’s user, and caches 
   t.equal(await tokens.authenticateToken('bad'), undefined);
   await tokens.authenticateToken('bad');
   t.equal(outside.asked.length, 2, 'one call for each token');
-  t.match(outside.asked[0]?.body, {
+  t.hasStrict(outside.asked[0]?.body, {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
     spec: { token: 'good' },
@@ -369,7 +373,7 @@ void t.test(
     }
     const headers = { authorization: 'Bearer nobody asked about, and for another' };
     await t.rejects(bearer.authenticate(fakeContext({ headers })), { code: 401 }, 'a request is for this server');
-    t.match(outside.asked.at(-1)?.body, { spec: { audiences: ['api'] } }, 'which the other is told');
+    t.hasStrict(outside.asked.at(-1)?.body, { spec: { audiences: ['api'] } }, 'which the other is told');
   },
 );
 

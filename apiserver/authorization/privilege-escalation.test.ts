@@ -66,9 +66,9 @@ void t.test('the client certificate for kubelets gives no access to the server i
   });
   t.equal(told.status, 200, told.text);
   const askLiar = () => admin.request('GET', '/api/v1/nodes/liar/proxy/api/v1/secrets');
-  t.match((await askLiar()).json, { kind: 'Status', code: 401 });
+  t.hasStrict((await askLiar()).json, { kind: 'Status', code: 401 });
   shown = await issue();
-  t.match((await askLiar()).json, { kind: 'Status', code: 401 }, 'nor does one that was renewed');
+  t.hasStrict((await askLiar()).json, { kind: 'Status', code: 401 }, 'nor does one that was renewed');
 });
 
 void t.test('an administrator of one namespace reaches nothing outside through paths below it', async (t) => {
@@ -109,7 +109,7 @@ void t.test('an administrator of one namespace reaches nothing outside through p
     };
     t.equal((await mallory.request(method, path, options)).status, 404, `${method} ${path}`);
   }
-  t.match((await admin.request('GET', '/api/v1/namespaces/victim')).json, { status: { phase: 'Active' } });
+  t.hasStrict((await admin.request('GET', '/api/v1/namespaces/victim')).json, { status: { phase: 'Active' } });
 
   t.equal((await mallory.request('GET', '/api/v1/namespaces/tenant')).status, 200, 'the namespace itself is theirs');
   const own = { ...review, spec: { user: 'admin', resourceAttributes: { namespace: 'tenant', verb: 'get' } } };

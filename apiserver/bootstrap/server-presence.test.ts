@@ -32,7 +32,7 @@ void t.test('servers behind one address share an endpoint, until the last one le
   const service = await second.admin.request('GET', '/api/v1/namespaces/default/services/kubernetes');
   t.match(service.json['spec'], { ports: [{ port: 443, targetPort: 6443 }] });
   const listed = await second.admin.request('GET', slices);
-  t.match(listed.json['items'], [{ metadata: { name: 'kubernetes' }, endpoints: [{ addresses: ['10.95.0.1'] }] }]);
+  t.hasStrict(listed.json['items'], [{ metadata: { name: 'kubernetes' }, endpoints: [{ addresses: ['10.95.0.1'] }] }]);
   t.equal((listed.json['items'] as unknown[]).length, 1, 'the slice of the other port is gone');
   await first.stop();
   t.equal(await subsetsOf(second), '10.95.0.1:6443', 'the other one still answers there');

@@ -92,7 +92,7 @@ void t.test('several versions', async (t) => {
     });
 
   await t.test('discovery prefers the newer version, and the older one warns', async (t) => {
-    t.match((await admin.request('GET', group)).json, { preferredVersion: { version: 'v2' } });
+    t.hasStrict((await admin.request('GET', group)).json, { preferredVersion: { version: 'v2' } });
     const { headers } = await admin.request('GET', path('v1'));
     const text = 'stable.example.com/v1 CronTab is deprecated; use stable.example.com/v2 CronTab';
     t.equal(headers.get('warning'), `299 - "${text}"`);
@@ -104,7 +104,7 @@ void t.test('several versions', async (t) => {
     await post('v1', 'one', { image: 'i' });
     t.strictSame(specOf(await admin.request('GET', `${path('v2')}/one`)), { picture: 'i' });
     const { json } = await admin.request('GET', path('v2'));
-    t.match(json['items'], [
+    t.hasStrict(json['items'], [
       { apiVersion: 'stable.example.com/v2', spec: { picture: 'i' } },
       { apiVersion: 'stable.example.com/v2', spec: { picture: 'p' } },
     ]);
@@ -123,7 +123,7 @@ void t.test('several versions', async (t) => {
     const watch = admin.watch(`${path('v2')}?${query}`, abort.signal);
     const next = watch.next();
     await post('v1', 'seen', { image: 's' });
-    t.match((await next).value, { object: { apiVersion: 'stable.example.com/v2', spec: { picture: 's' } } });
+    t.hasStrict((await next).value, { object: { apiVersion: 'stable.example.com/v2', spec: { picture: 's' } } });
     abort.abort();
   });
 
@@ -178,6 +178,6 @@ void t.test('several versions', async (t) => {
     t.equal(patched.status, 200, patched.text);
     await post('v1', 'plain', { both: 'b' });
     const { json } = await admin.request('GET', `${path('v2')}/plain`);
-    t.match(json, { apiVersion: 'stable.example.com/v2', spec: { both: 'b' } });
+    t.hasStrict(json, { apiVersion: 'stable.example.com/v2', spec: { both: 'b' } });
   });
 });

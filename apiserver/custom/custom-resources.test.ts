@@ -27,12 +27,12 @@ void t.test('custom resources', async (t) => {
   await t.test('a definition is established, and every server serves it at once', async (t) => {
     const { status, json } = await admin.request('POST', definitionsPath, { body: cronTabs() });
     t.equal(status, 201);
-    t.match(json, {
+    t.hasStrict(json, {
       spec: { names: { singular: 'crontab', listKind: 'CronTabList' }, conversion: { strategy: 'None' } },
       status: { storedVersions: ['v1'] },
     });
     const established = await waitServed(admin, 'crontabs.stable.example.com');
-    t.match(established['status'], {
+    t.hasStrict(established['status'], {
       acceptedNames: { plural: 'crontabs', kind: 'CronTab' },
       conditions: [
         { type: 'NamesAccepted', status: 'True', reason: 'NoConflicts' },
@@ -42,7 +42,11 @@ void t.test('custom resources', async (t) => {
     for (const client of [admin, other.admin]) {
       t.equal((await client.request('GET', path)).status, 200);
       t.match((await client.request('GET', '/apis/stable.example.com/v1')).json, {
-        resources: [{ name: 'crontabs', singularName: 'crontab', shortNames: ['ct'], kind: 'CronTab' }, Object, Object],
+        resources: [
+          { name: /^crontabs$/, singularName: 'crontab', shortNames: ['ct'], kind: /^CronTab$/ },
+          Object,
+          Object,
+        ],
       });
     }
   });
@@ -145,7 +149,7 @@ void t.test('custom resources', async (t) => {
   await t.test('/scale reads and writes the defined paths', async (t) => {
     const status = { status: { replicas: 2, labelSelector: 'a=b' } };
     await admin.request('PATCH', `${path}/counted/status`, { body: status, ...merge });
-    t.match((await admin.request('GET', `${path}/counted/scale`)).json, {
+    t.hasStrict((await admin.request('GET', `${path}/counted/scale`)).json, {
       kind: 'Scale',
       spec: { replicas: 3 },
       status: { replicas: 2, selector: 'a=b' },
@@ -159,7 +163,7 @@ void t.test('custom resources', async (t) => {
   await t.test('field selectors accept only selectable fields', async (t) => {
     await post(cronTab('selected', { image: 'chosen' }));
     const found = await admin.request('GET', `${path}?fieldSelector=spec.image%3Dchosen`);
-    t.match(found.json['items'], [{ metadata: { name: 'selected' } }]);
+    t.hasStrict(found.json['items'], [{ metadata: { name: 'selected' } }]);
     const unknown = await admin.request('GET', `${path}?fieldSelector=spec.cronSpec%3Dx`);
     t.match(unknown.json, { code: 400, message: 'field label not supported: spec.cronSpec' });
   });
@@ -167,7 +171,7 @@ void t.test('custom resources', async (t) => {
   await t.test('tables show the columns of the definition', async (t) => {
     const accept = { headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' } };
     const { json } = await admin.request('GET', `${path}/counted`, accept);
-    t.match(json['columnDefinitions'], [{ name: 'Name' }, { name: 'Spec' }, { name: 'Replicas' }, { name: 'Age' }]);
+    t.hasStrict(json['columnDefinitions'], [{ name: 'Name' }, { name: 'Spec' }, { name: 'Replicas' }, { name: 'Age' }]);
     t.match(json['rows'], [{ cells: ['counted', '5 0 * * *', 6, /^\d+s$/] }]);
   });
 
@@ -179,7 +183,7 @@ void t.test('custom resources', async (t) => {
       });
     t.equal((await apply('one', { image: 'x', replicas: 2 })).status, 201);
     t.equal((await apply('two', { replicas: 3 })).status, 409);
-    t.match((await apply('two', { replicas: 3 }, '&force=true')).json['spec'], { image: 'x', replicas: 3 });
+    t.hasStrict((await apply('two', { replicas: 3 }, '&force=true')).json['spec'], { image: 'x', replicas: 3 });
     t.match((await apply('one', { image: 'x', foo: 1 })).json, {
       message: /\.spec\.foo: field not declared in schema/,
     });
@@ -208,7 +212,7 @@ void t.test('custom resources', async (t) => {
     const watch = other.admin.watch(`${path}?watch=true&resourceVersion=${version}`, abort.signal);
     const next = watch.next();
     await post(cronTab('watched', { image: 'x' }));
-    t.match((await next).value, { type: 'ADDED', object: { kind: 'CronTab', metadata: { name: 'watched' } } });
+    t.hasStrict((await next).value, { type: 'ADDED', object: { kind: 'CronTab', metadata: { name: 'watched' } } });
     abort.abort();
   });
 
@@ -229,7 +233,7 @@ void t.test('custom resources', async (t) => {
     const early = await get();
     t.match(early.json, {
       code: 503,
-      reason: 'ServiceUnavailable',
+      reason: /^ServiceUnavailable$/,
       message: 'the request has been made before all known HTTP paths have been installed, please try again',
     });
     t.equal(early.headers.get('retry-after'), '1');
@@ -248,7 +252,7 @@ void t.test('custom resources', async (t) => {
     t.match((await admin.request('DELETE', name)).json, {
       metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
       status: {
-        conditions: [Object, Object, { type: 'Terminating', status: 'True', reason: 'InstanceDeletionPending' }],
+        conditions: [Object, Object, { type: /^Terminating$/, status: /^True$/, reason: /^InstanceDeletionPending$/ }],
       },
     });
     const refused = await post(cronTab('late', { image: 'x' }));
@@ -259,7 +263,7 @@ void t.test('custom resources', async (t) => {
     });
     const left = async (): Promise<KubeObject[]> => (await admin.request('GET', path)).json['items'] as KubeObject[];
     await eventually('one object is left', async () => (await left()).length === 1);
-    t.match(await left(), [{ metadata: { name: 'held' } }]);
+    t.hasStrict(await left(), [{ metadata: { name: 'held' } }]);
     await admin.request('PATCH', `${path}/held`, { body: { metadata: { finalizers: null } }, ...merge });
     await eventually('the definition goes', async () => (await admin.request('GET', name)).status === 404);
     for (const client of [admin, other.admin]) {

@@ -43,7 +43,7 @@ void t.test('each path returns its plain document', async (t) => {
     versions: [apps],
     preferredVersion: apps,
   });
-  t.match(await json('/apis'), { kind: 'APIGroupList', groups: [{ name: 'apps', versions: [apps] }] });
+  t.match(await json('/apis'), { kind: /^APIGroupList$/, groups: [{ name: /^apps$/, versions: [apps] }] });
   const autoscaling = { groupVersion: 'autoscaling/v2', version: 'v2' };
   t.match(await json('/apis/autoscaling'), {
     versions: [autoscaling, { version: 'v1' }],
@@ -62,10 +62,10 @@ void t.test('each path returns its plain document', async (t) => {
     categories: ['all'],
     storageVersionHash: 'xPOwRZ+Yhw8=',
   });
-  t.match(byName.get('pods/eviction'), { singularName: '', group: 'policy', version: 'v1', kind: 'Eviction' });
-  t.match(byName.get('nodes/status'), { namespaced: false, kind: 'Node' });
+  t.hasStrict(byName.get('pods/eviction'), { singularName: '', group: 'policy', version: 'v1', kind: 'Eviction' });
+  t.hasStrict(byName.get('nodes/status'), { namespaced: false, kind: 'Node' });
   t.notOk(byName.has('secrets'), 'what is not served is not named');
-  t.match(await json('/apis/authorization.k8s.io/v1'), {
+  t.hasStrict(await json('/apis/authorization.k8s.io/v1'), {
     resources: [{ name: 'selfsubjectaccessreviews', verbs: ['create'] }],
   });
 });
@@ -104,7 +104,7 @@ void t.test('aggregated discovery has the requested version and an ETag', async 
   t.equal(reply.contentType, aggregated);
   t.equal(reply.headers['vary'], 'Accept');
   const list = JSON.parse(reply.body) as APIGroupDiscoveryList;
-  t.match(list, {
+  t.hasStrict(list, {
     kind: 'APIGroupDiscoveryList',
     apiVersion: 'apidiscovery.k8s.io/v2',
     items: [
@@ -136,7 +136,7 @@ void t.test('aggregated discovery has the requested version and an ETag', async 
   t.equal(again.code, 304);
   const beta = await ask('/api', { accept: aggregatedBeta });
   t.equal(beta.contentType, aggregatedBeta);
-  t.match(JSON.parse(beta.body), {
+  t.hasStrict(JSON.parse(beta.body), {
     apiVersion: 'apidiscovery.k8s.io/v2beta1',
     items: [{ versions: [{ version: 'v1' }] }],
   });
@@ -169,7 +169,7 @@ void t.test('an Accept header without a supported format is refused', async (t) 
 });
 
 void t.test('parseAccept reads parameters and bounds the list', (t) => {
-  t.match(parseAccept('application/json; charset="utf-8"'), [
+  t.hasStrict(parseAccept('application/json; charset="utf-8"'), [
     { type: 'application/json', parameters: { charset: 'utf-8' } },
   ]);
   t.equal(parseAccept('a/b,'.repeat(1000)).length, 32);

@@ -246,7 +246,7 @@ void t.test('flowStage', async (t) => {
   t.equal(refused.reply.code, 429);
   t.equal(refused.reply.body, 'Too many requests, please try again later.\n');
   t.equal(refused.reply.headers['retry-after'], '1');
-  t.match([...full.counts], [{ schema: 'global-default', rejected: { 'concurrency-limit': 1 } }]);
+  t.hasStrict([...full.counts], [{ schema: 'global-default', rejected: { 'concurrency-limit': 1 } }]);
   const admin = fakeContext({ user: { name: 'a', groups: ['system:masters'] }, info: { resource: 'pods' } });
   let served = false;
   await flowStage(full)(admin, async () => void (served = true));

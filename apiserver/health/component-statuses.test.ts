@@ -23,17 +23,17 @@ void t.test('component statuses show the store, and the leaders of controllers a
   const list = await admin.request('GET', path);
   t.equal(list.headers.get('warning'), '299 - "v1 ComponentStatus is deprecated in v1.19+"');
   t.match(list.json, {
-    kind: 'ComponentStatusList',
+    kind: /^ComponentStatusList$/,
     apiVersion: 'v1',
     items: [
-      { metadata: { name: 'controller-manager' }, conditions: [{ status: 'False', error: /was last renewed at/ }] },
-      { metadata: { name: 'etcd-0' }, conditions: [{ type: 'Healthy', status: 'True', message: 'ok' }] },
-      { metadata: { name: 'scheduler' }, conditions: [{ status: 'True' }] },
+      { metadata: { name: /^controller-manager$/ }, conditions: [{ status: /^False$/, error: /was last renewed at/ }] },
+      { metadata: { name: /^etcd-0$/ }, conditions: [{ type: /^Healthy$/, status: /^True$/, message: 'ok' }] },
+      { metadata: { name: /^scheduler$/ }, conditions: [{ status: /^True$/ }] },
     ],
   });
   const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
   const table = await admin.request('GET', path, { headers: { accept } });
-  t.match(table.json, {
+  t.hasStrict(table.json, {
     columnDefinitions: [{ name: 'Name' }, { name: 'Status' }, { name: 'Message' }, { name: 'Error' }],
   });
   t.strictSame((table.json['rows'] as { cells: unknown[] }[])[1]?.cells, ['etcd-0', 'Healthy', 'ok', '']);

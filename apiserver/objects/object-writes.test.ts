@@ -74,7 +74,10 @@ const allowed = (): Promise<void> => Promise.resolve();
 void t.test('an object is created, changed and deleted without any request', async (t) => {
   const { write, validated } = setUp(t);
   const created = (await createObject(write, map('1'))).object;
-  t.match(created, { metadata: { namespace: 'default', managedFields: [{ manager: 'tests' }] }, data: { value: '1' } });
+  t.hasStrict(created, {
+    metadata: { namespace: 'default', managedFields: [{ manager: 'tests' }] },
+    data: { value: '1' },
+  });
   t.equal(await reasonOf(createObject(write, map('1'))), 'AlreadyExists');
   const changed = (await changeObject(write, withValue('2'))).object;
   t.equal(changed.metadata?.uid, created.metadata?.uid);
@@ -95,12 +98,12 @@ void t.test('an object is created, changed and deleted without any request', asy
 void t.test('a dry run shows the result and stores nothing', async (t) => {
   const { write } = setUp(t);
   const dry = { ...write, dryRun: true };
-  t.match((await createObject(dry, map('1'))).object, { data: { value: '1' } });
+  t.hasStrict((await createObject(dry, map('1'))).object, { data: { value: '1' } });
   t.equal(await reasonOf(getObject(write)), 'NotFound');
   await createObject(write, map('1'));
-  t.match((await changeObject(dry, withValue('2'))).object, { data: { value: '2' } });
+  t.hasStrict((await changeObject(dry, withValue('2'))).object, { data: { value: '2' } });
   t.equal((await deleteObject(dry)).deleted, true);
-  t.match((await getObject(write)).object, { data: { value: '1' } });
+  t.hasStrict((await getObject(write)).object, { data: { value: '1' } });
 });
 
 void t.test('changeObject decides again when another client has written in between', async (t) => {
@@ -109,7 +112,7 @@ void t.test('changeObject decides again when another client has written in betwe
   const count = (current: KubeObject): KubeObject =>
     withValue(String(Number((current['data'] as { value: string }).value) + 1))(current);
   await Promise.all([1, 2, 3, 4].map(() => changeObject(write, count)));
-  t.match((await getObject(write)).object, { data: { value: '5' } });
+  t.hasStrict((await getObject(write)).object, { data: { value: '5' } });
 });
 
 void t.test('replaceObject creates only kinds that allow it, and applyObject only for users who may', async (t) => {

@@ -17,7 +17,10 @@ void t.test('a kind with unknown fields has no fields in the schema for kubectl'
   t.strictSame(kindSchema({ type: 'object', ...preserve }, 'v2'), open);
   t.strictSame(kindSchema(undefined, 'v2'), open);
   t.strictSame(kindSchema(undefined, 'v3'), open);
-  t.match(kindSchema({ type: 'object', ...preserve }, 'v3'), { ...preserve, properties: { kind: { type: 'string' } } });
+  t.match(kindSchema({ type: 'object', ...preserve }, 'v3'), {
+    ...preserve,
+    properties: { kind: { type: /^string$/ } },
+  });
   t.end();
 });
 

@@ -43,11 +43,11 @@ void t.test('documents of v3 have no empty lists, which Go drops when it writes 
 void t.test('schemas agree with the type table', (t) => {
   const pod = schemaOf(core, 'io.k8s.api.core.v1.Pod');
   t.match(pod, {
-    type: 'object',
+    type: /^object$/,
     description: /^Pod is a collection of containers/,
-    'x-kubernetes-group-version-kind': [{ group: '', kind: 'Pod', version: 'v1' }],
+    'x-kubernetes-group-version-kind': [{ group: '', kind: /^Pod$/, version: 'v1' }],
     properties: {
-      apiVersion: { type: 'string' },
+      apiVersion: { type: /^string$/ },
       spec: {
         description: /^Specification of the desired behavior of the pod\./,
         default: Object,
@@ -58,7 +58,7 @@ void t.test('schemas agree with the type table', (t) => {
   const spec = schemaOf(core, 'io.k8s.api.core.v1.PodSpec');
   t.match(spec.properties?.['containers'], {
     description: /^List of containers/,
-    type: 'array',
+    type: /^array$/,
     items: { $ref: '#/components/schemas/io.k8s.api.core.v1.Container' },
     'x-kubernetes-list-type': 'map',
     'x-kubernetes-list-map-keys': ['name'],
@@ -76,13 +76,13 @@ void t.test('schemas agree with the type table', (t) => {
   t.match(volume.description, /AWS\.\n\nAn AWS EBS disk/, 'lines are broken as in the sources');
   t.match(volume.properties?.['volumeID'], { default: '' });
   const port = schemaOf(core, 'io.k8s.api.core.v1.ContainerPort');
-  t.match(port.properties?.['protocol'], { type: 'string', default: 'TCP', enum: ['SCTP', 'TCP', 'UDP'] });
-  t.match(port.properties?.['containerPort'], { type: 'integer', format: 'int32' });
-  t.match(schemaOf(core, 'io.k8s.apimachinery.pkg.api.resource.Quantity'), {
+  t.hasStrict(port.properties?.['protocol'], { type: 'string', default: 'TCP', enum: ['SCTP', 'TCP', 'UDP'] });
+  t.hasStrict(port.properties?.['containerPort'], { type: 'integer', format: 'int32' });
+  t.hasStrict(schemaOf(core, 'io.k8s.apimachinery.pkg.api.resource.Quantity'), {
     oneOf: [{ type: 'string' }, { type: 'number' }],
   });
   t.equal(schemaOf(core, 'io.k8s.api.core.v1.ObjectReference')['x-kubernetes-map-type'], 'atomic');
-  t.match(schemaOf(core, 'io.k8s.api.core.v1.Secret').properties?.['data'], {
+  t.hasStrict(schemaOf(core, 'io.k8s.api.core.v1.Secret').properties?.['data'], {
     type: 'object',
     additionalProperties: { type: 'string', format: 'byte' },
   });
@@ -91,7 +91,7 @@ void t.test('schemas agree with the type table', (t) => {
 
 void t.test('paths have the verbs of each resource and subresource', (t) => {
   const patch = core.paths['/api/v1/namespaces/{namespace}/pods/{name}']?.patch;
-  t.match(patch, {
+  t.hasStrict(patch, {
     operationId: 'patchCoreV1NamespacedPod',
     'x-kubernetes-action': 'patch',
     'x-kubernetes-group-version-kind': { group: '', version: 'v1', kind: 'Pod' },
@@ -104,7 +104,7 @@ void t.test('paths have the verbs of each resource and subresource', (t) => {
     'deleteCoreV1CollectionNamespacedPod',
   );
   t.equal(core.paths['/api/v1/nodes/{name}/status']?.put?.operationId, 'replaceCoreV1NodeStatus');
-  t.match(core.paths['/api/v1/namespaces/{namespace}/pods/{name}/binding']?.post, {
+  t.hasStrict(core.paths['/api/v1/namespaces/{namespace}/pods/{name}/binding']?.post, {
     'x-kubernetes-group-version-kind': { kind: 'Binding' },
   });
   t.end();
@@ -123,7 +123,7 @@ void t.test('documents have no dangling references', (t) => {
     [...new Set(refsOf(v2))].filter((ref) => v2.definitions[ref.replace('#/definitions/', '')] === undefined),
     [],
   );
-  t.match(v2.paths['/api/v1/namespaces/{namespace}/pods']?.post, {
+  t.hasStrict(v2.paths['/api/v1/namespaces/{namespace}/pods']?.post, {
     consumes: ['*/*'],
     parameters: [{ name: 'body', in: 'body', required: true }],
   });
@@ -155,7 +155,7 @@ void t.test('the index has URLs that clients can cache without a limit', async (
   const document = await ask(url);
   t.equal(document.code, 200);
   t.match(document.headers['cache-control'], /immutable/);
-  t.match(JSON.parse(document.body), { openapi: '3.0.0' });
+  t.hasStrict(JSON.parse(document.body), { openapi: '3.0.0' });
   t.equal((await ask(url, { 'if-none-match': document.headers['etag'] ?? '' })).code, 304);
   const stale = await ask('/openapi/v3/apis/apps/v1?hash=OLD');
   t.equal(stale.code, 301);
@@ -177,7 +177,7 @@ void t.test('v2 is available in JSON and protobuf', async (t) => {
     type: { value: ['object'] },
     vendorExtension: [
       {
-        name: 'x-kubernetes-group-version-kind',
+        name: /^x-kubernetes-group-version-kind$/,
         value: { yaml: '[{"group":"","kind":"Pod","version":"v1"}]\n' },
       },
     ],

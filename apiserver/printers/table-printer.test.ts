@@ -344,13 +344,13 @@ void t.test('a table includes the requested part of the object', async (t) => {
     nowMs,
   });
   t.strictSame(metadata.metadata, { resourceVersion: '7', continue: 'c', remainingItemCount: 0 });
-  t.match(metadata.rows[0]?.object, { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1', metadata: meta });
-  t.match(metadata.rows[0]?.conditions, [{ type: 'Completed', status: 'True', reason: 'Succeeded' }]);
+  t.match(metadata.rows[0]?.object, { kind: /^PartialObjectMetadata$/, apiVersion: 'meta.k8s.io/v1', metadata: meta });
+  t.hasStrict(metadata.rows[0]?.conditions, [{ type: 'Completed', status: 'True', reason: 'Succeeded' }]);
   t.ok(
     metadata.columnDefinitions.every((column) => column.description !== ''),
     'pod columns are documented',
   );
   const whole = tablePrinter.table(pods, [object], { includeObject: 'Object', noHeaders: true, nowMs });
-  t.match(whole.rows[0]?.object, { kind: 'Pod', apiVersion: 'v1', status: { phase: 'Succeeded' } });
+  t.hasStrict(whole.rows[0]?.object, { kind: 'Pod', apiVersion: 'v1', status: { phase: 'Succeeded' } });
   t.equal(whole.columnDefinitions, null);
 });

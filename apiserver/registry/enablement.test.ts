@@ -20,11 +20,11 @@ void t.test('beta versions are served on request, with the objects of v1', async
   });
   t.equal(patched.status, 200);
   const { json } = await admin.request('GET', beta);
-  t.match(json, { kind: 'DeviceClassList', apiVersion: 'resource.k8s.io/v1beta2' });
-  t.match(json['items'], [{ metadata: { labels: { a: 'b' } } }]);
+  t.hasStrict(json, { kind: 'DeviceClassList', apiVersion: 'resource.k8s.io/v1beta2' });
+  t.hasStrict(json['items'], [{ metadata: { labels: { a: 'b' } } }]);
 
   const group = (await admin.request('GET', '/apis/resource.k8s.io')).json;
-  t.match(group, { versions: [{ version: 'v1' }, { version: 'v1beta2' }], preferredVersion: { version: 'v1' } });
+  t.hasStrict(group, { versions: [{ version: 'v1' }, { version: 'v1beta2' }], preferredVersion: { version: 'v1' } });
   t.equal((await admin.request('GET', '/openapi/v3/apis/resource.k8s.io/v1beta2')).status, 200);
   const service = await admin.request('GET', '/apis/apiregistration.k8s.io/v1/apiservices/v1beta2.resource.k8s.io');
   t.equal(service.status, 200);
@@ -51,7 +51,7 @@ void t.test('a beta version with another form is converted for watches, and for 
   const { text } = await admin.request('GET', `${claims('v1beta1')}?watch=true&timeoutSeconds=1`);
   const { type, object } = JSON.parse(text.split('\n')[0] ?? '');
   t.equal(type, 'ADDED');
-  t.match(object, { apiVersion: 'resource.k8s.io/v1beta1', spec: { devices: { requests: [{ count: 2 }] } } });
+  t.hasStrict(object, { apiVersion: 'resource.k8s.io/v1beta1', spec: { devices: { requests: [{ count: 2 }] } } });
 
   const more = claim('two', { deviceClassName: 'gpu' });
   const refused = await admin.request('POST', claims('v1beta1'), { body: more });
@@ -61,7 +61,7 @@ void t.test('a beta version with another form is converted for watches, and for 
 void t.test('an older version of Kubernetes has fewer resources', async (t) => {
   const server = await startTestServer({ emulatedMinor: 36 });
   t.teardown(() => server.stop());
-  t.match((await server.admin.request('GET', '/version')).json, { minor: '37', emulationMinor: '36' });
+  t.hasStrict((await server.admin.request('GET', '/version')).json, { minor: '37', emulationMinor: '36' });
   t.equal((await server.admin.request('GET', '/apis/resource.k8s.io/v1/devicetaintrules')).status, 404);
   t.equal((await server.admin.request('GET', '/apis/storagemigration.k8s.io')).status, 404);
   t.equal((await server.admin.request('GET', stable)).status, 200);

@@ -61,7 +61,7 @@ void t.test('a watch over WebSocket sends one message for each event', async (t)
   await t.test('reports a compacted version by an event of type ERROR', async (t) => {
     const socket = open('resourceVersion=1');
     const [data] = await once(socket, 'message');
-    t.match(JSON.parse(String(data)), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });
+    t.hasStrict(JSON.parse(String(data)), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });
     await once(socket, 'close');
   });
 });

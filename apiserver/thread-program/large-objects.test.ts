@@ -123,8 +123,8 @@ void t.test('the other thread writes large objects as correct protobuf and YAML'
     t.equal(response.headers.get('content-type'), accept);
     return new Uint8Array(await response.arrayBuffer());
   };
-  t.match(decodeObject(await read('application/vnd.kubernetes.protobuf')), { metadata: { name: 'large' }, data });
-  t.match(parse(new TextDecoder().decode(await read('application/yaml'))), { metadata: { name: 'large' }, data });
+  t.match(decodeObject(await read('application/vnd.kubernetes.protobuf')), { metadata: { name: /^large$/ }, data });
+  t.match(parse(new TextDecoder().decode(await read('application/yaml'))), { metadata: { name: /^large$/ }, data });
 });
 
 const fields = 5000;

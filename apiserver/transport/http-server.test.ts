@@ -174,5 +174,5 @@ void t.test('HttpServer aborts a request’s signal at its end', async (t) => {
   stream.resume();
   await once(stream, 'close');
   await eventually('it is aborted', () => signals[0]?.aborted === true);
-  t.match(signals[0]?.reason, { name: 'AbortError' });
+  t.match(signals[0]?.reason, { name: /^AbortError$/ });
 });

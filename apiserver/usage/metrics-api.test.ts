@@ -90,11 +90,11 @@ void t.test('kubectl top shows what simulated pods and nodes use', async (t) => 
     ['web-2', '500m', '10Mi'],
   ]);
   t.strictSame(await kubectl('top', 'pods', '--no-headers', '-l', 'app=busy'), [['busy', '250m', '64Mi']]);
-  t.match(await kubectl('top', 'nodes', '--no-headers'), [
+  t.hasStrict(await kubectl('top', 'nodes', '--no-headers'), [
     ['n1', '1250m'],
     ['n2', '0m'],
   ]);
-  t.match(await kubectl('get', 'podmetrics', 'busy'), [
+  t.hasStrict(await kubectl('get', 'podmetrics', 'busy'), [
     ['NAME', 'CPU', 'MEMORY', 'WINDOW'],
     ['busy', '250m', '64Mi', '1s'],
   ]);
@@ -113,13 +113,13 @@ void t.test('kubectl top shows what simulated pods and nodes use', async (t) => 
     'an hour ago, web had no load',
   );
   const ask = (path: string, method = 'GET') => server.admin.request(method, `/apis/metrics.k8s.io/${path}`);
-  t.match((await ask('v1/namespaces/default/pods/busy')).json, {
+  t.hasStrict((await ask('v1/namespaces/default/pods/busy')).json, {
     kind: 'PodMetrics',
     apiVersion: 'metrics.k8s.io/v1',
     metadata: { name: 'busy', namespace: 'default', labels: { app: 'busy' } },
     containers: [{ name: 'c', usage: { cpu: '250m', memory: '64Mi' } }],
   });
-  t.match((await ask('v1beta1/pods')).json, { kind: 'PodMetricsList', items: { length: 3 } });
+  t.match((await ask('v1beta1/pods')).json, { kind: /^PodMetricsList$/, items: { length: 3 } });
   for (const [path, status, method] of [
     ['v1/nodes/none', 404],
     ['v1/nodes?labelSelector=%21%21', 400],

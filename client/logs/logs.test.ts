@@ -42,7 +42,7 @@ void t.test('readLines joins chunks, and gives a line without a time that of the
   const lines: LogLine[] = [];
   for await (const batch of readLines(chunks(...parts), source('web'))) lines.push(...batch);
   const atMs = Date.parse('2026-01-02T03:04:01.250Z');
-  t.match(lines, [
+  t.hasStrict(lines, [
     { text: 'a', time: '2026-01-02T03:04:01.25Z', atMs },
     { text: 'plain €', time: '', atMs },
   ]);

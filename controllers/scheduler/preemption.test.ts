@@ -184,7 +184,7 @@ void t.test('a pod of a group that is disrupted as a whole takes the others with
   }
   const wanted = podInfoOf(important({ spec: { nodeSelector: { 'kubernetes.io/hostname': 'b' } } }));
   const plan = leastHarmful(preemptionCandidates(wanted, cache, []));
-  t.match(plan, { node: 'b', victims: [{ metadata: { name: 'of-a' } }, { metadata: { name: 'of-b' } }] });
+  t.hasStrict(plan, { node: 'b', victims: [{ metadata: { name: 'of-a' } }, { metadata: { name: 'of-b' } }] });
   t.end();
 });
 
@@ -200,7 +200,7 @@ void t.test('Nominations reserve room for a pod against less important ones', (t
   t.ok(fits(pod('less', { cpu: '1' })));
   t.ok(fits(pod('more', { cpu: '2', priority: 101 })));
   t.ok(fits(important()), 'it is not in its own way');
-  t.match(nominations.lowerOn('a', 101), [{ metadata: { name: 'important' } }]);
+  t.hasStrict(nominations.lowerOn('a', 101), [{ metadata: { name: 'important' } }]);
   t.strictSame(nominations.lowerOn('a', 100), []);
   nominations.delete('important');
   t.ok(fits(pod('less', { cpu: '2' })));

@@ -15,7 +15,7 @@ void t.test('a pod is bound to a node that has room, and an event says so', asyn
   await eventually('the pod is bound', () => isBound('a'));
   t.equal(get('a').spec?.nodeName, 'n1');
   await eventually('an event', () => server.store.list(events, 'default').length > 0);
-  t.match(server.store.list(events, 'default'), [
+  t.hasStrict(server.store.list(events, 'default'), [
     {
       reason: 'Scheduled',
       message: 'Successfully assigned default/a to n1',
@@ -44,7 +44,7 @@ void t.test('a pod that fits on no node reports why, and is bound when there is 
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   create('big', '5');
   await eventually('the condition', () => get('big').status?.conditions !== undefined);
-  t.match(get('big').status?.conditions, [
+  t.hasStrict(get('big').status?.conditions, [
     {
       type: 'PodScheduled',
       status: 'False',
@@ -104,7 +104,7 @@ void t.test('with leader election the holder of kube-system/kube-scheduler works
   await eventually('it leads', () => scheduler.isLeader());
   create('a', '1');
   await eventually('the pod is bound', () => isBound('a'));
-  t.match(server.store.get(leases, 'kube-system', 'kube-scheduler'), { spec: { holderIdentity: 'test' } });
+  t.hasStrict(server.store.get(leases, 'kube-system', 'kube-scheduler'), { spec: { holderIdentity: 'test' } });
 });
 
 void t.test('a pod of higher priority preempts others, and its room is reserved', async (t) => {
@@ -120,7 +120,7 @@ void t.test('a pod of higher priority preempts others, and its room is reserved'
     spec: { priority: 10, containers: [{ name: 'c', image: 'i', resources: { requests: { cpu: '3' } } }] },
   } as Pod);
   await eventually('the other is to go', () => get('low').metadata?.deletionTimestamp !== undefined);
-  t.match(get('low').status?.conditions, [
+  t.hasStrict(get('low').status?.conditions, [
     {
       type: 'DisruptionTarget',
       status: 'True',

@@ -28,6 +28,6 @@ void t.test('differencesOf names the fields, and the programs that set them', (t
   const [added] = differencesOf(pod('a', 'True'), pod('a', 'True', { nodeName: 'node-1' }));
   t.strictSame(added, { path: 'spec.nodeName', after: 'node-1', by: undefined });
   const [removed] = differencesOf(pod('a', 'True'), pod('a', 'True', { containers: [{ name: 'web', image: 'a' }] }));
-  t.match(removed, { path: 'spec.containers[log]', before: 'name: log\n', after: undefined });
+  t.hasStrict(removed, { path: 'spec.containers[log]', before: 'name: log\n', after: undefined });
   t.end();
 });

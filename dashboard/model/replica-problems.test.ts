@@ -18,7 +18,7 @@ const replica = (name: string, health: string, notes: readonly string[] = []): R
 void t.test('a replica that does not run is a problem, with what it means for the cluster', (t) => {
   const stopped = replica('c', 'stopped', ['stopped by a command']);
   const [problem, ...others] = replicaProblems([replica('a', 'healthy'), replica('b', 'healthy'), stopped]);
-  t.match(problem, {
+  t.hasStrict(problem, {
     subject: { name: 'c' },
     cause: {
       what: 'does not run',

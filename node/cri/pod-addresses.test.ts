@@ -3,28 +3,28 @@ import { halvesOf, PodAddresses } from './pod-addresses.ts';
 
 void t.test('PodAddresses gives each pod an address of each range', (t) => {
   const addresses = new PodAddresses('10.244.1.0/29,fd00:10:244:1::/64');
-  t.same(addresses.take(), ['10.244.1.2', 'fd00:10:244:1::2']);
+  t.strictSame(addresses.take(), ['10.244.1.2', 'fd00:10:244:1::2']);
   addresses.reserve(['10.244.1.3', 'fd00:10:244:1::3', '192.0.2.1']);
-  t.same(addresses.take(), ['10.244.1.4', 'fd00:10:244:1::4']);
+  t.strictSame(addresses.take(), ['10.244.1.4', 'fd00:10:244:1::4']);
   t.end();
 });
 
 void t.test('PodAddresses reuses a free address last', (t) => {
   const addresses = new PodAddresses('10.244.1.0/29');
   const all = Array.from({ length: 5 }, () => addresses.take()?.[0]);
-  t.same(all, ['10.244.1.2', '10.244.1.3', '10.244.1.4', '10.244.1.5', '10.244.1.6']);
+  t.strictSame(all, ['10.244.1.2', '10.244.1.3', '10.244.1.4', '10.244.1.5', '10.244.1.6']);
   t.equal(addresses.take(), undefined);
   addresses.release(['10.244.1.4']);
-  t.same(addresses.take(), ['10.244.1.4']);
+  t.strictSame(addresses.take(), ['10.244.1.4']);
   t.end();
 });
 
 void t.test('a pod without an address of one family takes none of the other', (t) => {
   const addresses = new PodAddresses('10.244.1.0/30,fd00::/64');
-  t.same(addresses.take(), ['10.244.1.2', 'fd00::2']);
+  t.strictSame(addresses.take(), ['10.244.1.2', 'fd00::2']);
   t.equal(addresses.take(), undefined);
   addresses.release(['10.244.1.2']);
-  t.same(addresses.take(), ['10.244.1.2', 'fd00::4']);
+  t.strictSame(addresses.take(), ['10.244.1.2', 'fd00::4']);
   t.end();
 });
 
@@ -35,8 +35,8 @@ void t.test('PodAddresses refuses invalid ranges', (t) => {
 });
 
 void t.test('halvesOf divides the range of each family', (t) => {
-  t.same(halvesOf('10.244.1.0/24,fd00::/64'), ['10.244.1.0/25,fd00::/65', '10.244.1.128/25,fd00::8000:0:0:0/65']);
-  t.same(halvesOf('fd00::/126'), ['fd00::/126', 'fd00::/126'], 'a tiny one stays whole');
-  t.same(halvesOf(''), ['', '']);
+  t.strictSame(halvesOf('10.244.1.0/24,fd00::/64'), ['10.244.1.0/25,fd00::/65', '10.244.1.128/25,fd00::8000:0:0:0/65']);
+  t.strictSame(halvesOf('fd00::/126'), ['fd00::/126', 'fd00::/126'], 'a tiny one stays whole');
+  t.strictSame(halvesOf(''), ['', '']);
   t.end();
 });

@@ -114,7 +114,7 @@ void t.test('the addresses of a headless Service take turns', async (t) => {
 void t.test('answers with SRV records include the targets’ addresses', async (t) => {
   const name = '_http._tcp.db.shop.svc.cluster.local';
   const { additionals } = decode(await dns(encode({ type: 'query', id: 7, questions: [{ type: 'SRV', name }] })));
-  t.match(additionals, [{ data: '10.244.1.5' }, { data: '10.244.2.6' }, { data: 'fd00:244::6' }]);
+  t.hasStrict(additionals, [{ data: '10.244.1.5' }, { data: '10.244.2.6' }, { data: 'fd00:244::6' }]);
 });
 
 void t.test('an answer stays valid until something changes', async (t) => {
@@ -140,11 +140,11 @@ void t.test('an answer stays valid until something changes', async (t) => {
     t.equal(answer.id, id);
     return answer.answers ?? [];
   };
-  t.same(await ask(1), []);
+  t.strictSame(await ask(1), []);
   services = all;
-  t.same(await ask(2), [], 'it does not look again');
+  t.strictSame(await ask(2), [], 'it does not look again');
   revision++;
-  t.match(await ask(3), [{ data: '10.96.0.7' }]);
+  t.hasStrict(await ask(3), [{ data: '10.96.0.7' }]);
 });
 
 void t.test('an ExternalName that refers to itself gets an answer', async (t) => {

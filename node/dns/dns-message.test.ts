@@ -49,7 +49,7 @@ void t.test('messageReader finds messages in any chunks', (t) => {
     const found: Buffer[] = [];
     const read = messageReader((message) => found.push(message));
     for (let at = 0; at < stream.length; at += size) read(stream.subarray(at, at + size));
-    t.same(found, [query, withOpt, query], `${size} bytes at a time`);
+    t.strictSame(found, [query, withOpt, query], `${size} bytes at a time`);
   }
   t.end();
 });

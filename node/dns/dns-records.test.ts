@@ -40,7 +40,7 @@ void t.test('withShortNames keeps the content in fewer bytes', (t) => {
   const long = answerOf(400); // pointers reach the first 16 KiB only
   const short = withShortNames(long);
   t.ok(short.length < long.length * 0.7, `${long.length} → ${short.length} bytes`);
-  t.same({ ...decode(short) }, { ...decode(long) });
+  t.strictSame({ ...decode(short) }, { ...decode(long) });
   t.end();
 });
 

@@ -38,9 +38,9 @@ void t.test('names follow Services and their endpoints', async (t) => {
     endpoints: [{ addresses: ['10.244.1.5'], hostname: 'db-0' }],
   });
   await eventually('the name is known', () => find('db.shop.svc.cluster.local') !== 'missing');
-  t.match(find('db-0.db.shop.svc.cluster.local'), [{ type: 'A', data: '10.244.1.5' }]);
-  t.match(find('5.1.244.10.in-addr.arpa'), [{ type: 'PTR', data: 'db-0.db.shop.svc.cluster.local' }]);
-  t.same(find('shop.svc.cluster.local'), []);
+  t.hasStrict(find('db-0.db.shop.svc.cluster.local'), [{ type: 'A', data: '10.244.1.5' }]);
+  t.hasStrict(find('5.1.244.10.in-addr.arpa'), [{ type: 'PTR', data: 'db-0.db.shop.svc.cluster.local' }]);
+  t.strictSame(find('shop.svc.cluster.local'), []);
   await client.resource(services).delete('db', 'shop');
   await eventually('the name is gone', () => find('db.shop.svc.cluster.local') === 'missing');
 });

@@ -58,20 +58,20 @@ void t.test('each node of a fleet serves the logs of its pods', async (t) => {
   const phase = (): string | undefined => (api.store.list(pods, 'x') as Pod[])[0]?.status?.phase;
   await eventually('the pod runs', () => phase() === 'Running');
 
-  t.same(await ask('node-1', '/containerLogs/x/a/c'), [200, 'hello\n']);
-  t.same((await ask('node-0', '/containerLogs/x/a/c'))[0], 404, 'another node does not have the pod');
-  t.match(JSON.parse((await ask('node-1', '/runningpods'))[1]), { items: [{ metadata: { name: 'a' } }] });
+  t.strictSame(await ask('node-1', '/containerLogs/x/a/c'), [200, 'hello\n']);
+  t.strictSame((await ask('node-0', '/containerLogs/x/a/c'))[0], 404, 'another node does not have the pod');
+  t.hasStrict(JSON.parse((await ask('node-1', '/runningpods'))[1]), { items: [{ metadata: { name: 'a' } }] });
   t.match(JSON.parse((await ask('node-0', '/runningpods'))[1]), { items: { length: 0 } });
 
   halted.add('node-1');
   fleet.look();
   await t.rejects(ask('node-1', '/healthz'), 'a halted node does not answer');
-  t.same(await ask('node-2', '/healthz'), [200, 'ok']);
+  t.strictSame(await ask('node-2', '/healthz'), [200, 'ok']);
 
   halted.clear();
   await fleet.stop();
   const before = portOf('node-1');
   fleet = await start();
   await eventually('the node tells its new port', () => portOf('node-1') !== before);
-  t.same(await ask('node-1', '/containerLogs/x/a/c'), [200, 'hello\n'], 'the log is the same after a restart');
+  t.strictSame(await ask('node-1', '/containerLogs/x/a/c'), [200, 'hello\n'], 'the log is the same after a restart');
 });

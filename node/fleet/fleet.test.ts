@@ -29,7 +29,10 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
   });
   await eventually('all nodes are there', () => server.store.list(nodes, '').length === places.length);
   await eventually('all of them say that they live', () => server.store.list(leases, 'kube-node-lease').length === 60);
-  t.match((server.store.list(nodes, '') as Node[])[0]?.status?.conditions?.at(-1), { type: 'Ready', status: 'True' });
+  t.hasStrict((server.store.list(nodes, '') as Node[])[0]?.status?.conditions?.at(-1), {
+    type: 'Ready',
+    status: 'True',
+  });
 
   const create = (name: string, nodeName: string): unknown =>
     server.store.create(pods, 'x', {
@@ -43,7 +46,7 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
   create('stranger', 'elsewhere');
   await eventually('both run', () => ['a', 'b'].every((name) => get(name)?.status?.phase === 'Running'));
   const addresses = new Set(['a', 'b'].map((name) => get(name)?.status?.podIP));
-  t.same(addresses, new Set(['10.9.3.2', '10.9.3.3']));
+  t.strictSame(addresses, new Set(['10.9.3.2', '10.9.3.3']));
 
   halted.add('node-3');
   fleet.look();

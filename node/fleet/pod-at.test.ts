@@ -109,8 +109,8 @@ void t.test('podAfterStop ends a pod with SIGTERM, or with SIGKILL when its grac
     const status = statusOf(pod, { observed, restarts: new Map(), waiting: new Map(), nextMs: undefined }, endMs, true);
     return [endMs, status.containerStatuses?.[0]?.state?.terminated?.exitCode, status.phase];
   };
-  t.same(ends(''), [1000, 143, 'Failed']);
-  t.same(ends('term=0 stop-after=2s'), [3000, 0, 'Succeeded']);
-  t.same(ends('term=ignore'), [31_000, 137, 'Failed']);
+  t.strictSame(ends(''), [1000, 143, 'Failed']);
+  t.strictSame(ends('term=0 stop-after=2s'), [3000, 0, 'Succeeded']);
+  t.strictSame(ends('term=ignore'), [31_000, 137, 'Failed']);
   t.end();
 });

@@ -11,15 +11,15 @@ void t.test('list reads the records again only when their folder has changed', a
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const [ours, others] = [new ImageRecords(folder, false), new ImageRecords(folder, false)];
   await others.put({ name: 'a', image: 'sha256:1' });
-  t.same(names(await ours.list()), ['a']);
+  t.strictSame(names(await ours.list()), ['a']);
   await others.put({ name: 'b', image: 'sha256:2' });
-  t.same(names(await ours.list()), ['a', 'b'], 'a second change at almost the same time');
+  t.strictSame(names(await ours.list()), ['a', 'b'], 'a second change at almost the same time');
 
   const aMinuteAgo = Date.now() / 1000 - 60;
   utimesSync(folder, aMinuteAgo, aMinuteAgo);
-  t.same(names(await ours.list()), ['a', 'b']);
+  t.strictSame(names(await ours.list()), ['a', 'b']);
   for (const file of readdirSync(folder)) writeFileSync(join(folder, file), ''); // does not change the folder itself
-  t.same(names(await ours.list()), ['a', 'b'], 'nothing was read');
+  t.strictSame(names(await ours.list()), ['a', 'b'], 'nothing was read');
   await others.put({ name: 'c', image: 'sha256:3' });
-  t.same(names(await ours.list()), ['c'], 'another process has changed the folder');
+  t.strictSame(names(await ours.list()), ['c'], 'another process has changed the folder');
 });

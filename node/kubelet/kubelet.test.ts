@@ -16,9 +16,13 @@ void t.test('the node registers itself, is Ready, and keeps its lease', async (t
   const { server, kubelet } = await startNode(t, { labels: { disk: 'ssd' }, leaseMs: 50 });
   await kubelet.registered;
   const registered = server.store.get(nodes, '', 'n1') as Node;
-  t.match(registered.metadata?.labels, { 'kubernetes.io/hostname': 'n1', 'kubernetes.io/os': 'linux', disk: 'ssd' });
-  t.match(registered.spec, { podCIDR: '10.9.1.0/24' });
-  t.match(registered.status, {
+  t.hasStrict(registered.metadata?.labels, {
+    'kubernetes.io/hostname': 'n1',
+    'kubernetes.io/os': 'linux',
+    disk: 'ssd',
+  });
+  t.hasStrict(registered.spec, { podCIDR: '10.9.1.0/24' });
+  t.hasStrict(registered.status, {
     capacity: { cpu: '4', memory: '8Gi', pods: '110' },
     addresses: [
       { type: 'InternalIP', address: '127.0.0.1' },
@@ -53,13 +57,13 @@ void t.test('a pod becomes Running and Ready in well under a second', async (t) 
   t.ok(fastestMs < 1000, `${Math.round(fastestMs)} ms`);
   const { status } = get('a') ?? {};
   t.match(status, {
-    phase: 'Running',
+    phase: /^Running$/,
     hostIP: '127.0.0.1',
     podIP: '10.9.1.2',
     qosClass: 'BestEffort',
     containerStatuses: [
       {
-        name: 'c',
+        name: /^c$/,
         ready: true,
         started: true,
         restartCount: 0,
@@ -69,7 +73,7 @@ void t.test('a pod becomes Running and Ready in well under a second', async (t) 
       },
     ],
   });
-  t.same(
+  t.strictSame(
     status?.conditions?.map(({ type, status: value }) => [type, value]),
     ['PodReadyToStartContainers', 'Initialized', 'Ready', 'ContainersReady', 'PodScheduled'].map((type) => [
       type,
@@ -96,7 +100,7 @@ void t.test('a pod that is deleted ends its containers, reports it, and is gone'
   await eventually('the pod is gone', () => get('a') === undefined);
   cancel();
   const wanted = ['Running running ready', 'Succeeded terminated'];
-  t.same([...new Set(states)], wanted, 'it stays ready until it ended, and that is reported before it is gone');
+  t.strictSame([...new Set(states)], wanted, 'it stays ready until it ended, and that is reported before it is gone');
   await eventually('its files are gone', async () => {
     return (await readFile(join(dataDir, 'pods', uid, 'etc-hosts')).catch(() => undefined)) === undefined;
   });
@@ -120,17 +124,17 @@ void t.test('restart policies decide whether a finished container runs again', a
   create('again', { restartPolicy: 'Always', containers: [container(['true'])] });
   await eventually('done', () => phase('done') === 'Succeeded');
   await eventually('failed', () => phase('failed') === 'Failed');
-  t.match(get('failed')?.status?.containerStatuses, [{ state: { terminated: { exitCode: 3, reason: 'Error' } } }]);
+  t.hasStrict(get('failed')?.status?.containerStatuses, [{ state: { terminated: { exitCode: 3, reason: 'Error' } } }]);
   t.match(get('done')?.status?.conditions, [
     Object,
     Object,
-    { type: 'Ready', status: 'False', reason: 'PodCompleted' },
+    { type: /^Ready$/, status: /^False$/, reason: /^PodCompleted$/ },
   ]);
   const backsOff = (name: string): boolean =>
     get(name)?.status?.containerStatuses?.[0]?.state?.waiting?.reason === 'CrashLoopBackOff';
   await eventually('both back off', () => backsOff('tried') && backsOff('again'));
   t.match(get('tried')?.status, {
-    phase: 'Running',
+    phase: /^Running$/,
     containerStatuses: [
       {
         restartCount: 1,
@@ -152,10 +156,10 @@ void t.test('init containers run one after the other, before the containers', as
   create('a', { initContainers }, { 'kuorum.dev/simulate.one': 'term=0' });
   await eventually('the first runs', () => get('a')?.status?.initContainerStatuses?.[0]?.state?.running !== undefined);
   t.match(get('a')?.status, {
-    phase: 'Pending',
-    initContainerStatuses: [Object, { state: { waiting: { reason: 'PodInitializing' } } }, Object],
-    containerStatuses: [{ state: { waiting: { reason: 'PodInitializing' } } }],
-    conditions: [Object, { type: 'Initialized', status: 'False', reason: 'ContainersNotInitialized' }],
+    phase: /^Pending$/,
+    initContainerStatuses: [Object, { state: { waiting: { reason: /^PodInitializing$/ } } }, Object],
+    containerStatuses: [{ state: { waiting: { reason: /^PodInitializing$/ } } }],
+    conditions: [Object, { type: /^Initialized$/, status: /^False$/, reason: /^ContainersNotInitialized$/ }],
   });
   const cri = createCriClient(kubelet.runtimeEndpoint);
   t.teardown(() => cri.close());
@@ -204,7 +208,7 @@ void t.test('a pod that does not fit is refused with Kubernetes’ message', asy
   await eventually('the first runs', () => phase('first') === 'Running');
   create('second', asks('2'));
   await eventually('the second is refused', () => phase('second') === 'Failed');
-  t.match(get('second')?.status, {
+  t.hasStrict(get('second')?.status, {
     reason: 'OutOfcpu',
     message: "Pod was rejected: Node didn't have enough resource: cpu, requested: 2000, used: 3000, capacity: 4000",
   });

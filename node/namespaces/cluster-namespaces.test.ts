@@ -78,7 +78,7 @@ void t.test(
       await eventually('it has answered', () => existsSync(answer));
       return readFileSync(answer, 'utf8').trim();
     };
-    t.same((await ask(first, questions)).split('\n'), [
+    t.strictSame((await ask(first, questions)).split('\n'), [
       'node-1',
       'inet 10.95.0.2',
       'Read-only',

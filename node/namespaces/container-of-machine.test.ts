@@ -11,23 +11,23 @@ const ids = { uid: 1001, gid: 1002, uids: [{ first: 100_000, count: 65_536 }], g
 
 void t.test('containerOfMachine shows the folders and links of this machine, with a fresh /proc', (t) => {
   const { config, links } = containerOfMachine(entries, ids, '/data');
-  t.same(
+  t.strictSame(
     config.mounts.map(({ destination, type }) => [destination, type]),
     [
       ['/proc', 'proc'],
       ['/usr', 'none'],
     ],
   );
-  t.same(links, [{ name: 'bin', link: 'usr/bin' }]);
+  t.strictSame(links, [{ name: 'bin', link: 'usr/bin' }]);
   t.equal(config.process.cwd, '/data');
   t.end();
 });
 
 void t.test('containerOfMachine has only root if the user lacks ids for users or groups', (t) => {
   const alone = containerOfMachine(entries, ids, '/').config.linux;
-  t.same(alone.uidMappings, [{ containerID: 0, hostID: 1001, size: 1 }]);
-  t.same(alone.gidMappings, [{ containerID: 0, hostID: 1002, size: 1 }]);
+  t.strictSame(alone.uidMappings, [{ containerID: 0, hostID: 1001, size: 1 }]);
+  t.strictSame(alone.gidMappings, [{ containerID: 0, hostID: 1002, size: 1 }]);
   const all = containerOfMachine(entries, { ...ids, gids: ids.uids }, '/').config.linux;
-  t.same(all.gidMappings.at(-1), { containerID: 1, hostID: 100_000, size: 65_535 });
+  t.strictSame(all.gidMappings.at(-1), { containerID: 1, hostID: 100_000, size: 65_535 });
   t.end();
 });

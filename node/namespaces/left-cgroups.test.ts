@@ -37,7 +37,7 @@ void t.test(
     t.ok(removed.includes(gone));
     t.notOk(removed.includes(running));
     const left = readdirSync(hierarchy);
-    t.same(
+    t.strictSame(
       names.filter((name) => left.includes(name)),
       [stranger, running],
     );

@@ -12,7 +12,7 @@ const mountinfo = `26 32 0:24 / /proc rw,relatime - proc proc rw
 `;
 
 void t.test('mountsToProtect finds the mounts that a node could write to', (t) => {
-  t.same(mountsToProtect(mountsIn(mountinfo)), [
+  t.strictSame(mountsToProtect(mountsIn(mountinfo)), [
     { path: '/', options: 'ro,relatime' },
     { path: '/home/my disk', options: 'ro,nosuid,nodev' },
     { path: '/run', options: 'ro,nosuid' },
@@ -27,13 +27,13 @@ void t.test('withTopFolders adds the folders that a container runtime mounts one
     { path: '/', options: 'rw,relatime' },
     { path: '/home', options: 'rw,nosuid' },
   ];
-  t.same(withTopFolders(mounts, ['home', 'usr']).at(-1), { path: '/usr', options: 'rw,relatime' });
+  t.strictSame(withTopFolders(mounts, ['home', 'usr']).at(-1), { path: '/usr', options: 'rw,relatime' });
   t.equal(withTopFolders(mounts, ['home', 'usr']).length, 3);
   t.end();
 });
 
 void t.test('outermost removes folders inside others', (t) => {
-  t.same(outermost(['/a/b', '/a', '/ab', '/a', '/c/d']), ['/a', '/ab', '/c/d']);
+  t.strictSame(outermost(['/a/b', '/a', '/ab', '/a', '/c/d']), ['/a', '/ab', '/c/d']);
   t.end();
 });
 

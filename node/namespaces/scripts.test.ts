@@ -40,13 +40,13 @@ for (const [name, script] of Object.entries(scripts)) {
 
 void t.test('outerScript makes the nodes’ folders writable, its own one last', (t) => {
   const back = scripts.outerScript.split('\n').filter((line) => line.startsWith('mount --rbind kept'));
-  t.same(back, ['mount --rbind kept/0 /tmp/images', `mount --rbind kept/1 '/tmp/it'\\''s my $data'`]);
+  t.strictSame(back, ['mount --rbind kept/0 /tmp/images', `mount --rbind kept/1 '/tmp/it'\\''s my $data'`]);
   t.end();
 });
 
 void t.test('nodeInitScript keeps folders of this machine that are below one of its own', (t) => {
   const kept = scripts.nodeInitScript.split('\n').filter((line) => line.includes('--rbind /tmp/images '));
-  t.same(kept, [`mount --rbind /tmp/images '/tmp/it'\\''s my $data/node-1/tmp/images'`]);
+  t.strictSame(kept, [`mount --rbind /tmp/images '/tmp/it'\\''s my $data/node-1/tmp/images'`]);
   t.notMatch(scripts.nodeInitScript, /--rbind \/work /, 'one that stays visible needs nothing');
   t.end();
 });

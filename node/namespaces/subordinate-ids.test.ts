@@ -16,14 +16,14 @@ const cases: Readonly<Record<string, [string[], object | undefined]>> = {
 };
 for (const [name, [names, wanted]] of Object.entries(cases)) {
   void t.test(`subordinateIds of ${name}`, (t) => {
-    t.same(subordinateIds(file, names), wanted);
+    t.strictSame(subordinateIds(file, names), wanted);
     t.end();
   });
 }
 
 void t.test('idMap makes the user root, and leaves out no id', (t) => {
   const map = idMap(1001, [{ first: 100_000, count: 65_536 }]);
-  t.same(map, [
+  t.strictSame(map, [
     [0, 1001, 1],
     [1, 100_000, 65_535],
   ]);
@@ -32,7 +32,7 @@ void t.test('idMap makes the user root, and leaves out no id', (t) => {
 
 void t.test('idMap begins a further range at a multiple of its size', (t) => {
   const ranges = [100_000, 400_000].map((first) => ({ first, count: 65_536 }));
-  t.same(idMap(1001, ranges), [
+  t.strictSame(idMap(1001, ranges), [
     [0, 1001, 1],
     [1, 100_000, 65_535],
     [65_536, 400_000, 65_536],

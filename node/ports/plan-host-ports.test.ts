@@ -77,8 +77,8 @@ const cases: Case[] = [
 for (const { name, services, refused = {}, refusedAtNodes, listen, warnings = [] } of cases) {
   void t.test(`planHostPorts: ${name}`, (t) => {
     const plan = planHostPorts(services, refused, refusedAtNodes);
-    t.same(plan.listen.map(portId), listen);
-    t.same(
+    t.strictSame(plan.listen.map(portId), listen);
+    t.strictSame(
       plan.warnings.map(({ object, reason, message }) => `${object.metadata?.name} ${reason}: ${message}`),
       warnings,
     );
@@ -101,7 +101,7 @@ void t.test('portsOfNodes leads each node’s address on this machine to that no
   ];
   const { listen } = planHostPorts([service('web', 'NodePort', [port(80, 30080)])], {});
   const entrances = nodes.flatMap((each) => entranceOf(each) ?? []);
-  t.same(portsOfNodes(listen, entrances), [
+  t.strictSame(portsOfNodes(listen, entrances), [
     { port: 30080, address: '127.25.43.1', to: { host: '10.95.0.2', port: 30080 } },
     { port: 30080, address: '127.25.43.2', to: { host: '10.95.0.3', port: 30080 } },
   ]);
@@ -109,7 +109,7 @@ void t.test('portsOfNodes leads each node’s address on this machine to that no
     ...service('web', 'NodePort', [port(80, 30080)]),
     spec: { type: 'NodePort', clusterIP: 'fd00:96::7', ports: [port(80, 30080)] },
   };
-  t.same(portsOfNodes(planHostPorts([v6], {}).listen, entrances), [
+  t.strictSame(portsOfNodes(planHostPorts([v6], {}).listen, entrances), [
     { port: 30080, address: '127.25.43.2', to: { host: 'fd00:95::3', port: 30080 } },
   ]);
   t.end();

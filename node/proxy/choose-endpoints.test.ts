@@ -45,7 +45,7 @@ void t.test('chooseEndpoints uses', (t) => {
   for (const [name, [places, cluster, local]] of Object.entries(cases)) {
     const chosen = chooseEndpoints(places, { nodeName: 'n', zone: 'z' });
     const names = (list: readonly EndpointPlace[]): string => list.map(({ ip }) => ip).join();
-    t.same([names(chosen.cluster), names(chosen.local)], [cluster, local], name);
+    t.strictSame([names(chosen.cluster), names(chosen.local)], [cluster, local], name);
   }
   t.end();
 });

@@ -74,7 +74,7 @@ void t.test('the proxy follows the API, and writes all rules again if the kernel
   await eventually('its endpoint is used', hasWritten(/dnat to 10\.244\.1\.8:8080/));
   t.notOk(hasWritten(/10\.244\.7\.7/)(), 'and no simulated pod');
   const health = await answerOf(healthPort);
-  t.match([health.code, JSON.parse(health.text)], [200, { service: { name: 'web' }, localEndpoints: 1 }]);
+  t.hasStrict([health.code, JSON.parse(health.text)], [200, { service: { name: 'web' }, localEndpoints: 1 }]);
 
   scripts.length = 0;
   const contentType = 'application/merge-patch+json';

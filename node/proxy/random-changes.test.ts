@@ -68,7 +68,7 @@ void t.test('after random changes, the rules equal new ones, and each step is co
     }
     const fresh = new NftModel();
     for (const step of new RuleBook('ip t').change(parts)) fresh.apply(step);
-    t.same(kernel.state, fresh.state, `seed ${seed}`);
+    t.strictSame(kernel.state, fresh.state, `seed ${seed}`);
   }
   t.end();
 });
@@ -113,7 +113,7 @@ void t.test('the same for NetworkPolicies', (t) => {
     }
     const fresh = new NftModel();
     for (const step of new RuleBook('ip t').change(parts)) fresh.apply(step);
-    t.same(kernel.state, fresh.state, `seed ${seed}`);
+    t.strictSame(kernel.state, fresh.state, `seed ${seed}`);
   }
   t.end();
 });

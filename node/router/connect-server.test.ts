@@ -28,7 +28,7 @@ const texts = [
 ];
 for (const { text: input, target } of texts) {
   void t.test(`parseTarget(${JSON.stringify(input)})`, (t) => {
-    t.same(parseTarget(input), target);
+    t.strictSame(parseTarget(input), target);
     t.end();
   });
 }

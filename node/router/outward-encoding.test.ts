@@ -20,13 +20,13 @@ const casesV6 = [
 ];
 for (const { name, port, ...socket } of casesV6) {
   void t.test(`wantedTarget with IPv6: ${name}`, (t) => {
-    t.same(wantedTarget({ localAddress: '2606:2800::7', ...socket }), { host: '2606:2800::7', port });
+    t.strictSame(wantedTarget({ localAddress: '2606:2800::7', ...socket }), { host: '2606:2800::7', port });
     t.end();
   });
 }
 for (const { name, port, ...socket } of cases) {
   void t.test(`wantedTarget: ${name}`, (t) => {
-    t.same(wantedTarget({ localAddress: '203.0.113.7', ...socket }), { host: '203.0.113.7', port });
+    t.strictSame(wantedTarget({ localAddress: '203.0.113.7', ...socket }), { host: '203.0.113.7', port });
     t.end();
   });
 }

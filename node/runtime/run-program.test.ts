@@ -12,7 +12,7 @@ void t.test('programs run at the same time, each with its own output', async (t)
     runProgram(['sh', '-c', 'sleep 0.2; head -c 10000 /dev/zero | tr "\\0" x']),
     runProgram(['cat']),
   ]);
-  t.same(all.slice(0, 3), [`${words.join('|')}|`, "x 'y'\n$z", '/tmp']);
+  t.strictSame(all.slice(0, 3), [`${words.join('|')}|`, "x 'y'\n$z", '/tmp']);
   t.equal(all[3]?.length, 3500);
   t.equal(all[4], '');
 });

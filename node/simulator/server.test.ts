@@ -104,17 +104,17 @@ void t.test('a container is created, runs, prints, stops on SIGTERM and is remov
     containerConfig('c', ['sh', '-c', 'echo hello; sleep 1h']),
   );
   const running = await statusOf(client, containerId);
-  t.match(running, { state: containerState.running, image: { image: 'docker.io/library/busybox:latest' } });
+  t.hasStrict(running, { state: containerState.running, image: { image: 'docker.io/library/busybox:latest' } });
   t.ok(running.startedAt > 1.7e18, 'times are nanoseconds');
   const sandbox = await client.call('PodSandboxStatus', { podSandboxId });
   t.equal(sandbox.status.network?.ip, '10.1.2.2');
   const printed = (): Promise<string> => readFile(join(logs, 'c/0.log'), 'utf8').catch(() => '');
   await eventually('it printed', async () => (await printed()) !== '');
   await client.call('StopContainer', { containerId, timeout: 30 });
-  t.match(await statusOf(client, containerId), { state: containerState.exited, exitCode: 143, reason: 'Error' });
+  t.hasStrict(await statusOf(client, containerId), { state: containerState.exited, exitCode: 143, reason: 'Error' });
   t.match(await printed(), /^\S+Z stdout F hello\n$/);
   await client.call('RemovePodSandbox', { podSandboxId });
-  t.same((await client.call('ListContainers', {})).containers, []);
+  t.strictSame((await client.call('ListContainers', {})).containers, []);
   await t.rejects(client.call('ContainerStatus', { containerId }), { code: grpcCode.notFound });
   await client.call('RemovePodSandbox', { podSandboxId });
 });
@@ -143,7 +143,7 @@ void t.test('events report each change with the state of the whole pod', async (
   await reading;
   abort.abort();
   const { created, started, stopped } = containerEventType;
-  t.same(seen, [
+  t.strictSame(seen, [
     [created, undefined],
     [started, undefined],
     [created, 0],
@@ -159,7 +159,7 @@ void t.test('sandboxes and containers continue after a restart of the runtime', 
   await runtime.restart();
   t.match(await statusOf(runtime.client, containerId), { state: containerState.running });
   const { items } = await runtime.client.call('ListPodSandbox', { filter: { state: { state: sandboxState.ready } } });
-  t.same(
+  t.strictSame(
     items.map(({ id }) => id),
     [podSandboxId],
   );
@@ -189,5 +189,5 @@ void t.test('a pod gets an address of each family, and keeps both over a restart
   t.match(await ips(first), wanted);
   await runtime.restart();
   t.match(await ips(first), wanted);
-  t.match(await ips(await run('b')), { ip: '10.9.1.3', additionalIps: [{ ip: 'fd00:9:1::3' }] });
+  t.hasStrict(await ips(await run('b')), { ip: '10.9.1.3', additionalIps: [{ ip: 'fd00:9:1::3' }] });
 });

@@ -23,8 +23,8 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
 for (const [name, argv, exit, lines = []] of cases) {
   void t.test(`simulatedProcess guesses the end of: ${name}`, (t) => {
     const process = simulatedProcess(argv);
-    t.same(process.exit, exit);
-    t.same(
+    t.strictSame(process.exit, exit);
+    t.strictSame(
       process.lines.map((line) => line.text),
       lines,
     );
@@ -49,7 +49,7 @@ const completing: [name: string, argv: string[], exit: { code: number; afterMs: 
 ];
 for (const [name, argv, exit] of completing) {
   void t.test(`simulatedProcess ends what runs to completion: ${name}`, (t) => {
-    t.same(simulatedProcess(argv, {}, true).exit, exit);
+    t.strictSame(simulatedProcess(argv, {}, true).exit, exit);
     t.end();
   });
 }
@@ -69,9 +69,9 @@ void t.test('ownCommandOf recognizes images with a shell', (t) => {
     'registry.example:5000/x/busybox:1.37.0-2',
     'ubuntu@sha256:ab',
   ];
-  for (const image of shells) t.same(ownCommandOf(image), ['sh'], image);
-  for (const image of ['nginx', 'busybox/server:1', 'my-alpine']) t.same(ownCommandOf(image), [], image);
-  t.same(simulatedProcess(ownCommandOf('busybox')).exit, { code: 0, afterMs: 0 });
+  for (const image of shells) t.strictSame(ownCommandOf(image), ['sh'], image);
+  for (const image of ['nginx', 'busybox/server:1', 'my-alpine']) t.strictSame(ownCommandOf(image), [], image);
+  t.strictSame(simulatedProcess(ownCommandOf('busybox')).exit, { code: 0, afterMs: 0 });
   t.end();
 });
 
@@ -87,12 +87,12 @@ void t.test('the annotation overrides the guess', (t) => {
 
 void t.test("a container's own annotation goes before the pod's", (t) => {
   const annotations = { 'kuorum.dev/simulate': 'exit=1 after=2s', 'kuorum.dev/simulate.b': 'exit=2' };
-  t.same(simulationOf(annotations, 'a'), { exit: '1', after: '2s' });
-  t.same(simulationOf(annotations, 'b'), { exit: '2' });
+  t.strictSame(simulationOf(annotations, 'a'), { exit: '1', after: '2s' });
+  t.strictSame(simulationOf(annotations, 'b'), { exit: '2' });
   t.end();
 });
 
 void t.test('parseDurationMs refuses other texts', (t) => {
-  t.same(['1m', '5', 'x', ''].map(parseDurationMs), [60_000, 5000, undefined, undefined]);
+  t.strictSame(['1m', '5', 'x', ''].map(parseDurationMs), [60_000, 5000, undefined, undefined]);
   t.end();
 });

@@ -52,7 +52,7 @@ void t.test('the server sets the requester; subresources set approval and certif
     status: { conditions: [{ type: 'Approved' }] },
   });
   t.equal(made.status, 201, made.text);
-  t.match(made.json, { spec: { username: 'admin', groups: ['system:masters', 'system:authenticated'] } });
+  t.hasStrict(made.json, { spec: { username: 'admin', groups: ['system:masters', 'system:authenticated'] } });
   t.strictSame((made.json as { status?: unknown }).status, {}, 'nobody creates an approved request');
 
   const conditions = [{ type: 'Approved', status: 'True', reason: 'Because' }];
@@ -60,12 +60,12 @@ void t.test('the server sets the requester; subresources set approval and certif
   const approved = await send('PUT', '/r/approval', withStatus({ conditions, certificate: 'eA==' }));
   t.equal(approved.status, 200, approved.text);
   t.match(approved.json, {
-    status: { conditions: [{ type: 'Approved', lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ }] },
+    status: { conditions: [{ type: /^Approved$/, lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ }] },
   });
   t.notMatch(approved.json, { status: { certificate: 'eA==' } }, 'no certificate comes with the approval');
   const changed = await send('PUT', '/r', withStatus({ conditions: [] }));
   t.equal(changed.status, 200, 'a plain update keeps the status');
-  t.match(changed.json, { status: { conditions: [{ type: 'Approved' }] } });
+  t.hasStrict(changed.json, { status: { conditions: [{ type: 'Approved' }] } });
   const denied = await send(
     'PUT',
     '/r/status',

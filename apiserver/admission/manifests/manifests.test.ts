@@ -76,7 +76,7 @@ void t.test('what is wrong in a file has its name', (t) => {
   const service = '{service: {name: a, namespace: b}}';
   t.throws(() => readAdmissionManifests('ValidatingAdmissionWebhook', files(hook(service))), /use url/);
   const found = readAdmissionManifests('ValidatingAdmissionWebhook', files(hook('{url: "https://localhost/a"}'), ''));
-  t.match(found.get('validatingwebhookconfigurations'), [
+  t.hasStrict(found.get('validatingwebhookconfigurations'), [
     { webhooks: [{ failurePolicy: 'Fail', timeoutSeconds: 10 }] },
   ]);
   t.end();

@@ -74,7 +74,7 @@ void t.test('PodNodeSelector', async (t) => {
   const store = storeWith('namespaces', { metadata: { name: 'default', annotations } });
   const request = admissionRequest('pods', pod({ nodeSelector: { own: 'x' } }));
   await admit(podNodeSelector(store), request);
-  t.match(request.object['spec'], { nodeSelector: { zone: 'a', disk: 'ssd', own: 'x' } });
+  t.hasStrict(request.object['spec'], { nodeSelector: { zone: 'a', disk: 'ssd', own: 'x' } });
   const conflict = admissionRequest('pods', pod({ nodeSelector: { zone: 'b' } }));
   await t.rejects(admit(podNodeSelector(store), conflict), {
     message: 'pods "p" is forbidden: pod node label selector conflicts with its namespace node label selector',

@@ -20,13 +20,13 @@ async function settled(spec: object, ...classes: KubeObject[]): Promise<Pod['spe
 }
 
 void t.test('Priority sets the value and policy of the class', async (t) => {
-  t.match(await settled({ priorityClassName: 'high' }, high, usual), { priority: 1000, preemptionPolicy: 'Never' });
-  t.match(await settled({}, high, usual), {
+  t.hasStrict(await settled({ priorityClassName: 'high' }, high, usual), { priority: 1000, preemptionPolicy: 'Never' });
+  t.hasStrict(await settled({}, high, usual), {
     priorityClassName: 'usual',
     priority: 10,
     preemptionPolicy: 'PreemptLowerPriority',
   });
-  t.match(await settled({}), { priority: 0, preemptionPolicy: 'PreemptLowerPriority' });
+  t.hasStrict(await settled({}), { priority: 0, preemptionPolicy: 'PreemptLowerPriority' });
 });
 
 void t.test('Priority refuses values that differ from the class', async (t) => {

@@ -26,7 +26,7 @@ async function admitted(object: object, account: object = {}): Promise<Pod> {
 
 void t.test('ServiceAccount mounts token, CA and namespace in every container', async (t) => {
   const { spec } = await admitted(pod());
-  t.match(spec, { serviceAccountName: 'default', serviceAccount: 'default' });
+  t.hasStrict(spec, { serviceAccountName: 'default', serviceAccount: 'default' });
   const [volume] = spec?.volumes ?? [];
   t.match(volume?.name, /^kube-api-access-[a-z0-9]{5}$/);
   t.strictSame(volume?.projected, {

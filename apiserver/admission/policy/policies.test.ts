@@ -95,7 +95,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       );
       const message =
         "ValidatingAdmissionPolicy 'small' with binding 'small-binding' denied request: at most 2 keys, not 3";
-      t.match(denied.json, {
+      t.hasStrict(denied.json, {
         kind: 'Status',
         code: 403,
         reason: 'Forbidden',
@@ -103,7 +103,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
         details: { name: 'a', kind: 'configmaps', causes: [{ message }] },
       });
       const bad = await post(configMap('a', { bad: '' }));
-      t.match(bad.json, { code: 422, reason: 'Invalid', message: /denied request: no bad$/ });
+      t.match(bad.json, { code: 422, reason: /^Invalid$/, message: /denied request: no bad$/ });
       const worse = await post(configMap('a', { worse: '' }));
       t.match(worse.json, {
         message: /denied request: failed expression: !has\(object.data\) \|\| !\('worse' in object.data\)$/,
@@ -311,7 +311,7 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
         () => post(configMap('a', { k: 'v' }, { labels: { own: 'x' } })),
         ({ json }) => json.metadata?.annotations !== undefined,
       );
-      t.match(made.json, {
+      t.hasStrict(made.json, {
         metadata: { labels: { own: 'x', by: 'admin' }, annotations: { seen: 'yes' } },
         data: { k: 'v' },
       });
@@ -382,7 +382,7 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
       const ask = (labels: object) => () =>
         server.admin.request('POST', '/api/v1/namespaces/default/secrets?dryRun=All', { body: secret(labels) });
       const made = await until(ask({ x: '1' }), ({ json }) => json.metadata?.annotations !== undefined);
-      t.match(made.json, { metadata: { annotations: { 'a/b': '1' } } });
+      t.hasStrict(made.json, { metadata: { annotations: { 'a/b': '1' } } });
       const refused = await ask({})();
       t.equal(refused.status, 403);
       t.match(refused.json['message'], /^policy 'patches' with binding 'patches-binding' denied request: expression '/);

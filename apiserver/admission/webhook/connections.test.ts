@@ -54,19 +54,19 @@ void t.test('webhooks see connections, and may change their options', async (t) 
   await eventually('no shells', async () => denied.test(await connect('exec?command=sh&stdin=true&container=c')));
   t.match(hooks.seen.at(-1)?.review.request, {
     operation: 'CONNECT',
-    kind: { group: '', version: 'v1', kind: 'PodExecOptions' },
+    kind: { group: '', version: 'v1', kind: /^PodExecOptions$/ },
     resource: { group: '', version: 'v1', resource: 'pods' },
     subResource: 'exec',
-    name: 'p',
+    name: /^p$/,
     namespace: 'default',
     userInfo: { username: 'ada' },
-    object: { kind: 'PodExecOptions', apiVersion: 'v1', stdin: true, container: 'c', command: ['sh'] },
+    object: { kind: /^PodExecOptions$/, apiVersion: 'v1', stdin: true, container: 'c', command: ['sh'] },
     options: null,
   });
   t.match(await connect('portforward?ports=80'), /^403 /);
-  t.match(hooks.seen.at(-1)?.review.request, { kind: { kind: 'PodPortForwardOptions' }, object: { ports: [80] } });
+  t.hasStrict(hooks.seen.at(-1)?.review.request, { kind: { kind: 'PodPortForwardOptions' }, object: { ports: [80] } });
   t.equal((await admin.request('GET', `${namespace}/pods/p:80/proxy/a/b`)).status, 403);
-  t.match(hooks.seen.at(-1)?.review.request, { kind: { kind: 'PodProxyOptions' }, object: { path: '/a/b' } });
+  t.hasStrict(hooks.seen.at(-1)?.review.request, { kind: { kind: 'PodProxyOptions' }, object: { path: '/a/b' } });
   const heardBefore = asked.length;
   t.match(await connect('attach?stdout=true'), /^403 /);
   t.equal(asked.length, heardBefore, 'nobody else hears of it');

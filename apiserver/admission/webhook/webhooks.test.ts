@@ -23,7 +23,7 @@ void t.test('validating webhooks', async (t) => {
     }));
     await install(setup, 'validating', 'deny');
     const answer = await refused('a');
-    t.match(answer.json, {
+    t.hasStrict(answer.json, {
       kind: 'Status',
       status: 'Failure',
       code: 403,
@@ -35,30 +35,30 @@ void t.test('validating webhooks', async (t) => {
     t.equal(path, '/deny?timeout=10s');
     t.match(review, {
       apiVersion: 'admission.k8s.io/v1',
-      kind: 'AdmissionReview',
+      kind: /^AdmissionReview$/,
       request: {
         uid: /^[0-9a-f-]{36}$/,
-        kind: { group: '', version: 'v1', kind: 'ConfigMap' },
+        kind: { group: '', version: 'v1', kind: /^ConfigMap$/ },
         resource: { group: '', version: 'v1', resource: 'configmaps' },
-        requestKind: { group: '', version: 'v1', kind: 'ConfigMap' },
-        name: 'a',
+        requestKind: { group: '', version: 'v1', kind: /^ConfigMap$/ },
+        name: /^a$/,
         namespace: 'default',
         operation: 'CREATE',
         userInfo: { username: 'admin', groups: ['system:masters', 'system:authenticated'] },
         object: {
-          kind: 'ConfigMap',
+          kind: /^ConfigMap$/,
           apiVersion: 'v1',
-          metadata: { name: 'a', namespace: 'default' },
+          metadata: { name: /^a$/, namespace: 'default' },
           data: { a: 'b' },
         },
         oldObject: null,
         dryRun: true,
-        options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1', dryRun: ['All'] },
+        options: { kind: /^CreateOptions$/, apiVersion: 'meta.k8s.io/v1', dryRun: ['All'] },
       },
     });
     hooks.at('/deny', () => ({ allowed: false }));
     const plain = await refused('a');
-    t.match(plain.json, {
+    t.hasStrict(plain.json, {
       code: 400,
       message: 'admission webhook "deny.example.com" denied the request without explanation',
     });
@@ -252,8 +252,8 @@ void t.test('mutating webhooks', async (t) => {
       () => admin.request('POST', `/apis/${group}/v2/namespaces/default/gadgets?dryRun=All`, { body }),
       ({ json }) => json['spec'] !== undefined,
     );
-    t.match(made.json, { apiVersion: `${group}/v2`, spec: { seen: 'yes' } });
-    t.match(hooks.seen.at(-1)?.review.request, {
+    t.hasStrict(made.json, { apiVersion: `${group}/v2`, spec: { seen: 'yes' } });
+    t.hasStrict(hooks.seen.at(-1)?.review.request, {
       kind: { group, version: 'v1', kind: 'Gadget' },
       requestKind: { group, version: 'v2', kind: 'Gadget' },
       object: { apiVersion: `${group}/v1`, kind: 'Gadget' },

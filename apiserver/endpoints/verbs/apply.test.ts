@@ -113,10 +113,14 @@ void t.test('server-side apply', async (t) => {
       'Apply failed with 1 conflict: conflict with "kubectl" using apps/v1: .spec.replicas',
     );
     t.match(refused.json, {
-      reason: 'Conflict',
+      reason: /^Conflict$/,
       details: {
         causes: [
-          { reason: 'FieldManagerConflict', message: 'conflict with "kubectl" using apps/v1', field: '.spec.replicas' },
+          {
+            reason: /^FieldManagerConflict$/,
+            message: 'conflict with "kubectl" using apps/v1',
+            field: '.spec.replicas',
+          },
         ],
       },
     });
@@ -196,8 +200,8 @@ void t.test('server-side apply', async (t) => {
     t.equal((await admin.request('GET', path)).status, 404);
     await apply(admin, path, config, 'fieldManager=m');
     const tried = await apply(admin, path, { ...config, data: { a: '2' } }, 'fieldManager=m&dryRun=All');
-    t.match(tried.json, { data: { a: '2' } });
-    t.match((await admin.request('GET', path)).json, { data: { a: '1' } });
+    t.hasStrict(tried.json, { data: { a: '2' } });
+    t.hasStrict((await admin.request('GET', path)).json, { data: { a: '1' } });
   });
 
   await t.test('an old version is a conflict', async (t) => {
@@ -335,7 +339,7 @@ void t.test('kubectl migrates from client-side to server-side apply', async (t) 
   await admin.request('POST', `${configMaps}?fieldManager=kubectl-client-side-apply`, { body: noted });
   const moved = await apply(admin, path, config({ a: '2', b: '1' }), 'fieldManager=kubectl');
   t.equal(moved.status, 200, moved.text);
-  t.match(moved.json, { data: { a: '2' } });
+  t.hasStrict(moved.json, { data: { a: '2' } });
   t.equal(
     moved.json.metadata?.annotations?.[note],
     '{"apiVersion":"v1","data":{"a":"2","b":"1"},"kind":"ConfigMap","metadata":{"name":"moved","namespace":"default"}}\n',

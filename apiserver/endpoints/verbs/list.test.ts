@@ -75,7 +75,7 @@ void t.test('list', async (t) => {
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { data: { changed: 'yes' } },
     });
-    t.match((await get('')).items[0], { metadata: { name: 'a' }, data: { changed: 'yes' } });
+    t.hasStrict((await get('')).items[0], { metadata: { name: 'a' }, data: { changed: 'yes' } });
 
     const scalers = (version: string): string =>
       `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;

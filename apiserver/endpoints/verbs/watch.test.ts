@@ -78,7 +78,7 @@ void t.test('watch', async (t) => {
   await t.test('from a compacted version gets an ERROR 410 Expired', async (t) => {
     const [frame] = await frames(admin, 'resourceVersion=1', 1);
     t.equal(frame?.type, 'ERROR');
-    t.match(frame?.object, { kind: 'Status', code: 410, reason: 'Expired' });
+    t.hasStrict(frame?.object, { kind: 'Status', code: 410, reason: 'Expired' });
   });
 
   await t.test('with sendInitialEvents marks the end of the initial objects by a bookmark', async (t) => {

@@ -126,7 +126,7 @@ void t.test('an API server on an encrypted store', async (t) => {
   const secret = { metadata: { name: 'a' }, stringData: { password: 'hunter2' } };
   t.equal((await admin.request('POST', path, { body: secret })).status, 201);
   t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k1:'));
-  t.match((await admin.request('GET', `${path}/a`)).json, { data: { password: 'aHVudGVyMg==' } });
+  t.hasStrict((await admin.request('GET', `${path}/a`)).json, { data: { password: 'aHVudGVyMg==' } });
   t.equal(((await admin.request('GET', path)).json['items'] as object[]).length, 1, 'the watch cache reads it, too');
 
   await t.test('writing all objects again rotates a key', async (t) => {
@@ -144,7 +144,11 @@ void t.test('an API server on an encrypted store', async (t) => {
     const at = '/registry/secrets/default/p';
     const value = transformerFor(current, secrets)?.seal(bytes, at) ?? bytes;
     await raw.write({ guards: [], operations: [{ put: { key: at, value } }] });
-    t.match((await admin.request('GET', `${path}/p`)).json, { kind: 'Secret', data: { x: 'eA==' }, type: 'Opaque' });
+    t.hasStrict((await admin.request('GET', `${path}/p`)).json, {
+      kind: 'Secret',
+      data: { x: 'eA==' },
+      type: 'Opaque',
+    });
   });
 
   await t.test('an undecryptable value is reported for the object and for lists', async (t) => {
@@ -159,8 +163,8 @@ void t.test('an API server on an encrypted store', async (t) => {
       t.match(answer.json['message'], words);
     }
     t.match((await other.admin.request('GET', path)).json, {
-      reason: 'StorageReadError',
-      details: { kind: 'secrets', causes: [{ field: '/registry/secrets/default/a' }, { field: /\/p$/ }] },
+      reason: /^StorageReadError$/,
+      details: { kind: /^secrets$/, causes: [{ field: '/registry/secrets/default/a' }, { field: /\/p$/ }] },
     });
     t.equal((await other.admin.request('GET', '/api/v1/configmaps')).status, 200, 'other kinds are not touched');
 
@@ -185,6 +189,6 @@ void t.test('an API server on an encrypted store', async (t) => {
     t.equal((await other.admin.request('DELETE', gone)).status, 200);
     t.equal((await other.admin.request('DELETE', gone)).status, 404);
     t.equal((await other.admin.request('DELETE', gone.replace('/a?', '/p?'))).status, 200);
-    t.match((await other.admin.request('GET', path)).json, { items: [{ metadata: { name: 'fresh' } }] });
+    t.hasStrict((await other.admin.request('GET', path)).json, { items: [{ metadata: { name: 'fresh' } }] });
   });
 });

@@ -78,18 +78,18 @@ void t.test('ruleStatus tells how far the eviction is, and what a rule without a
   const conditionOf = (rule: DeviceTaintRule, claim: ResourceClaim, evictedPods = 0) =>
     ruleStatus(rule, viewOf([sliceOf([])], claim, [rule], evictedPods), now)?.conditions?.[0];
   const evicting = ruleOf('NoExecute');
-  t.match(conditionOf(evicting, claimOf()), {
+  t.hasStrict(conditionOf(evicting, claimOf()), {
     type: 'EvictionInProgress',
     status: 'True',
     reason: 'PodsPendingEviction',
     message: '1 pod needs to be evicted in 1 namespace.',
     observedGeneration: 3,
   });
-  t.match(conditionOf(evicting, claimOf([], 'q')), { status: 'False', reason: 'NotStarted', message: '' });
+  t.hasStrict(conditionOf(evicting, claimOf([], 'q')), { status: 'False', reason: 'NotStarted', message: '' });
   const message = '2 pods evicted since starting the controller.';
-  t.match(conditionOf(evicting, claimOf([], 'q'), 2), { reason: 'Completed', message });
+  t.hasStrict(conditionOf(evicting, claimOf([], 'q'), 2), { reason: 'Completed', message });
   t.match(conditionOf(ruleOf('None'), claimOf()), {
-    reason: 'NoEffect',
+    reason: /^NoEffect$/,
     message: /^2 published devices selected\. 1 allocated device selected\. 1 pod would be evicted in 1 namespace if/,
   });
   const done = { ...evicting, status: ruleStatus(evicting, viewOf([], claimOf(), [evicting]), now) };

@@ -45,7 +45,7 @@ void t.test('planMirror skips an address that slices refuse', (t) => {
   const kept = endpoints([
     { addresses: [{ ip: '127.0.0.1' }, { ip: '10.0.0.1' }], notReadyAddresses: [{ ip: '::1' }] },
   ]);
-  t.match(planMirror(kept, []).create, [{ endpoints: [{ addresses: ['10.0.0.1'] }] }]);
+  t.hasStrict(planMirror(kept, []).create, [{ endpoints: [{ addresses: ['10.0.0.1'] }] }]);
   t.equal(countInvalid(kept), 2);
   t.end();
 });
@@ -62,7 +62,7 @@ void t.test('planMirror keeps one slice for each set of ports and type of addres
   ]);
   const first = planMirror(two, []);
   t.strictSame(shapeOf(first.create), ['new IPv4 5432 3', 'new IPv6 5432 1', 'new IPv4 80 1']);
-  t.match(first.create[0]?.endpoints, [
+  t.hasStrict(first.create[0]?.endpoints, [
     { addresses: ['10.0.0.1'], conditions: { ready: true }, nodeName: 'n1' },
     { addresses: ['10.0.0.2'], conditions: { ready: false } },
     { addresses: ['10.0.0.3'], conditions: { ready: true } },
@@ -99,7 +99,7 @@ void t.test('planMirror copies labels and annotations, except those of kubectl a
     endpoints(object.subsets ?? [], { annotations: { why: 'y' } }),
     named([slice as EndpointSlice]),
   );
-  t.match(changed.update, [{ metadata: { name: 'db-0', annotations: { why: 'y' } } }]);
+  t.hasStrict(changed.update, [{ metadata: { name: 'db-0', annotations: { why: 'y' } } }]);
   t.end();
 });
 

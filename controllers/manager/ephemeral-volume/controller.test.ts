@@ -17,11 +17,11 @@ void t.test('an ephemeral volume gets a claim that its pod owns, and gets it aga
   const pod = create(pods, { metadata: { name: 'p' }, spec: { volumes } });
   const scratch = () => claims().find(({ metadata }) => metadata?.name === 'p-scratch');
   await eventually('the claim is there', () => scratch() !== undefined);
-  t.match(scratch(), {
+  t.hasStrict(scratch(), {
     metadata: { labels: { app: 'p' }, ownerReferences: [{ kind: 'Pod', uid: pod.metadata?.uid, controller: true }] },
     spec: template.spec,
   });
-  t.match(
+  t.hasStrict(
     claims().find(({ metadata }) => metadata?.name === 'p-taken'),
     { spec: { volumeName: 'other' } },
   );

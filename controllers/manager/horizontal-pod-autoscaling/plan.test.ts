@@ -80,7 +80,7 @@ void t.test('the scale alone decides if it is outside the limits, or zero', (t) 
   t.strictSame(planFor(12).rescale, { replicas: 10, reason: 'Current number of replicas above Spec.MaxReplicas' });
   t.strictSame(planFor(1).rescale, { replicas: 2, reason: 'Current number of replicas below Spec.MinReplicas' });
   t.equal(planFor(0).rescale, undefined, 'zero replicas are a pause');
-  t.match(reasonsOf(planFor(0)), { ScalingActive: 'ScalingDisabled' });
+  t.hasStrict(reasonsOf(planFor(0)), { ScalingActive: 'ScalingDisabled' });
   const { autoscaler, scale } = viewOf({ wanted: 12 });
   t.notOk(needsMetrics(autoscaler, scale), 'then nobody has to ask for metrics');
   t.end();
@@ -90,7 +90,7 @@ void t.test('the status and the events have the texts of kube-controller-manager
   const view = viewOf({ pods: times(2, { use: 100 }) });
   const plan = afterRescale(view, planAutoscaler(view), undefined);
   const metric = 'cpu resource utilization (percentage of request)';
-  t.match(plan, {
+  t.hasStrict(plan, {
     events: [{ type: 'Normal', reason: 'SuccessfulRescale', message: `New size: 4; reason: ${metric} above target` }],
     status: {
       currentReplicas: 2,
@@ -108,10 +108,10 @@ void t.test('the status and the events have the texts of kube-controller-manager
     },
   });
   const refused = afterRescale(view, planAutoscaler(view), 'the quota is used up');
-  t.match(refused.events, [
+  t.hasStrict(refused.events, [
     { reason: 'FailedRescale', message: `New size: 4; reason: ${metric} above target; error: the quota is used up` },
   ]);
-  t.match(reasonsOf(refused), { AbleToScale: 'FailedUpdateScale' });
+  t.hasStrict(reasonsOf(refused), { AbleToScale: 'FailedUpdateScale' });
   t.equal(refused.history.changes.length, 0);
   t.end();
 });
@@ -129,7 +129,7 @@ void t.test('kubernetes#79365: a missing request is an error that names the cont
       message: `invalid metrics (1 invalid out of 1), ${first}`,
     },
   ]);
-  t.match(plan.status.conditions?.[1], {
+  t.hasStrict(plan.status.conditions?.[1], {
     type: 'ScalingActive',
     status: 'False',
     reason: 'FailedGetResourceMetric',
@@ -226,12 +226,12 @@ void t.test(
     const view = viewOf({ pods: times(1, {}), spec, fetched: [{ values: [0n] }], history });
     const down = afterRescale(view, planAutoscaler(view), undefined);
     t.equal(down.rescale?.replicas, 0);
-    t.match(reasonsOf(down), { ScaledToZero: 'ScaledToZero' });
+    t.hasStrict(reasonsOf(down), { ScaledToZero: 'ScaledToZero' });
     const asleep: Situation = { wanted: 0, spec, fetched: [{ values: [25_000n] }], status: down.status };
     t.equal(replicasOf(asleep), 3);
     t.equal(replicasOf({ ...asleep, status: { desiredReplicas: 0 } }), 0);
     const busy = viewOf({ pods: times(1, {}), spec: { metrics: [lag] }, fetched: [{ values: [25_000n] }], history });
-    t.match(reasonsOf(afterRescale(busy, planAutoscaler(busy), undefined)), { ScaledToZero: 'NotScaledToZero' });
+    t.hasStrict(reasonsOf(afterRescale(busy, planAutoscaler(busy), undefined)), { ScaledToZero: 'NotScaledToZero' });
     t.end();
   },
 );

@@ -29,7 +29,7 @@ const node = (annotations: Record<string, string>): Node => ({
 const ready = node({ [volumesFolderAnnotation]: '/data/volumes', [volumesIdAnnotation]: 'id-1' });
 
 void t.test('planProvision makes a folder of the chosen node into a volume', (t) => {
-  t.match(
+  t.hasStrict(
     planProvision(claim(), storageClass, () => ready),
     {
       do: 'create',
@@ -63,7 +63,7 @@ void t.test('planProvision makes a folder of the chosen node into a volume', (t)
 void t.test('planProvision makes a block volume if the node supports loop devices', (t) => {
   const able = node({ [volumesFolderAnnotation]: '/data/volumes', [blockVolumesAnnotation]: 'true' });
   const plan = planProvision(claim({ volumeMode: 'Block' }), storageClass, () => able);
-  t.match(plan, { do: 'create', volume: { spec: { volumeMode: 'Block' } } });
+  t.hasStrict(plan, { do: 'create', volume: { spec: { volumeMode: 'Block' } } });
   t.end();
 });
 

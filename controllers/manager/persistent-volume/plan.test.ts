@@ -108,14 +108,15 @@ void t.test('planClaim chooses the volume', (t) => {
   for (const [title, wants, volumes, chosen] of cases) {
     const plan = planClaim(wants, view(volumes));
     t.equal(plan.volume?.metadata?.name, chosen, title);
-    if (chosen !== undefined) t.match(plan.claim, { spec: { volumeName: chosen }, status: { phase: 'Bound' } }, title);
+    if (chosen !== undefined)
+      t.hasStrict(plan.claim, { spec: { volumeName: chosen }, status: { phase: 'Bound' } }, title);
   }
   t.end();
 });
 
 void t.test('planClaim writes both objects like Kubernetes, and then nothing more', (t) => {
   const first = planClaim(claim(), view([volume('v')]));
-  t.match(first, {
+  t.hasStrict(first, {
     volume: {
       metadata: { annotations: { [boundByController]: 'yes' } },
       spec: { claimRef: { kind: 'PersistentVolumeClaim', namespace: 'ns', name: 'c', uid: 'u1' } },
@@ -175,7 +176,7 @@ void t.test('planClaim reports why a claim waits', (t) => {
   }
   const chosen = claim({ storageClassName: 'later', annotations: { [selectedNode]: 'n1' } });
   const asked = planClaim(chosen, view([])).claim?.metadata?.annotations;
-  t.match(asked, { [storageProvisioner]: 'example.com/disk' }, 'its provisioner is asked once it has a node');
+  t.hasStrict(asked, { [storageProvisioner]: 'example.com/disk' }, 'its provisioner is asked once it has a node');
   const unclassed = planClaim(claim({ storageClassName: undefined }), view([], [], 'now'));
   t.equal(unclassed.claim?.spec?.storageClassName, 'now', 'a default class that came later');
   t.end();

@@ -26,7 +26,7 @@ void t.test('poolsStatus counts the devices of the wanted pools', (t) => {
   ]);
   t.strictSame(counts('one'), [['plain', 5, 1, 2, 2]]);
   t.match(answer('few'), { poolCount: 6, pools: { length: 2 } });
-  t.match(answer('other'), { poolCount: 0, pools: undefined, conditions: [{ type: 'Complete' }] });
+  t.hasStrict(answer('other'), { poolCount: 0, pools: undefined, conditions: [{ type: 'Complete' }] });
   const published = slices.filter(({ metadata }) => metadata?.name !== 'new-2');
   t.equal(answer('all', { ...devices, slices: published }), undefined, 'a pool is incomplete');
   t.end();

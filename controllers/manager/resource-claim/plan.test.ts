@@ -16,7 +16,7 @@ const claimOf = (uids: string[], isAllocated = true, metadata: ResourceClaim['me
 
 void t.test('claimFromTemplate makes a claim that the pod owns', (t) => {
   const template = { spec: { metadata: { labels: { a: 'b' } }, spec: { devices: { requests: [{ name: 'gpu' }] } } } };
-  t.match(claimFromTemplate(podOf('web'), { name: 'gpu', resourceClaimTemplateName: 't' }, template), {
+  t.hasStrict(claimFromTemplate(podOf('web'), { name: 'gpu', resourceClaimTemplateName: 't' }, template), {
     metadata: {
       generateName: 'web-gpu-',
       namespace: 'n',

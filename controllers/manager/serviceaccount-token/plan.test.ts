@@ -14,13 +14,13 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const data = { token: 'x', namespace: base64('default'), 'ca.crt': base64('CA') };
 
 void t.test('planToken', (t) => {
-  t.match(planToken(secret(named), account, 'CA'), {
+  t.hasStrict(planToken(secret(named), account, 'CA'), {
     action: 'fill',
     needsToken: true,
     secret: { metadata: { annotations: full }, data: { namespace: data.namespace, 'ca.crt': data['ca.crt'] } },
   });
   t.strictSame(planToken(secret(full, data), account, 'CA'), { action: 'none' }, 'it has all');
-  t.match(planToken(secret(full, data), account, 'CB'), { action: 'fill', needsToken: false }, 'another authority');
+  t.hasStrict(planToken(secret(full, data), account, 'CB'), { action: 'fill', needsToken: false }, 'another authority');
   t.strictSame(planToken(secret(full), undefined, 'CA'), { action: 'delete' }, 'its account is gone');
   t.strictSame(planToken(secret({ ...full, 'kubernetes.io/service-account.uid': 'old' }), account, 'CA'), {
     action: 'delete',

@@ -11,7 +11,7 @@ void t.test('cleanedStatus keeps the reports of servers that live', (t) => {
     cleanedStatus({ status: { storageVersions: known, conditions: [differing] } }, new Set(servers), now);
   t.equal(clean('one', 'two', 'three'), undefined);
   t.equal(clean('three'), 'delete');
-  t.match(clean('two'), {
+  t.hasStrict(clean('two'), {
     storageVersions: [report('two', 'v2')],
     commonEncodingVersion: 'v2',
     conditions: [{ status: 'True', reason: 'CommonEncodingVersionSet', lastTransitionTime: now }],

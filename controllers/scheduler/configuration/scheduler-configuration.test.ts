@@ -15,8 +15,8 @@ function pluginsOf(fields: string): { filters: string[]; scores: string[] } {
 
 void t.test('an empty file means the defaults of Kubernetes', (t) => {
   const { scheduling, election } = read('');
-  t.match(scheduling.profiles, [{ schedulerName: 'default-scheduler', volumesBoundMs: 600_000 }]);
-  t.match(election, { leaderElect: true, leaseDurationMs: 15_000, leaseName: 'kube-scheduler' });
+  t.hasStrict(scheduling.profiles, [{ schedulerName: 'default-scheduler', volumesBoundMs: 600_000 }]);
+  t.hasStrict(election, { leaderElect: true, leaseDurationMs: 15_000, leaseName: 'kube-scheduler' });
   t.strictSame(pluginsOf('').scores.sort(), [
     'DynamicResources:2',
     'ImageLocality:1',
@@ -57,7 +57,7 @@ void t.test('readSchedulerConfiguration reads the example of an extender', (t) =
   httpTimeout: 2s
   managedResources: [{ name: example.com/foo, ignoredByScheduler: true }]
 `);
-  t.match(scheduling.extenders, [{ filterVerb: 'filter', timeoutMs: 2000, ignoredResources: ['example.com/foo'] }]);
+  t.hasStrict(scheduling.extenders, [{ filterVerb: 'filter', timeoutMs: 2000, ignoredResources: ['example.com/foo'] }]);
   t.end();
 });
 

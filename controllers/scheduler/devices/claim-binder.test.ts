@@ -55,7 +55,7 @@ void t.test('a pod gets its devices written into the claim, and leaves the claim
   create('a');
   await eventually('the pod is bound', () => isBound('a'));
   t.equal(get('a').spec?.nodeName, 'n2');
-  t.match(claimNow().status, {
+  t.hasStrict(claimNow().status, {
     allocation: { devices: { results: [{ request: 'r', driver: 'gpu.example.com', pool: 'n2', device: 'gpu-0' }] } },
     reservedFor: [{ resource: 'pods', name: 'a' }],
   });

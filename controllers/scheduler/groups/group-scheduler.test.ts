@@ -41,7 +41,7 @@ void t.test('a gang is bound when minCount of its pods fit together', async (t) 
   group('gang', 3);
   for (const name of ['a', 'b', 'c']) member(name, 'gang');
   await eventually('the group says why', () => state('gang')?.status === 'False');
-  t.match(state('gang'), {
+  t.hasStrict(state('gang'), {
     type,
     reason: 'Unschedulable',
     message:
@@ -125,5 +125,5 @@ void t.test('pods that differ from their group are not scheduled', async (t) => 
     "all pods in a single pod group should have the same priority as the pod group's priority, got 0 and 10";
   t.equal(why('a'), message);
   await eventually('so does the group', () => state('gang') !== undefined);
-  t.match(state('gang'), { status: 'False', reason: 'SchedulerError', message });
+  t.hasStrict(state('gang'), { status: 'False', reason: 'SchedulerError', message });
 });

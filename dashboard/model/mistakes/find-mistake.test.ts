@@ -188,7 +188,7 @@ void t.test('diagnose finds sizes with a wrong unit', async (t) => {
   for (const [resources, what] of cases)
     t.equal((await findingsOf({ container: { resources }, status: running }))[0]?.what, what);
   const killed = { container: { resources: cases[0][0] }, status: ended(137, { reason: 'OOMKilled' }) };
-  t.match(await findingsOf(killed), [{ severity: 'broken', what: cases[0][1] }]);
+  t.hasStrict(await findingsOf(killed), [{ severity: 'broken', what: cases[0][1] }]);
   const claim = objectOf('v1/PersistentVolumeClaim', 'data', {
     spec: { resources: { requests: { storage: '10' } } },
     status: { phase: 'Bound' },

@@ -44,12 +44,12 @@ dial_timeout = "1.5s"
   t.strictSame(await addresses('port.test:5000'), ['http://port.test:5000/v2/']);
   t.strictSame(await addresses('other.test'), ['https://all.test/v2/ for other.test', 'https://other.test/v2/']);
   const { mirrors, server } = await hostsFor('docker.io', folders);
-  t.match(server, { connectTimeoutMs: 1500, headers: { 'x-team': 'a, b' } });
+  t.hasStrict(server, { connectTimeoutMs: 1500, headers: { 'x-team': 'a, b' } });
   const pairs = [
     { cert: 'CERT', key: 'KEY' },
     { cert: 'BOTH', key: 'BOTH' },
   ];
-  t.match(mirrors[1], { ca: ['CA'], skipsVerification: true, clientCertificates: pairs });
-  t.match((await hostsFor('certs.test', folders)).server, { ca: ['CA'], clientCertificates: pairs.slice(0, 1) });
+  t.hasStrict(mirrors[1], { ca: ['CA'], skipsVerification: true, clientCertificates: pairs });
+  t.hasStrict((await hostsFor('certs.test', folders)).server, { ca: ['CA'], clientCertificates: pairs.slice(0, 1) });
   await t.rejects(hostsFor('broken', folders), { code: 'invalid', message: /broken\/hosts\.toml: / });
 });

@@ -27,19 +27,23 @@ void t.test('a pod is in the cgroup of its QoS class', (t) => {
 void t.test('the pod has a limit if all its containers or the pod itself have one', (t) => {
   const Mi = 1024 * 1024;
   const limited = container(both, both);
-  t.same(podCgroupLimits(pod([limited, limited]), -1), { cpuShares: 1024, cpuMillis: 1000, memoryBytes: 128 * Mi });
-  t.same(podCgroupLimits(pod([limited, container({ cpu: '1' }, {})]), 9), { cpuShares: 1536, pids: 9 });
+  t.strictSame(podCgroupLimits(pod([limited, limited]), -1), {
+    cpuShares: 1024,
+    cpuMillis: 1000,
+    memoryBytes: 128 * Mi,
+  });
+  t.strictSame(podCgroupLimits(pod([limited, container({ cpu: '1' }, {})]), 9), { cpuShares: 1536, pids: 9 });
   const whole = pod([limited, container({}, {})], {
     resources: { requests: { cpu: '1' }, limits: { memory: '32Mi' } },
   });
-  t.same(podCgroupLimits(whole, -1), { cpuShares: 1024, memoryBytes: 32 * Mi });
-  t.same(podCgroupLimits(pod([container({}, {})]), -1), { cpuShares: 2 });
+  t.strictSame(podCgroupLimits(whole, -1), { cpuShares: 1024, memoryBytes: 32 * Mi });
+  t.strictSame(podCgroupLimits(pod([container({}, {})]), -1), { cpuShares: 2 });
   t.end();
 });
 
 void t.test('limits are written for both versions of cgroups', (t) => {
   const limits = { cpuShares: 1024, cpuMillis: 1500, memoryBytes: 4096 };
-  t.same(limitFiles(limits, false), {
+  t.strictSame(limitFiles(limits, false), {
     cpu: [
       ['cpu.shares', '1024'],
       ['cpu.cfs_period_us', '100000'],
@@ -48,7 +52,7 @@ void t.test('limits are written for both versions of cgroups', (t) => {
     memory: [['memory.limit_in_bytes', '4096']],
     pids: [['pids.max', 'max']],
   });
-  t.same(limitFiles(limits, true), {
+  t.strictSame(limitFiles(limits, true), {
     cpu: [
       ['cpu.weight', '39'],
       ['cpu.max', '150000 100000'],

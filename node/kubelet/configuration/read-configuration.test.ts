@@ -9,7 +9,7 @@ void t.test('readConfiguration reads durations, sizes and nested fields, and kee
     `${head}imageMinimumGCAge: 1m30s\ncontainerLogMaxSize: 1Ki\nevictionHard: { memory.available: 5% }\n` +
       'authentication:\n  webhook: { cacheTTL: 10s }\ncrashLoopBackOff: { maxContainerRestartPeriod: 5s }\n',
   );
-  t.match(settings, {
+  t.hasStrict(settings, {
     imageMinimumGCAge: 90_000,
     containerLogMaxSize: 1024,
     evictionHard: { 'memory.available': '5%' },
@@ -17,7 +17,7 @@ void t.test('readConfiguration reads durations, sizes and nested fields, and kee
     'crashLoopBackOff.maxContainerRestartPeriod': 5000,
     maxPods: 110,
   });
-  t.same([...given].length, 5);
+  t.strictSame([...given].length, 5);
   t.end();
 });
 
@@ -45,7 +45,7 @@ shutdownGracePeriod: 0s
 staticPodPath: /etc/kubernetes/manifests
 `;
   const { settings } = readConfiguration(`\uFEFF${written}`.slice(1).replaceAll('\n', '\r\n'));
-  t.match(settings, {
+  t.hasStrict(settings, {
     staticPodPath: '/etc/kubernetes/manifests',
     evictionPressureTransitionPeriod: 300_000,
     'authentication.webhook.cacheTTL': 120_000,
@@ -75,12 +75,12 @@ void t.test('readConfiguration names fields that it cannot use', (t) => {
 
 void t.test('unsupported fields may have their default, and tuning has no effect', (t) => {
   const { ignored } = readConfiguration(`${head}cpuManagerPolicy: none\nkubeAPIQPS: 7\n`);
-  t.same(ignored, ['kubeAPIQPS']);
+  t.strictSame(ignored, ['kubeAPIQPS']);
   t.end();
 });
 
 void t.test('shownSettings nests fields and writes durations like Go', (t) => {
-  t.match(shownSettings(defaultSettings), {
+  t.hasStrict(shownSettings(defaultSettings), {
     authentication: { webhook: { cacheTTL: '2m0s' } },
     nodeStatusUpdateFrequency: '10s',
     containerLogMaxSize: '10485760',

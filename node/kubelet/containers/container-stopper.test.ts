@@ -60,7 +60,7 @@ void t.test('containers get SIGTERM in order, within the shared grace period', a
   const { clock, calls, stop, end } = runtime();
   const all = [stop('c'), stop('side', { after: ['c'] }), stop('first', { after: ['c', 'side'] })];
   await eventually('the hook of the sidecar is called beside the container', () => calls.length === 2);
-  t.same(calls, ['c 10 s', 'hook side']);
+  t.strictSame(calls, ['c 10 s', 'hook side']);
   end('hook side');
   clock.pass(4000);
   end('c');
@@ -88,7 +88,7 @@ void t.test('a deleted pod gets SIGTERM when no Service routes to it, and other 
   };
   const all = [stop('deleted', '2026-01-01T00:00:00Z'), stop('restarted')];
   await eventually('the restarted one ends', () => calls.length === 1);
-  t.same(calls, ['restarted 10 s']);
+  t.strictSame(calls, ['restarted 10 s']);
   release();
   await eventually('the deleted one ends', () => calls.length === 2);
   end('deleted');
@@ -121,7 +121,7 @@ void t.test('a shorter grace period applies without calling hooks again', async 
   const now = stop('side', {}, 3000);
   clock.pass(3000);
   await eventually('it is stopped', () => calls.length === 2);
-  t.same(calls, ['hook side', 'side 2 s']);
+  t.strictSame(calls, ['hook side', 'side 2 s']);
   end('side');
   end('hook side');
   await Promise.all([before, now]);
@@ -132,7 +132,7 @@ void t.test('no hook is called if all containers restart', async (t) => {
   const { calls, stop, end } = runtime();
   const stopped = stop('side', { withoutHook: true }, 0);
   await eventually('it is stopped', () => calls.length === 1);
-  t.same(calls, ['side 2 s']);
+  t.strictSame(calls, ['side 2 s']);
   end('side');
   await stopped;
 });
@@ -143,5 +143,5 @@ void t.test('a stopping kubelet does not wait for hooks', async (t) => {
   await eventually('the hook is called', () => calls.length === 1);
   closing.abort();
   await Promise.all(all);
-  t.same([calls, clock.waiting], [['hook side'], 0]);
+  t.strictSame([calls, clock.waiting], [['hook side'], 0]);
 });

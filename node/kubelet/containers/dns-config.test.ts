@@ -47,13 +47,13 @@ const cases: [name: string, spec: Partial<PodSpec>, servers: string[], searches:
 for (const [name, spec, servers, searches, options] of cases) {
   void t.test(`dnsConfigOf: ${name}`, (t) => {
     const pod = { metadata: { namespace: 'ns' }, spec: { containers: [], ...spec } };
-    t.same(dnsConfigOf(pod, cluster, host), { config: { servers, searches, options }, cut: [] });
+    t.strictSame(dnsConfigOf(pod, cluster, host), { config: { servers, searches, options }, cut: [] });
     t.end();
   });
 }
 
 void t.test('dnsConfigOf uses the host’s settings if the cluster has no DNS', (t) => {
-  t.same(dnsConfigOf({}, { ...cluster, servers: [] }, host).config, host);
+  t.strictSame(dnsConfigOf({}, { ...cluster, servers: [] }, host).config, host);
   t.end();
 });
 
@@ -62,8 +62,8 @@ void t.test('dnsConfigOf removes values that resolvers ignore, and reports them'
   const more = { nameservers: ['192.0.2.3', '192.0.2.4'], searches: ['b'.repeat(254), ...domains] };
   const pod = { spec: { containers: [], dnsPolicy: 'Default', dnsConfig: more } };
   const { config, cut } = dnsConfigOf(pod, cluster, host);
-  t.same(config.servers, ['192.0.2.1', '192.0.2.2', '192.0.2.3']);
-  t.same(config.searches.slice(0, 2), ['corp.example', domains[0]]);
+  t.strictSame(config.servers, ['192.0.2.1', '192.0.2.2', '192.0.2.3']);
+  t.strictSame(config.searches.slice(0, 2), ['corp.example', domains[0]]);
   t.ok(config.searches.join(' ').length <= 2048);
   t.match(cut, [
     /^Nameserver limits were exceeded, .* the applied nameserver line is: 192.0.2.1 192.0.2.2 192.0.2.3$/,
@@ -81,11 +81,11 @@ search . corp.example. b.example
 options ndots:1 rotate
 options ndots:3
 `;
-  t.same(parseResolvConf(text), {
+  t.strictSame(parseResolvConf(text), {
     servers: ['192.0.2.1', '2001:db8::1'],
     searches: ['corp.example', 'b.example'],
     options: ['ndots:3', 'rotate'],
   });
-  t.same(parseResolvConf(''), { servers: [], searches: [], options: [] });
+  t.strictSame(parseResolvConf(''), { servers: [], searches: [], options: [] });
   t.end();
 });

@@ -42,14 +42,14 @@ void t.test('an HTTPS hook falls back to plain HTTP, without its password', asyn
   ];
   t.equal(await run({ httpGet: { port, scheme: 'HTTPS', httpHeaders } }), undefined);
   t.equal(requests.length, 1);
-  t.match(requests[0]?.headers, { x: 'y', authorization: undefined });
+  t.hasStrict(requests[0]?.headers, { x: 'y', authorization: undefined });
 });
 
 void t.test('hooks and probes follow a server within its host', async (t) => {
   const { port, requests } = await serverOf(t);
   const probe = (path: string) => realProbeRunner({} as CriClient)({ httpGet: { port, path } }, target, 'liveness');
   t.match(await probe('/to//204'), { success: true });
-  t.match(await probe('/to//503'), { success: false, output: 'HTTP probe failed with statuscode: 503' });
+  t.hasStrict(await probe('/to//503'), { success: false, output: 'HTTP probe failed with statuscode: 503' });
   t.match(await probe('/to/http://other.example/503'), { success: true }, 'another host is not asked');
   t.equal(requests.length, 5);
   t.equal(await run({ httpGet: { port, path: '/to//503' } }), undefined);
@@ -60,7 +60,7 @@ void t.test('an exec hook has no time limit', async (t) => {
   const answer = { exitCode: 3, stdout: Buffer.of(), stderr: Buffer.from('no') };
   const cri = { call: (...args: unknown[]) => calls.push(args) && Promise.resolve(answer) } as unknown as CriClient;
   t.equal(await run({ exec: { command: ['true'] } }, cri), 'exited with 3: no');
-  t.match(calls, [['ExecSync', { timeout: 0 }, { timeoutMs: Infinity }]]);
+  t.hasStrict(calls, [['ExecSync', { timeout: 0 }, { timeoutMs: Infinity }]]);
 });
 
 void t.test('a TCP hook fails like in Kubernetes', async (t) => {

@@ -51,7 +51,7 @@ void t.test('expand replaces known variables, and keeps others', (t) => {
 
 void t.test('services become environment variables', (t) => {
   const known = serviceVariables([service('my-db', '10.0.0.1'), service('headless', 'None')]);
-  t.match(Object.fromEntries(known), {
+  t.hasStrict(Object.fromEntries(known), {
     MY_DB_SERVICE_HOST: '10.0.0.1',
     MY_DB_SERVICE_PORT: '80',
     MY_DB_SERVICE_PORT_HTTP: '80',
@@ -79,7 +79,7 @@ void t.test('environmentOf reads every kind of source', async (t) => {
     ],
   };
   const found = await environmentOf({ pod: pod(), container, sources, node, podIps: ['10.1.1.1'] });
-  t.same(Object.fromEntries(found), {
+  t.strictSame(Object.fromEntries(found), {
     S_a: '1',
     'S_b.txt': 'two',
     PLAIN: 'v',
@@ -174,11 +174,11 @@ void t.test('volumes of a running pod follow their objects, and stay if those ar
   t.equal(await readFile(join(folder, 'a'), 'utf8'), 'one');
   const now = await readlink(join(folder, '..data'));
   t.not(now, version);
-  t.same((await readdir(folder)).sort(), [now, '..data', 'a', 'c'].sort());
+  t.strictSame((await readdir(folder)).sort(), [now, '..data', 'a', 'c'].sort());
   settings = undefined;
   token = 'second';
   await refreshVolumes(context);
-  t.same(warnings, ['configmap "settings" not found']);
+  t.strictSame(warnings, ['configmap "settings" not found']);
   t.equal(await readFile(join(folder, 'a'), 'utf8'), 'one');
   t.equal(await readFile(join(tokens, 'token'), 'utf8'), 'second');
 });
@@ -187,7 +187,7 @@ void t.test('pull policy follows the tag', (t) => {
   const policies = ['app', 'app:latest', 'app:1', 'host:5000/app', 'app@sha256:00'].map((image) =>
     pullPolicyOf({ name: 'c', image }),
   );
-  t.same(policies, ['Always', 'Always', 'IfNotPresent', 'Always', 'IfNotPresent']);
+  t.strictSame(policies, ['Always', 'Always', 'IfNotPresent', 'Always', 'IfNotPresent']);
   t.end();
 });
 
@@ -196,13 +196,13 @@ void t.test('restarts back off from ten seconds to five minutes, and reset after
   let entry = nextBackoff(undefined, 0);
   const delays = [entry.delayMs];
   for (let i = 0; i < 6; i++) delays.push((entry = nextBackoff(entry, 0)).delayMs);
-  t.same(delays, [10_000, 20_000, 40_000, 80_000, 160_000, 300_000, 300_000]);
+  t.strictSame(delays, [10_000, 20_000, 40_000, 80_000, 160_000, 300_000, 300_000]);
   t.equal(backoffLeftMs(entry, 1000, 2000), 299_000);
   t.equal(nextBackoff(entry, 600_001).delayMs, 10_000);
   const short = nextBackoff(nextBackoff(undefined, 0, 5000), 0, 5000);
   t.equal(short.delayMs, 5000, 'as configured');
   t.equal(backoffLeftMs(short, 9000, 10_001), 0, 'and forgotten the sooner');
-  t.same([10_000, 160_000, 300_000].map(durationText), ['10s', '2m40s', '5m0s']);
+  t.strictSame([10_000, 160_000, 300_000].map(durationText), ['10s', '2m40s', '5m0s']);
   t.end();
 });
 
@@ -211,7 +211,7 @@ void t.test('a probe changes its result after enough equal outcomes', (t) => {
   const run = (state: ProbeState, outcomes: string): boolean =>
     outcomes.split('').reduce((now, outcome) => afterProbe(now, probe, outcome === '+'), state).ok;
   const ready = initialProbeState('readiness');
-  t.same(
+  t.strictSame(
     ['+', '++', '+-+', '++--', '++---'].map((outcomes) => run(ready, outcomes)),
     [false, true, false, true, false],
   );

@@ -33,13 +33,16 @@ void t.test('the runtime gets AppArmor, SELinux and the policy for groups from t
     },
   });
   const own = { appArmorProfile: { type: 'Localhost', localhostProfile: 'mine' }, seLinuxOptions: { type: 'x' } };
-  t.match(sandboxOf(pod).linux?.securityContext, { selinuxOptions: { level: 's0:c1' }, supplementalGroupsPolicy: 1 });
-  t.match(containerConfigOf(input(pod, { name: 'a' })).linux?.securityContext, {
+  t.hasStrict(sandboxOf(pod).linux?.securityContext, {
+    selinuxOptions: { level: 's0:c1' },
+    supplementalGroupsPolicy: 1,
+  });
+  t.hasStrict(containerConfigOf(input(pod, { name: 'a' })).linux?.securityContext, {
     apparmor: { profileType: 0 },
     selinuxOptions: { level: 's0:c1' },
     supplementalGroupsPolicy: 1,
   });
-  t.match(containerConfigOf(input(pod, { name: 'a', securityContext: own })).linux?.securityContext, {
+  t.hasStrict(containerConfigOf(input(pod, { name: 'a', securityContext: own })).linux?.securityContext, {
     apparmor: { profileType: 2, localhostRef: 'mine' },
     selinuxOptions: { type: 'x' },
   });
@@ -53,8 +56,8 @@ void t.test('all mounts of a pod in a user namespace are mapped to it', async (t
   const mapped = { mode: 0, uids: [mapping], gids: [mapping] };
   const container = { name: 'a', volumeMounts: [{ name: 'v', mountPath: '/v' }] };
   const config = containerConfigOf({ ...input(podWith({}), container), userNamespace: mapped });
-  t.same(config.linux?.securityContext?.namespaceOptions?.usernsOptions, mapped);
-  t.same(
+  t.strictSame(config.linux?.securityContext?.namespaceOptions?.usernsOptions, mapped);
+  t.strictSame(
     config.mounts?.map(({ uidMappings }) => uidMappings),
     [[mapping], [mapping]],
   );

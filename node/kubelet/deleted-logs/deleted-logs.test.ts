@@ -10,9 +10,9 @@ void t.test('planRetention removes old logs, and the oldest beyond the limit of 
   const nowMs = 10 * keptMs;
   const kept = (folder: string, ageMs: number, bytes: number) => ({ folder, deletedAtMs: nowMs - ageMs, bytes });
   const half = keptBytesMax / 2;
-  t.same(planRetention([kept('new', 1, half), kept('old', keptMs, 1), kept('fits', 2, half)], nowMs), ['old']);
-  t.same(planRetention([kept('c', 3, 1), kept('a', 1, half), kept('b', 2, half)], nowMs), ['c']);
-  t.same(planRetention([kept('huge', 1, keptBytesMax + 1)], nowMs), ['huge']);
+  t.strictSame(planRetention([kept('new', 1, half), kept('old', keptMs, 1), kept('fits', 2, half)], nowMs), ['old']);
+  t.strictSame(planRetention([kept('c', 3, 1), kept('a', 1, half), kept('b', 2, half)], nowMs), ['c']);
+  t.strictSame(planRetention([kept('huge', 1, keptBytesMax + 1)], nowMs), ['huge']);
   t.end();
 });
 
@@ -33,11 +33,11 @@ void t.test('DeletedLogs keeps the logs of a pod for an hour, also over a restar
   const metadata = { namespace: 'shop', name: 'web', uid: 'u1', labels: { app: 'web' } };
   await logs.keep({ metadata }, logDir);
   await logs.keep({ metadata: { uid: 'u2' } }, join(dir, 'pods', 'none'));
-  t.match(await logs.list(), [{ metadata, containers: ['app'] }]);
+  t.hasStrict(await logs.list(), [{ metadata, containers: ['app'] }]);
   const files = (await logs.pathsOf('u1', 'app')).map((path) => path.slice(dir.length));
-  t.same(files, ['/deleted/u1/app/9.log', '/deleted/u1/app/10.log']);
-  t.same(await logs.pathsOf('u1', '..'), []);
-  t.same(await logs.pathsOf('../pods', 'app'), []);
+  t.strictSame(files, ['/deleted/u1/app/9.log', '/deleted/u1/app/10.log']);
+  t.strictSame(await logs.pathsOf('u1', '..'), []);
+  t.strictSame(await logs.pathsOf('../pods', 'app'), []);
   await logs.keep({ metadata }, join(dir, 'pods', 'none'));
   await logs.stop();
   t.equal(timers, 0, 'a stopped kubelet leaves no timer');
@@ -45,5 +45,5 @@ void t.test('DeletedLogs keeps the logs of a pod for an hour, also over a restar
   const later = new DeletedLogs(join(dir, 'deleted'), clock);
   later.start();
   await later.stop();
-  t.same(await readdir(join(dir, 'deleted')), []);
+  t.strictSame(await readdir(join(dir, 'deleted')), []);
 });

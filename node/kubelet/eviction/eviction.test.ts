@@ -16,7 +16,7 @@ const memoryFree = (available: number): Observations => ({ 'memory.available': {
 
 void t.test('thresholdsOf reads sizes and percentages, and names invalid ones', (t) => {
   t.equal(thresholdsOf(defaultSettings).length, 5);
-  t.same(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '0%' } })), [], '0% switches it off');
+  t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '0%' } })), [], '0% switches it off');
   t.equal(thresholdsOf(settings({ evictionHard: {}, mergeDefaultEvictionSettings: true })).length, 5);
   const wrong: [Partial<KubeletSettings>, RegExp][] = [
     [{ evictionHard: { 'memory.free': '1Mi' } }, /unsupported eviction signal memory.free/],
@@ -45,14 +45,14 @@ void t.test('planEviction waits for the grace of soft thresholds, and keeps cond
     return [[...step.pressures], reclaim && (reclaim.isSoft ? 'soft' : 'hard')];
   };
   const pressure = ['MemoryPressure'];
-  t.same(look(0, 500), [[], undefined]);
-  t.same(look(10, 250), [pressure, undefined], 'the soft one is crossed');
-  t.same(look(20, 90), [pressure, 'hard'], 'a hard one counts at once');
-  t.same(look(30, 120), [pressure, 'hard'], 'until the minimum is reclaimed, too');
-  t.same(look(40, 160), [pressure, 'soft'], 'its grace is over');
-  t.same(look(50, 400), [pressure, undefined], 'the condition stays');
-  t.same(look(99, 400), [pressure, undefined]);
-  t.same(look(101, 400), [[], undefined], 'and goes a minute after it was last seen');
+  t.strictSame(look(0, 500), [[], undefined]);
+  t.strictSame(look(10, 250), [pressure, undefined], 'the soft one is crossed');
+  t.strictSame(look(20, 90), [pressure, 'hard'], 'a hard one counts at once');
+  t.strictSame(look(30, 120), [pressure, 'hard'], 'until the minimum is reclaimed, too');
+  t.strictSame(look(40, 160), [pressure, 'soft'], 'its grace is over');
+  t.strictSame(look(50, 400), [pressure, undefined], 'the condition stays');
+  t.strictSame(look(99, 400), [pressure, undefined]);
+  t.strictSame(look(101, 400), [[], undefined], 'and goes a minute after it was last seen');
   t.end();
 });
 
@@ -83,7 +83,7 @@ void t.test('rankPods: above requests first, then low priority, then the largest
     { pod: pod('large'), stats: using(300 * Mi) },
   ];
   const names = rankPods(candidates, 'memory.available').map((each) => each.pod.metadata?.name);
-  t.same(names, ['large', 'small', 'important', 'modest']);
+  t.strictSame(names, ['large', 'small', 'important', 'modest']);
   t.end();
 });
 

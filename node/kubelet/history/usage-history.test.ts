@@ -11,15 +11,15 @@ import { UsageRing } from './usage-ring.ts';
 
 void t.test('UsageRing keeps one value for each period, and gaps where there was none', (t) => {
   const ring = new UsageRing({ periodMs: 10, slots: 4 });
-  t.same(ring.read(5), [NaN, NaN, NaN, NaN]);
+  t.strictSame(ring.read(5), [NaN, NaN, NaN, NaN]);
   ring.set(21, 1);
   ring.set(29, 2);
   ring.set(45, 3);
   ring.set(22, 9); // late: the clock went back
-  t.same(ring.read(49), [NaN, 2, NaN, 3]);
-  t.same(ring.read(75), [3, NaN, NaN, NaN]);
+  t.strictSame(ring.read(49), [NaN, 2, NaN, 3]);
+  t.strictSame(ring.read(75), [3, NaN, NaN, NaN]);
   ring.set(1000, 4);
-  t.same(ring.read(1000), [NaN, NaN, NaN, 4]);
+  t.strictSame(ring.read(1000), [NaN, NaN, NaN, 4]);
   t.end();
 });
 
@@ -59,20 +59,23 @@ void t.test('UsageHistory computes rates, averages five minutes, and survives a 
   }
   nowMs -= usageRanges.hour.periodMs;
   const [node, web] = (history.report({ range: 'hour' }) as Report).series;
-  t.same(web?.cpuCores.slice(-5), [null, 0.2, 0.6, null, 0.4], 'a restart gives no rate');
-  t.same(node?.memoryBytes.slice(-2), [null, 1000]);
-  t.same((history.report({ range: 'day', namespace: 'shop' }) as Report).series[0]?.cpuCores.slice(-2), [null, 0.4]);
+  t.strictSame(web?.cpuCores.slice(-5), [null, 0.2, 0.6, null, 0.4], 'a restart gives no rate');
+  t.strictSame(node?.memoryBytes.slice(-2), [null, 1000]);
+  t.strictSame((history.report({ range: 'day', namespace: 'shop' }) as Report).series[0]?.cpuCores.slice(-2), [
+    null,
+    0.4,
+  ]);
   await history.stop();
 
   const next = new UsageHistory(options);
   next.start();
   await next.stop();
-  t.same(next.report({ range: 'hour' }), history.report({ range: 'hour' }));
+  t.strictSame(next.report({ range: 'hour' }), history.report({ range: 'hour' }));
   await writeFile(options.path, 'damaged');
   const fresh = new UsageHistory(options);
   fresh.start();
   await fresh.stop();
-  t.same((fresh.report({ range: 'hour' }) as Report).series, []);
+  t.strictSame((fresh.report({ range: 'hour' }) as Report).series, []);
 });
 
 void t.test('UsageHistory has a fixed size: it forgets the containers that were gone first', (t) => {

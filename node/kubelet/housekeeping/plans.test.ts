@@ -23,7 +23,7 @@ void t.test('removableImages skips images in use, pinned or young, and begins wi
   const images = ['recent', 'earlier', 'old', 'young', 'used'].map((id) => image(id));
   images.push(image('pause', { pinned: true }));
   const input = { images, known, inUse: new Set(['used:1']), nowMs: 1000, minimumAgeMs: 100 };
-  t.same(
+  t.strictSame(
     removableImages(input).map(({ id }) => id),
     ['old', 'earlier', 'recent'],
   );
@@ -41,7 +41,7 @@ void t.test('bytesToFree begins at the upper threshold, and ends below the lower
 void t.test('partsOf finds the older parts of a log, and the remains of an interrupted compression', (t) => {
   t.equal(rotatedName('/l/0.log', Date.UTC(2026, 0, 2, 15, 4, 5)), '/l/0.log.20260102-150405');
   const [a, b, c] = ['0.log.20260101-000000', '0.log.20260102-000000', '0.log.20260103-000000'];
-  t.same(partsOf('0.log', ['1.log', '0.log', `${b}.gz`, b, c, `${c}.tmp`, `${a}.gz`]), {
+  t.strictSame(partsOf('0.log', ['1.log', '0.log', `${b}.gz`, b, c, `${c}.tmp`, `${a}.gz`]), {
     parts: [`${a}.gz`, `${b}.gz`, c],
     leftovers: [`${c}.tmp`, b],
   });

@@ -45,7 +45,7 @@ const cases: [server: string, image: string, matches: boolean][] = [
 ];
 for (const [server, image, matches] of cases) {
   void t.test(`credentials of ${server} are ${matches ? '' : 'not '}for ${image}`, (t) => {
-    t.same(users(image, secret({ [server]: login('me') })), matches ? ['me'] : []);
+    t.strictSame(users(image, secret({ [server]: login('me') })), matches ? ['me'] : []);
     t.end();
   });
 }
@@ -53,7 +53,7 @@ for (const [server, image, matches] of cases) {
 void t.test('all matching credentials are tried, the most specific first', (t) => {
   const first = secret({ 'ghcr.io': login('all'), 'ghcr.io/a': login('team'), 'quay.io': login('other') });
   const second = secret({ 'ghcr.io': login('all, new'), '*.io': login('any') });
-  t.same(users('ghcr.io/a/b', first, second), ['team', 'all', 'all, new', 'any']);
+  t.strictSame(users('ghcr.io/a/b', first, second), ['team', 'all', 'all, new', 'any']);
   t.end();
 });
 
@@ -65,7 +65,7 @@ void t.test('both formats of a pull secret are read, and runtimes get no server 
   t.strictSame(credentialsFor('ghcr.io/a', [secret({ 'ghcr.io': { username: 'x', ...login('me') } })]), [
     { username: 'me', password: 'p:w' },
   ]);
-  t.same(credentialsFor('ghcr.io/a', [{}, secret({})]), []);
+  t.strictSame(credentialsFor('ghcr.io/a', [{}, secret({})]), []);
   t.end();
 });
 

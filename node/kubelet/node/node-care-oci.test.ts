@@ -66,7 +66,7 @@ else {
     await eventually('the node says that its disk is full', async () => (await pressure()) === 'True');
     await eventually('the greedy pod failed', () => phase('greedy') === 'Failed');
     t.match(get('greedy')?.status, {
-      reason: 'Evicted',
+      reason: /^Evicted$/,
       message: /^The node was low on resource: ephemeral-storage\. Threshold quantity: 64Mi, available: \d+Ki\. $/,
     });
     t.ok(reasons().includes('EvictionThresholdMet'));
@@ -74,7 +74,7 @@ else {
     t.equal(phase('modest'), 'Running', 'other pods stay');
     const cri = createCriClient(node.kubelet.runtimeEndpoint);
     const { images } = await cri.call('ListImages', {}).finally(() => cri.close());
-    t.same(
+    t.strictSame(
       images.flatMap(({ repoTags }) => repoTags).filter((name) => name.startsWith('kuorum.test')),
       [image],
       'an image that no pod uses is gone',
@@ -94,12 +94,15 @@ else {
     node.create('modest', { containers: shell('echo I ask for more than I use', { resources: { requests } }) });
     node.create('hungry', { containers: shell('echo I ask for nothing') });
     await eventually('the pod without a request failed', () => node.phase('hungry') === 'Failed');
-    t.match(node.get('hungry')?.status, { reason: 'Evicted', message: /low on resource: memory\. .* 1Ei, available/ });
+    t.match(node.get('hungry')?.status, {
+      reason: /^Evicted$/,
+      message: /low on resource: memory\. .* 1Ei, available/,
+    });
     const evictedAt = (name: string): string | undefined =>
       node.get(name)?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')?.lastTransitionTime;
     t.ok((evictedAt('hungry') ?? '') < (evictedAt('modest') ?? 'never'), 'the other one goes later, if at all');
     const { status } = await node.client.resource(nodes).get('n1');
-    t.match(
+    t.hasStrict(
       status?.conditions?.find(({ type }) => type === 'MemoryPressure'),
       {
         status: 'True',
@@ -108,7 +111,7 @@ else {
     );
     node.create('late', { containers: shell('echo I come too late') });
     await eventually('the node takes no pod without requests', () => node.phase('late') === 'Failed');
-    t.match(node.get('late')?.status, {
+    t.hasStrict(node.get('late')?.status, {
       reason: 'Evicted',
       message: 'The node had condition: [MemoryPressure]. ',
     });
@@ -134,12 +137,12 @@ else {
     const message = 'Pod was terminated in response to imminent node shutdown.';
     const endOf = (name: string): string => node.statusOf(name)?.state?.terminated?.finishedAt ?? '';
     for (const name of ['web', 'dns']) {
-      t.match(node.get(name)?.status, { phase: 'Failed', reason: 'Terminated', message });
+      t.hasStrict(node.get(name)?.status, { phase: 'Failed', reason: 'Terminated', message });
       t.equal(node.statusOf(name)?.state?.terminated?.exitCode, 0, 'it had time to end by itself');
     }
     t.ok(endOf('web') <= endOf('dns'), `${endOf('web')} ${endOf('dns')}`);
     const { status } = await node.client.resource(nodes).get('n1');
-    t.match(
+    t.hasStrict(
       status?.conditions?.find(({ type }) => type === 'Ready'),
       {
         status: 'False',

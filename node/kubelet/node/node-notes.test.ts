@@ -19,10 +19,10 @@ void t.test('conditions report why pods are simulated, and which features real o
   const find = (status: ReturnType<typeof nodeStatus>) => status.conditions?.find((each) => each.type === type);
   t.equal(find(nodeStatus(input)), undefined);
   const simulated = nodeStatus({ ...input, simulationNote: 'runc is missing' });
-  t.match(find(simulated), { status: 'True', reason: 'ContainersSimulated', message: 'runc is missing' });
+  t.hasStrict(find(simulated), { status: 'True', reason: 'ContainersSimulated', message: 'runc is missing' });
   t.equal(nodeNoteOf({ status: simulated }), 'runc is missing');
   const real = nodeStatus(input, simulated);
-  t.match(find(real), { status: 'False', reason: 'ContainersReal' });
+  t.hasStrict(find(real), { status: 'False', reason: 'ContainersReal' });
   t.equal(nodeNoteOf({ status: real }), undefined);
   const limited = nodeStatus({ ...input, simulationNote: 'a', limitations: ['no limits of memory', 'no overlayfs'] });
   t.equal(nodeNoteOf({ status: limited }), 'a; no limits of memory; no overlayfs');

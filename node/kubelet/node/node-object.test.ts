@@ -12,10 +12,10 @@ const dual = status('InternalIP 10.95.0.2', 'InternalIP fd00::2', 'Hostname node
 const external = { type: 'ExternalIP', address: '127.25.43.1' };
 
 void t.test('nodeStatusPatch replaces the addresses of both families only if they differ', (t) => {
-  t.same(nodeStatusPatch(status('InternalIP 10.95.0.2')), { status: status('InternalIP 10.95.0.2') });
-  t.same(nodeStatusPatch(dual), { status: { addresses: [...dual.addresses!, { $patch: 'replace' }] } });
-  t.same(nodeStatusPatch(dual, { addresses: dual.addresses!.toReversed() }), { status: {} }, 'in any order');
+  t.strictSame(nodeStatusPatch(status('InternalIP 10.95.0.2')), { status: status('InternalIP 10.95.0.2') });
+  t.strictSame(nodeStatusPatch(dual), { status: { addresses: [...dual.addresses!, { $patch: 'replace' }] } });
+  t.strictSame(nodeStatusPatch(dual, { addresses: dual.addresses!.toReversed() }), { status: {} }, 'in any order');
   const given = { addresses: [...dual.addresses!, external] };
-  t.same(nodeStatusPatch(given, { addresses: [external, ...dual.addresses!] }), { status: {} });
+  t.strictSame(nodeStatusPatch(given, { addresses: [external, ...dual.addresses!] }), { status: {} });
   t.end();
 });

@@ -33,9 +33,9 @@ void t.test('planEnd stops containers, then sidecars in reverse order, then the 
   ];
   for (const [name, state, actions, finished, known = record()] of steps) {
     const next = planEnd({ pod: ending, observed: state, record: known }, 1000, false);
-    t.same([next.actions.map(text), next.finished], [actions, finished], name);
+    t.strictSame([next.actions.map(text), next.finished], [actions, finished], name);
   }
   const left = planEnd({ pod: ending, observed: observed([], [lost('s0')]), record: stopped('s0') }, 0, true);
-  t.same(left.actions.map(text), ['remove-sandbox s0']);
+  t.strictSame(left.actions.map(text), ['remove-sandbox s0']);
   t.end();
 });

@@ -93,7 +93,7 @@ const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, action
 ];
 for (const [name, spec, state, actions, phase] of ends) {
   void t.test(`restart policies: ${name}`, (t) => {
-    t.same(next(pod(spec), state).actions.map(text), actions);
+    t.strictSame(next(pod(spec), state).actions.map(text), actions);
     t.equal(statusOf(pod(spec), state).phase, phase);
     t.end();
   });
@@ -143,12 +143,12 @@ void t.test('an exit code can restart all containers, init containers first', (t
     ],
   ];
   for (const [name, state, actions, phase, condition] of steps) {
-    t.same(next(pod(spec), state).actions.map(text), actions, name);
-    t.same([statusOf(pod(spec), state).phase, restarting(state)], [phase, condition], name);
+    t.strictSame(next(pod(spec), state).actions.map(text), actions, name);
+    t.strictSame([statusOf(pod(spec), state).phase, restarting(state)], [phase, condition], name);
   }
   t.match(next(pod(spec), observed([...first, found('d', running)])).actions, [{ graceMs: 0, withoutHook: true }]);
   t.match(next(pod(spec), observed([...first, failed('d', 137)])).actions, [{ round: 1, backsOff: false }]);
-  t.match(statusOf(pod(spec), observed([...first, failed('d', 137)])).containerStatuses, [
+  t.hasStrict(statusOf(pod(spec), observed([...first, failed('d', 137)])).containerStatuses, [
     { state: { waiting: { reason: 'RestartingAllContainers' } }, lastState: { terminated: { exitCode: 42 } } },
     { state: { waiting: { reason: 'RestartingAllContainers' } }, lastState: { terminated: { exitCode: 137 } } },
   ]);
@@ -159,15 +159,15 @@ void t.test('the next container starts when the postStart hook of the one before
   const hooked = container('a', { lifecycle: { postStart: { exec: {} } } });
   const spec = { containers: [hooked, container('b')] };
   const startHooks = new Set(['a-0']);
-  t.same(next(pod(spec), observed([])).actions.map(text), ['start a/0']);
-  t.same(next(pod(spec), observed([found('a', running)]), { startHooks }).actions, []);
-  t.same(next(pod(spec), observed([found('a', running)])).actions.map(text), ['start b/0']);
+  t.strictSame(next(pod(spec), observed([])).actions.map(text), ['start a/0']);
+  t.strictSame(next(pod(spec), observed([found('a', running)]), { startHooks }).actions, []);
+  t.strictSame(next(pod(spec), observed([found('a', running)])).actions.map(text), ['start b/0']);
   const status = statusOf(pod(spec), observed([found('a', running)]), { startHooks });
-  t.match(status.containerStatuses?.[0], { ready: false, state: { waiting: { reason: 'ContainerCreating' } } });
+  t.hasStrict(status.containerStatuses?.[0], { ready: false, state: { waiting: { reason: 'ContainerCreating' } } });
 
   const sidecar = { initContainers: [{ ...hooked, restartPolicy: 'Always' }, container('i')] };
-  t.same(next(pod(sidecar), observed([found('a', running)]), { startHooks }).actions, []);
-  t.same(next(pod(sidecar), observed([found('a', running)])).actions.map(text), ['start i/0']);
+  t.strictSame(next(pod(sidecar), observed([found('a', running)]), { startHooks }).actions, []);
+  t.strictSame(next(pod(sidecar), observed([found('a', running)])).actions.map(text), ['start i/0']);
   t.end();
 });
 
@@ -182,6 +182,8 @@ void t.test('a failed probe may have its own grace period', (t) => {
   t.match(stop(true, { livenessProbe, startupProbe }), [{ graceMs: 3000, why: restarted }]);
   t.match(stop(false, { livenessProbe, startupProbe }), [{ graceMs: 60_000, why: /startup/ }]);
   t.match(stop(true, { livenessProbe: {}, startupProbe }), [{ graceMs: 20_000 }]);
-  t.match(stop(true, { livenessProbe }, { restartPolicy: 'Never' }), [{ why: 'Container c failed liveness probe' }]);
+  t.hasStrict(stop(true, { livenessProbe }, { restartPolicy: 'Never' }), [
+    { why: 'Container c failed liveness probe' },
+  ]);
   t.end();
 });

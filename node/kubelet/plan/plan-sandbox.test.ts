@@ -74,7 +74,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
 for (const [name, spec, state, actions, isOver = false] of cases) {
   void t.test(`plan of a pod whose sandbox is lost: ${name}`, (t) => {
     const next = plan(inputOf(pod(spec), state));
-    t.same([next.actions.map(text), next.isOver ?? false], [actions, isOver]);
+    t.strictSame([next.actions.map(text), next.isOver ?? false], [actions, isOver]);
     t.end();
   });
 }
@@ -82,9 +82,9 @@ for (const [name, spec, state, actions, isOver = false] of cases) {
 void t.test('with OnFailure, a container that obeys SIGTERM when its sandbox died runs again', (t) => {
   const onFailure = pod({ restartPolicy: 'OnFailure' });
   const next = plan(inputOf(onFailure, observed([found('c', running)], [lost('s0')])));
-  t.match(next.actions, [{ type: 'stop-container', id: 'c-0', replaced: true }]);
+  t.hasStrict(next.actions, [{ type: 'stop-container', id: 'c-0', replaced: true }]);
   const ended = observed([found('c', exited)], [lost('s0')]);
-  t.same(plan(inputOf(onFailure, ended, { replaced: new Set(['c-0']) })).actions.map(text), ['sandbox 1']);
+  t.strictSame(plan(inputOf(onFailure, ended, { replaced: new Set(['c-0']) })).actions.map(text), ['sandbox 1']);
   t.ok(plan(inputOf(onFailure, ended)).isOver, 'one that ended by itself does not');
   t.end();
 });
@@ -98,10 +98,10 @@ void t.test('containers start only when their volumes are ready', (t) => {
   const waits = pod({ containers: [mounts], volumes });
   const next = (state: ObservedPod, more = {}) => plan(inputOf(waits, state, more));
   const isThere = { volumes: new Map([['cert', '/somewhere']]) };
-  t.same(next(observed([], [])).actions.map(text), ['mount']);
-  t.same(next(observed([], []), isThere).actions.map(text), ['sandbox 0']);
-  t.same(next(observed([found('c', exited)])).actions.map(text), ['mount'], 'a new kubelet finds them first');
-  t.same(next(observed([found('c', running)])).actions, [], 'what runs has them');
+  t.strictSame(next(observed([], [])).actions.map(text), ['mount']);
+  t.strictSame(next(observed([], []), isThere).actions.map(text), ['sandbox 0']);
+  t.strictSame(next(observed([found('c', exited)])).actions.map(text), ['mount'], 'a new kubelet finds them first');
+  t.strictSame(next(observed([found('c', running)])).actions, [], 'what runs has them');
   const mountFailure = { retryAtMs: nowMs + 500, delayMs: 500 };
   t.match(next(observed([], []), { mountFailure }), { actions: { length: 0 }, wakeAtMs: nowMs + 500 });
   t.end();

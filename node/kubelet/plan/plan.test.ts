@@ -99,7 +99,7 @@ for (const [name, spec, state, actions, probes] of cases) {
   void t.test(`plan: ${name}`, (t) => {
     const results = { ...allWell, ...probes };
     const next = plan({ pod: pod(spec), observed: state, record: record(), probes: () => results, nowMs });
-    t.same(next.actions.map(text), actions);
+    t.strictSame(next.actions.map(text), actions);
     t.end();
   });
 }
@@ -108,11 +108,11 @@ void t.test('a container that was stopped for its new definition is replaced, ev
   const containers = [container('c'), container('d', { image: 'app:2' })];
   const input = { pod: pod({ restartPolicy: 'Never', containers }), probes: () => allWell, nowMs };
   const stopping = plan({ ...input, observed: observed([found('c', exited), found('d', running)]), record: record() });
-  t.match(stopping.actions, [{ type: 'stop-container', id: 'd-0', replaced: true }]);
+  t.hasStrict(stopping.actions, [{ type: 'stop-container', id: 'd-0', replaced: true }]);
   const stopped = observed([found('c', exited), found('d', exited)]);
-  t.same(plan({ ...input, observed: stopped, record: record() }).actions, [], 'it ended by itself');
+  t.strictSame(plan({ ...input, observed: stopped, record: record() }).actions, [], 'it ended by itself');
   const replacing = plan({ ...input, observed: stopped, record: record({ replaced: new Set(['d-0']) }) });
-  t.same(replacing.actions.map(text), ['start d/1']);
+  t.strictSame(replacing.actions.map(text), ['start d/1']);
   t.end();
 });
 
@@ -125,7 +125,7 @@ void t.test('plan waits for the end of a back-off', (t) => {
     probes: () => allWell,
   };
   t.match(plan({ ...input, nowMs }), { actions: { length: 0 }, wakeAtMs: nowMs + 19_000 });
-  t.match(plan({ ...input, nowMs: nowMs + 19_000 }), { actions: [{ type: 'start-container' }] });
+  t.hasStrict(plan({ ...input, nowMs: nowMs + 19_000 }), { actions: [{ type: 'start-container' }] });
   const waiting = new Map([['c', { reason: 'ErrImagePull', message: '', retryAtMs: nowMs + 7 }]]);
   t.match(plan({ ...input, observed: observed([]), record: record({ waiting }), nowMs }), { wakeAtMs: nowMs + 7 });
   t.end();

@@ -36,11 +36,11 @@ void t.test('a restarted kubelet reads a container’s resources from the status
 void t.test('a resize waits for room, and is infeasible if the node is too small', (t) => {
   const allocatable = { cpu: 1000, memory: 2 ** 30 };
   t.equal(resizePending(podOf(limited('600m')), [podOf(limited('400m'))], allocatable), undefined);
-  t.match(resizePending(podOf(limited('600m')), [podOf(limited('500m'))], allocatable), { reason: 'Deferred' });
+  t.hasStrict(resizePending(podOf(limited('600m')), [podOf(limited('500m'))], allocatable), { reason: 'Deferred' });
   const never = resizePending(podOf(limited('2')), [], allocatable);
-  t.match(never, { reason: 'Infeasible', message: /capacity: cpu, requested: 2000, capacity: 1000$/ });
-  t.match(resizeCondition(never, true), { type: 'PodResizePending', reason: 'Infeasible' });
-  t.match(resizeCondition(undefined, true), { type: 'PodResizeInProgress' });
+  t.match(never, { reason: /^Infeasible$/, message: /capacity: cpu, requested: 2000, capacity: 1000$/ });
+  t.hasStrict(resizeCondition(never, true), { type: 'PodResizePending', reason: 'Infeasible' });
+  t.hasStrict(resizeCondition(undefined, true), { type: 'PodResizeInProgress' });
   t.equal(resizeCondition(undefined, false), undefined);
   t.end();
 });

@@ -23,7 +23,7 @@ for (const [name, metadata, completing] of cases) {
   void t.test(`runsToCompletion tells which containers end in ${name}`, (t) => {
     const spec = { initContainers: [init, sidecar], containers: [main], ephemeralContainers: [debug] };
     const found = [init, sidecar, main, debug].filter((container) => runsToCompletion({ metadata, spec }, container));
-    t.same(
+    t.strictSame(
       found.map((container) => container.name),
       completing,
     );

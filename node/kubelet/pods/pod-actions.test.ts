@@ -32,12 +32,12 @@ void t.test('a failed stop is repeated after a pause, and reported once', async 
   stop();
   await eventually('it pauses', () => pauses.length === 1);
   stop();
-  t.same(seen, { stops: 1, events: 1, wakes: 0 }, 'nothing happens before the pause ends');
+  t.strictSame(seen, { stops: 1, events: 1, wakes: 0 }, 'nothing happens before the pause ends');
   pauses[0]?.();
   await eventually('the pod is woken', () => seen.wakes === 1);
   stop();
   await eventually('it pauses again', () => pauses.length === 2);
-  t.same(seen, { stops: 2, events: 1, wakes: 1 });
+  t.strictSame(seen, { stops: 2, events: 1, wakes: 1 });
 });
 
 void t.test('a pod with hostUsers: false gets no sandbox from a runtime without user namespaces', async (t) => {
@@ -60,7 +60,7 @@ void t.test('a pod with hostUsers: false gets no sandbox from a runtime without 
   const pod = { metadata: { uid: 'u' }, spec: { hostUsers: false, containers: [] } };
   const observed = { sandboxes: [], containers: [] } as unknown as ObservedPod;
   await actions.perform({ ...newRecord('u'), pod }, observed, { type: 'create-sandbox', attempt: 0 });
-  t.same(calls, []);
+  t.strictSame(calls, []);
   t.match(events, [
     /FailedCreatePodSandBox: .*`spec.hostUsers: false`, runtime does not support user namespaces.*add the line/,
   ]);

@@ -46,7 +46,7 @@ for (const podIp of ['127.0.0.1', ...(hasIpv6Loopback ? ['::1'] : [])]) {
     t.match(await probe(), { success: true });
     t.match(await probe('app'), { success: true });
     t.match(await probe(longName), { success: true });
-    t.match(await probe('broken'), { success: false, output: 'service unhealthy (responded with "NOT_SERVING")' });
+    t.hasStrict(await probe('broken'), { success: false, output: 'service unhealthy (responded with "NOT_SERVING")' });
     t.match(await probe('other'), { success: false, output: /^error: health rpc failed: .*unknown service/ });
   });
 }

@@ -43,7 +43,7 @@ void t.test('an HTTP probe escapes its path', async (t) => {
   for (const path of Object.keys(wanted)) {
     t.match(await realProbeRunner(cri)({ httpGet: { port, path } }, target, 'liveness'), { success: true });
   }
-  t.same(paths, Object.values(wanted));
+  t.strictSame(paths, Object.values(wanted));
 });
 
 void t.test('probes reach pods by IPv6', { skip: !hasIpv6Loopback && 'this machine has no ::1' }, async (t) => {
@@ -80,7 +80,7 @@ void t.test('ProbeManager continues after an error of the runner', async (t) => 
   const livenessProbe = { exec: {}, failureThreshold: 1 };
   probes.watch({ ...target, container: { name: 'c', livenessProbe } }, 0);
   await eventually('it was probed again', () => outcomes.length > 1);
-  t.match(outcomes[0], { output: 'no', isError: true });
+  t.hasStrict(outcomes[0], { output: 'no', isError: true });
   t.ok(probes.results('id').live);
 });
 

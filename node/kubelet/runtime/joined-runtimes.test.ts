@@ -46,18 +46,18 @@ for (const [name, [method, request, wanted]] of Object.entries(requests)) {
 }
 
 void t.test('joinRuntimes lists the pods of both, even if the simulator lacks the method', async (t) => {
-  t.match(await join().call('ListPodSandbox', {}), { items: ['real', 'simulated'] });
-  t.match(await join().call('ListPodSandboxStats', {}), { stats: ['real'] });
+  t.hasStrict(await join().call('ListPodSandbox', {}), { items: ['real', 'simulated'] });
+  t.hasStrict(await join().call('ListPodSandboxStats', {}), { stats: ['real'] });
 });
 
 void t.test('joinRuntimes gives each runtime its own half of the addresses', async (t) => {
   const calls: string[] = [];
   const update = { runtimeConfig: { networkConfig: { podCidr: '10.244.1.0/24' } } };
   const answer = await join(calls).call('UpdateRuntimeConfig', update);
-  t.match(answer, { from: 'real', runtimeConfig: { networkConfig: { podCidr: '10.244.1.0/25' } } });
-  t.same(calls, ['simulated UpdateRuntimeConfig', 'real UpdateRuntimeConfig']);
-  t.same(halvesOf('10.244.1.0/24'), ['10.244.1.0/25', '10.244.1.128/25']);
-  t.same(halvesOf('10.244.1.0/30'), ['10.244.1.0/30', '10.244.1.0/30'], 'too small to be shared');
+  t.hasStrict(answer, { from: 'real', runtimeConfig: { networkConfig: { podCidr: '10.244.1.0/25' } } });
+  t.strictSame(calls, ['simulated UpdateRuntimeConfig', 'real UpdateRuntimeConfig']);
+  t.strictSame(halvesOf('10.244.1.0/24'), ['10.244.1.0/25', '10.244.1.128/25']);
+  t.strictSame(halvesOf('10.244.1.0/30'), ['10.244.1.0/30', '10.244.1.0/30'], 'too small to be shared');
 });
 
 void t.test('joinRuntimes delivers the events of both, until one of them ends', async (t) => {
@@ -78,5 +78,5 @@ void t.test('joinRuntimes delivers the events of both, until one of them ends', 
     for await (const { containerId } of joined.events(new AbortController().signal)) seen.push(containerId);
   })();
   await t.rejects(reading, /away/);
-  t.same(seen.sort(), ['r1', 's1']);
+  t.strictSame(seen.sort(), ['r1', 's1']);
 });

@@ -36,7 +36,7 @@ else {
     await node.restart();
     const cri = createCriClient(node.kubelet.runtimeEndpoint);
     const { containers } = await cri.call('ListContainers', {}).finally(() => cri.close());
-    t.same(
+    t.strictSame(
       containers.map(({ id }) => `kuorum://${id}`),
       [before[0]],
     );
@@ -52,7 +52,7 @@ else {
     t.match(node.statusOf('web')?.containerID, ofSimulator);
     const why = /no registry has answered this cluster yet, and image "kuorum\.test\/busybox:1" is not here \(.+\)/;
     const condition = () => node.get('web')?.status?.conditions?.find(({ type }) => type === 'kuorum.dev/Simulated');
-    t.match(condition(), { status: 'True', reason: 'ImagesMissing', message: why });
+    t.match(condition(), { status: /^True$/, reason: /^ImagesMissing$/, message: why });
     await eventually('it has printed', async () => (await node.logOf('web')).includes('hello'));
     t.match(await node.logOf('web'), why);
     await eventually('there is an event', () => node.reasons().includes('Simulated'));

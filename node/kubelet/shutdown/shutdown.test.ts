@@ -17,7 +17,7 @@ void t.test('planShutdown gives critical pods the last part of the time', (t) =>
   const told = planShutdown([dns, pod('web'), pod('low', -5)], twoPeriods).map(
     ({ pods, graceMs }) => `${graceMs}: ${pods.map(({ metadata }) => metadata?.name).join()}`,
   );
-  t.same(told, ['20000: web,low', '10000: dns']);
+  t.strictSame(told, ['20000: web,low', '10000: dns']);
   t.equal(shutdownMs(twoPeriods), 30_000);
   t.equal(shutdownMs(defaultSettings), 0, 'it is off by default');
   const graces = [
@@ -28,7 +28,7 @@ void t.test('planShutdown gives critical pods the last part of the time', (t) =>
     [pod('a', 150), pod('b', 99)],
     settings({ shutdownGracePeriodByPodPriority: graces }),
   );
-  t.match(byPriority, [
+  t.hasStrict(byPriority, [
     { graceMs: 60_000, pods: [{ metadata: { name: 'b' } }] },
     { graceMs: 5000, pods: [{ metadata: { name: 'a' } }] },
   ]);
@@ -48,8 +48,8 @@ void t.test('NodeShutdown ends one group after the other, and refuses new pods',
   });
   t.equal(shutdown.refusal, undefined);
   await shutdown.begin();
-  t.same(ended, ['web Terminated 20000', 'dns Terminated 10000']);
-  t.match(shutdown.refusal, { reason: 'NodeShutdown' });
+  t.strictSame(ended, ['web Terminated 20000', 'dns Terminated 10000']);
+  t.hasStrict(shutdown.refusal, { reason: 'NodeShutdown' });
 });
 
 void t.test('NodeShutdown waits for the report of a pod that is killed at the end of its time', async (t) => {

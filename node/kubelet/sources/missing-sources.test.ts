@@ -23,7 +23,7 @@ void t.test('a pod waits as ContainerCreating for a Secret that it mounts, witho
   await eventually('the event is there', () => failure() !== undefined);
   t.equal(failure()?.message, 'MountVolume.SetUp failed for volume "cert" : secret "comes-later" not found');
   await eventually('its status is there', () => get('a')?.status?.containerStatuses !== undefined);
-  t.match(get('a')?.status?.containerStatuses, [{ state: { waiting: { reason: 'ContainerCreating' } } }]);
+  t.hasStrict(get('a')?.status?.containerStatuses, [{ state: { waiting: { reason: 'ContainerCreating' } } }]);
   t.equal(condition('a', 'PodReadyToStartContainers'), 'False');
   t.notOk(
     events().some(({ reason }) => reason === 'Pulling' || reason === 'Pulled'),
@@ -85,7 +85,7 @@ void t.test('mountVolumes names each missing source, and skips optional ones', a
   ];
   for (const [volume, message] of missing) {
     const warnings = [`MountVolume.SetUp failed for volume "v" : ${message}`];
-    t.same(await mount(volume), { path: undefined, warnings }, message);
+    t.strictSame(await mount(volume), { path: undefined, warnings }, message);
   }
   const optional = true;
   const present: Omit<Volume, 'name'>[] = [

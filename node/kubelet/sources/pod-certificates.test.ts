@@ -44,7 +44,7 @@ void t.test('a certificate is requested for each kind of key, and renewed when i
     const stub = new Pkcs10CertificateRequest(Buffer.from(made[0]?.spec.stubPKCS10Request ?? '', 'base64'));
     t.ok(await stub.verify(), keyType);
     const ownKey = createPublicKey(createPrivateKey(first.key)).export({ type: 'spki', format: 'der' });
-    t.same(ownKey, Buffer.from(stub.publicKey.rawData), 'the pod has the key of the request');
+    t.strictSame(ownKey, Buffer.from(stub.publicKey.rawData), 'the pod has the key of the request');
     pass(hourMs - 1);
     t.equal((await certificates.get(pod, 'v/0', source)).key, first.key);
     pass(1);
@@ -53,7 +53,12 @@ void t.test('a certificate is requested for each kind of key, and renewed when i
   }
   const { made, certificates } = startSigner(issued);
   await certificates.get(pod, 'v/0', { signerName: 'example.com/s', keyType: 'ECDSAP256' });
-  t.match(made[0]?.spec, { podUID: 'u', nodeUID: 'Node-uid', serviceAccountUID: 'ServiceAccount-uid', nodeName: 'n1' });
+  t.hasStrict(made[0]?.spec, {
+    podUID: 'u',
+    nodeUID: 'Node-uid',
+    serviceAccountUID: 'ServiceAccount-uid',
+    nodeName: 'n1',
+  });
 });
 
 void t.test('a refusal names its reason', async (t) => {

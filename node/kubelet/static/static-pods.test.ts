@@ -17,7 +17,7 @@ const manifest = (image: string, name = 'web'): string =>
 
 void t.test('staticPod completes the pod, and names fields that a file cannot have', (t) => {
   const pod = staticPod(`# a comment\n---\n${manifest('app:1')}---\n# nothing more\n`, '/m/web.yaml', 'n1');
-  t.match(pod, {
+  t.hasStrict(pod, {
     metadata: { name: 'web-n1', namespace: 'default', annotations: { 'kubernetes.io/config.source': 'file' } },
     spec: { nodeName: 'n1', restartPolicy: 'Always', containers: [{ imagePullPolicy: 'IfNotPresent' }] },
   });
@@ -51,7 +51,7 @@ void t.test('readManifests reads files of all editors, and skips invalid ones', 
   await writeFile(join(folder, 'c.json'), '{"apiVersion":"v1"');
   await writeFile(join(folder, '.d.yaml.swp'), 'x');
   const { pods: found, problems } = await readManifests(folder, 'n1');
-  t.same([...found.keys()], ['default/web-n1']);
+  t.strictSame([...found.keys()], ['default/web-n1']);
   t.match(problems.get(join(folder, 'b.yaml')), /^another file has a pod of the same name/);
   t.equal(problems.size, 2);
   t.equal((await readManifests(join(folder, 'a.yaml'), 'n1')).pods.size, 1, 'a single file');
@@ -74,7 +74,7 @@ void t.test('a static pod runs without the API server, and follows its file; its
   await eventually('its mirror shows that it runs', () => phase('web-n1') === 'Running');
   const mirror = get('web-n1');
   const uid = mirror?.metadata?.annotations?.['kubernetes.io/config.mirror'];
-  t.match(mirror?.metadata?.ownerReferences, [{ kind: 'Node', name: 'n1', controller: true }]);
+  t.hasStrict(mirror?.metadata?.ownerReferences, [{ kind: 'Node', name: 'n1', controller: true }]);
   const started = mirror?.status?.containerStatuses?.[0]?.containerID;
 
   await client.resource(pods).delete('web-n1', 'default', { gracePeriodSeconds: 0 });

@@ -24,7 +24,7 @@ void t.test('the machine’s usage is read from /proc', (t) => {
   });
   const devices =
     'Inter-| Receive\n face |bytes\n    lo: 9 9 9 9 0 0 0 0 9 9 9 9 0 0 0 0\n  eth0: 10 1 2 0 0 0 0 0 20 1 3 0 0 0 0 0\n';
-  t.same(interfacesIn(devices), [{ name: 'eth0', rxBytes: 10, rxErrors: 2, txBytes: 20, txErrors: 3 }]);
+  t.strictSame(interfacesIn(devices), [{ name: 'eth0', rxBytes: 10, rxErrors: 2, txBytes: 20, txErrors: 3 }]);
   t.end();
 });
 
@@ -74,14 +74,14 @@ const usage: RuntimeUsage = {
 
 void t.test('podsOf uses the runtime’s figures for a pod, or the sum of its containers', (t) => {
   const [summed] = podsOf(usage, new UsageRates());
-  t.match(summed, { podRef: { name: 'web', namespace: 'shop', uid: 'u' }, memory: { workingSetBytes: 150 } });
+  t.hasStrict(summed, { podRef: { name: 'web', namespace: 'shop', uid: 'u' }, memory: { workingSetBytes: 150 } });
   t.equal(summed?.cpu?.usageCoreNanoSeconds, 4 * second);
   t.notOk('availableBytes' in (summed?.containers[0]?.memory ?? {}), 'without a limit nothing is said of the rest');
   const attributes = { id: 's', metadata, labels, annotations: {} };
   const eth0 = { name: 'eth0', rxBytes: { value: 7 } };
   const linux = { cpu: cpu(5 * second), memory: memory(200), network: { timestamp: startNs, defaultInterface: eth0 } };
   const [whole] = podsOf({ ...usage, pods: [{ attributes, linux }] }, new UsageRates());
-  t.match(whole, {
+  t.hasStrict(whole, {
     memory: { workingSetBytes: 200 },
     network: { name: 'eth0', rxBytes: 7, interfaces: [{ name: 'eth0' }] },
   });

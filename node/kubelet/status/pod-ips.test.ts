@@ -5,9 +5,9 @@ void t.test("a pod on the host's network has its node's addresses, if others can
   const pod = { spec: { hostNetwork: true, containers: [] } };
   const simulated = { network: { ip: '10.244.1.1', additionalIps: [{ ip: 'fd00::1' }] } };
   const real = { network: { ip: '', additionalIps: [] } };
-  t.same(podIpsOf(pod, simulated, ['10.95.0.2']), ['10.95.0.2']);
-  t.same(podIpsOf(pod, simulated, ['127.0.0.1', '::1']), ['10.244.1.1', 'fd00::1']);
-  t.same(podIpsOf(pod, real, ['127.0.0.1']), ['127.0.0.1']);
-  t.same(podIpsOf(pod, undefined, ['10.95.0.2']), []);
+  t.strictSame(podIpsOf(pod, simulated, ['10.95.0.2']), ['10.95.0.2']);
+  t.strictSame(podIpsOf(pod, simulated, ['127.0.0.1', '::1']), ['10.244.1.1', 'fd00::1']);
+  t.strictSame(podIpsOf(pod, real, ['127.0.0.1']), ['127.0.0.1']);
+  t.strictSame(podIpsOf(pod, undefined, ['10.95.0.2']), []);
   t.end();
 });

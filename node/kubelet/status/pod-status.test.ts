@@ -91,7 +91,7 @@ void t.test('an ephemeral container has a status, but does not affect the pod’
     nowMs,
     ending: false,
   });
-  t.match(status.ephemeralContainerStatuses, [
+  t.hasStrict(status.ephemeralContainerStatuses, [
     { name: 'debug', ready: false, restartCount: 0, state: { terminated: { exitCode: 2, reason: 'Error' } } },
   ]);
   t.equal(status.phase, 'Running');
@@ -120,13 +120,13 @@ void t.test('unchanged conditions keep their time, and foreign ones stay', (t) =
     ending: false,
   });
   const of = (type: string) => conditions?.find((condition) => condition.type === type);
-  t.match(of('ContainersReady'), { status: 'True', lastTransitionTime: old });
-  t.match(of('Ready'), {
+  t.hasStrict(of('ContainersReady'), { status: 'True', lastTransitionTime: old });
+  t.hasStrict(of('Ready'), {
     status: 'False',
     reason: 'ReadinessGatesNotReady',
     message: 'the status of pod readiness gate "example.com/ok" is not "True", but False',
     lastTransitionTime: '2026-01-02T00:00:00Z',
   });
-  t.match(of('example.com/ok'), { status: 'False', lastTransitionTime: old });
+  t.hasStrict(of('example.com/ok'), { status: 'False', lastTransitionTime: old });
   t.end();
 });

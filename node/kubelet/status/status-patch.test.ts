@@ -30,13 +30,13 @@ for (const [name, before, wanted, after] of cases) {
     const status = applied(before, wanted);
     const conditions = typeof status === 'object' ? (status as PodStatus).conditions : undefined;
     const sorted = conditions
-      ?.map((condition) => ({ ...condition, lastProbeTime: undefined }))
+      ?.map(({ lastProbeTime: _, ...condition }) => condition)
       .toSorted((a, b) => (a.type < b.type ? -1 : 1));
-    t.same(sorted ?? status, after);
+    t.strictSame(sorted ?? status, after);
   });
 }
 
 void t.test('statusPatch: a new address replaces the old one', async (t) => {
-  t.same(applied(ips('10.0.0.1'), ips('10.0.0.2')), ips('10.0.0.2'));
+  t.strictSame(applied(ips('10.0.0.1'), ips('10.0.0.2')), ips('10.0.0.2'));
   t.equal(applied(ips('10.0.0.2'), ips('10.0.0.2')), 'unchanged');
 });

@@ -68,8 +68,8 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
         await eventually('the hooks are called', () => has(lines, 'one hook', 'two hook'));
         if (restarts) await node.restart();
         await eventually('the pod is gone', () => get(name) === undefined);
-        t.same((await lines()).slice(0, 3), ['one starts', 'two starts', 'c starts']);
-        t.same(
+        t.strictSame((await lines()).slice(0, 3), ['one starts', 'two starts', 'c starts']);
+        t.strictSame(
           (await lines()).filter((line) => line.endsWith('ends')),
           ['c ends', 'two ends', 'one ends'],
         );
@@ -89,7 +89,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
       const id = items.find(({ metadata }) => metadata.name === 'lost')?.id ?? '';
       await killSandbox?.(id);
       await eventually('it starts again', async () => (await lines()).length === 3);
-      t.same(await lines(), ['c starts', 'c ends', 'c starts']);
+      t.strictSame(await lines(), ['c starts', 'c ends', 'c starts']);
       await eventually('the status says so', () => get('lost')?.status?.containerStatuses?.[0]?.restartCount === 1);
       t.ok(events().some(({ reason }) => reason === 'SandboxChanged'));
       await remove('lost', 5);
@@ -119,7 +119,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     const address = get('all')?.status?.podIP;
     await eventually('all were restarted', () => counts().join() === '1 terminated,1 running,1 running');
     t.equal(get('all')?.status?.podIP, address);
-    t.same((await lines()).filter((line) => line === 'i').length, 2);
+    t.strictSame((await lines()).filter((line) => line === 'i').length, 2);
     await remove('all', 1);
   });
 
@@ -128,7 +128,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     const lifecycle = { postStart: exec('sleep 1; echo a hook >> /all/log') };
     create('hooks', { volumes, containers: [telling('a', { lifecycle }), telling('b')] });
     await eventually('both run', () => has(lines, 'b starts'));
-    t.same(await lines(), ['a starts', 'a hook', 'b starts']);
+    t.strictSame(await lines(), ['a starts', 'a hook', 'b starts']);
     await remove('hooks', 1);
   });
 

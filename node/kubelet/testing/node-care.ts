@@ -68,12 +68,12 @@ export async function testNodeCare(t: Test, endpoint: `unix://${string}`): Promi
       volumes: [{ name: 'small', emptyDir: { sizeLimit: '1Mi' } }],
     });
     await eventually('the pod failed', () => phase('greedy') === 'Failed');
-    t.match(get('greedy')?.status, {
+    t.hasStrict(get('greedy')?.status, {
       reason: 'Evicted',
       message: 'Usage of EmptyDir volume "small" exceeds the limit "1Mi". ',
     });
     const target = get('greedy')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget');
-    t.match(target, { status: 'True', reason: 'TerminationByKubelet' });
+    t.hasStrict(target, { status: 'True', reason: 'TerminationByKubelet' });
     t.ok(reasons().includes('Evicted'));
     await remove('greedy', 'besteffort');
   });

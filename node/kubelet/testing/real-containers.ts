@@ -82,7 +82,7 @@ export async function testRealContainers(t: Test, runtime: RealRuntime): Promise
         {
           image: testImage,
           containerID: new RegExp(`^${runtime.name}:`),
-          state: { terminated: { exitCode: 7, reason: 'Error', message: 'bye\n' } },
+          state: { terminated: { exitCode: 7, reason: /^Error$/, message: 'bye\n' } },
         },
       ]);
       await eventually('the log is written', async () => (await logOf('job')) !== '');

@@ -19,7 +19,7 @@ const anchorsIn = (text: string): string[] => ['one', 'two', 'three'].filter((wo
 void t.test('trustAnchorsOf joins bundles with each certificate once, and nothing between them', (t) => {
   const text = trustAnchorsOf(bundles);
   t.equal(text.length, (anchor('one') + anchor('two') + anchor('three')).length);
-  t.same(anchorsIn(text), ['one', 'two', 'three']);
+  t.strictSame(anchorsIn(text), ['one', 'two', 'three']);
   t.end();
 });
 
@@ -27,12 +27,16 @@ void t.test('trustBundleText selects by name, or by signer and labels', async (t
   const selected = async (source: object): Promise<string[]> =>
     anchorsIn(await trustBundleText(sources, { path: 'p', ...source }));
   const signerName = 'example.com/s';
-  t.same(await selected({ name: 'a' }), ['one', 'two']);
-  t.same(await selected({ signerName, labelSelector: {} }), ['one', 'two', 'three'], 'an empty selector selects all');
-  t.same(await selected({ signerName, labelSelector: { matchLabels: { live: 'yes' } } }), ['one', 'two']);
-  t.same(await selected({ signerName, optional: true }), [], 'no selector selects nothing');
+  t.strictSame(await selected({ name: 'a' }), ['one', 'two']);
+  t.strictSame(
+    await selected({ signerName, labelSelector: {} }),
+    ['one', 'two', 'three'],
+    'an empty selector selects all',
+  );
+  t.strictSame(await selected({ signerName, labelSelector: { matchLabels: { live: 'yes' } } }), ['one', 'two']);
+  t.strictSame(await selected({ signerName, optional: true }), [], 'no selector selects nothing');
   await t.rejects(selected({ signerName }), /matched zero ClusterTrustBundles/);
-  t.same(await selected({ name: 'c', optional: true }), []);
+  t.strictSame(await selected({ name: 'c', optional: true }), []);
   await t.rejects(selected({ name: 'c' }), /clustertrustbundle "c" not found/);
 });
 
@@ -42,7 +46,7 @@ void t.test('credentialFiles writes the key before its certificates', (t) => {
     { key: 'K', chain: 'C' },
     { mode: 0o600 },
   );
-  t.same(
+  t.strictSame(
     [...files].map(([path, { data, mode }]) => [path, data.toString(), mode]),
     [
       ['both', 'KC', 0o600],

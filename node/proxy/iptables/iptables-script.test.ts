@@ -37,7 +37,7 @@ void t.test('restoreScript writes the difference, in which no rule points to a m
     apply(restoreScript(first, second, {}, bytesMax), chains);
     const fresh = new Map<string, string[]>();
     apply(restoreScript(noRules, second, {}, bytesMax), fresh);
-    t.same(Object.fromEntries(chains), Object.fromEntries(fresh));
+    t.strictSame(Object.fromEntries(chains), Object.fromEntries(fresh));
   }
   t.equal(restoreScript(rulesOf('a'), rulesOf('a'), {}, 1_000), '', 'nothing to do');
   t.end();

@@ -13,21 +13,23 @@ void t.test('RuleBook writes chains before their references, and deletes them af
   const book = new RuleBook('ip t');
   const change = (name: string, next: RulePart | undefined): readonly (readonly string[])[] =>
     book.change(new Map([[name, next]]));
-  t.same(change('a', part({ one: ['accept'] }, lead('goto one'))), [
+  t.strictSame(change('a', part({ one: ['accept'] }, lead('goto one'))), [
     ['add chain ip t one'],
     ['add rule ip t one accept'],
     ['add element ip t ips { 10.96.0.9 : goto one }'],
   ]);
-  t.same(change('a', part({ one: ['accept'] }, lead('goto one'))), [], 'what stays is not written');
-  t.same(change('a', part({ one: ['drop'] }, lead('goto one'))), [['flush chain ip t one', 'add rule ip t one drop']]);
-  t.same(change('a', part({ two: ['drop'] }, lead('goto two'))), [
+  t.strictSame(change('a', part({ one: ['accept'] }, lead('goto one'))), [], 'what stays is not written');
+  t.strictSame(change('a', part({ one: ['drop'] }, lead('goto one'))), [
+    ['flush chain ip t one', 'add rule ip t one drop'],
+  ]);
+  t.strictSame(change('a', part({ two: ['drop'] }, lead('goto two'))), [
     ['add chain ip t two'],
     ['add rule ip t two drop'],
     ['delete element ip t ips { 10.96.0.9 }', 'add element ip t ips { 10.96.0.9 : goto two }'],
     ['flush chain ip t one'],
     ['delete chain ip t one'],
   ]);
-  t.same(change('a', undefined), [
+  t.strictSame(change('a', undefined), [
     ['delete element ip t ips { 10.96.0.9 }'],
     ['flush chain ip t two'],
     ['delete chain ip t two'],
@@ -39,7 +41,7 @@ void t.test('the first Service by name gets a contested address, in any order of
   const [a, b] = [part({}, lead('goto a')), part({}, lead('goto b'))];
   const [first, second] = [new RuleBook('ip t'), new RuleBook('ip t')];
   first.change(new Map([['a', a]]));
-  t.same(first.change(new Map([['b', b]])), []);
+  t.strictSame(first.change(new Map([['b', b]])), []);
   second.change(new Map([['b', b]]));
   t.match(second.change(new Map([['a', a]])), [[/^delete/, /goto a/]]);
   t.match(second.change(new Map([['a', undefined]])), [[/^delete/, /goto b/]]);
@@ -48,8 +50,8 @@ void t.test('the first Service by name gets a contested address, in any order of
 
 void t.test('transactions contain complete steps', (t) => {
   const steps = [['aaaa'], ['bbbb', 'cccc'], ['dddd']];
-  t.same(transactions(steps, 10), ['aaaa\n', 'bbbb\ncccc\n', 'dddd\n']);
-  t.same(transactions(steps, 1000), ['aaaa\nbbbb\ncccc\ndddd\n']);
-  t.same(transactions([], 10), []);
+  t.strictSame(transactions(steps, 10), ['aaaa\n', 'bbbb\ncccc\n', 'dddd\n']);
+  t.strictSame(transactions(steps, 1000), ['aaaa\nbbbb\ncccc\ndddd\n']);
+  t.strictSame(transactions([], 10), []);
   t.end();
 });

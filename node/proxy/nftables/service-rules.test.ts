@@ -49,7 +49,7 @@ void t.test('chains of Services with long names are short enough for nft', (t) =
   const name = 'a'.repeat(63);
   const long = service({ externalIPs: ['203.0.113.1'] }, { namespace: name, name, uid: 'u-1' });
   const { chains } = serviceRules(long, [slice], 'IPv4', view);
-  t.same(
+  t.strictSame(
     Object.keys(chains).filter((chain) => chain.length > 127 || !chain.includes('u-1/udp/53')),
     [],
   );
@@ -69,7 +69,7 @@ void t.test('serviceRules leads load balancers’ addresses on this machine to p
       .map(([, element]) => element);
   const own = '10.96.0.9 . tcp . 80';
   const inside = { machineRange: '127.25.43.0/24' };
-  t.same(leads(balanced('Proxy'), inside), [own, '127.25.43.51 . tcp . 80', '127.25.43.51 . tcp . 8080']);
-  t.same(leads(balanced('Proxy'), {}), [own], 'a proxy in the machine’s own network leaves them alone');
+  t.strictSame(leads(balanced('Proxy'), inside), [own, '127.25.43.51 . tcp . 80', '127.25.43.51 . tcp . 8080']);
+  t.strictSame(leads(balanced('Proxy'), {}), [own], 'a proxy in the machine’s own network leaves them alone');
   t.end();
 });

@@ -38,13 +38,13 @@ const input = (config: Partial<ContainerConfig> = {}, more: Partial<ContainerSpe
 
 void t.test('the command, its arguments and its environment come from the pod before the image', (t) => {
   const argsOf = (config: Partial<ContainerConfig>) => containerSpec(input(config)).process.args;
-  t.same(argsOf({}), ['/entry', 'serve']);
-  t.same(argsOf({ args: ['test'] }), ['/entry', 'test']);
-  t.same(argsOf({ command: ['sh'] }), ['sh']);
-  t.same(argsOf({ command: ['sh'], args: ['-c'] }), ['sh', '-c']);
+  t.strictSame(argsOf({}), ['/entry', 'serve']);
+  t.strictSame(argsOf({ args: ['test'] }), ['/entry', 'test']);
+  t.strictSame(argsOf({ command: ['sh'] }), ['sh']);
+  t.strictSame(argsOf({ command: ['sh'], args: ['-c'] }), ['sh', '-c']);
   t.throws(() => containerSpec(input({}, { image: {} })), { message: /^no command specified/ });
   const { env, cwd } = containerSpec(input({ tty: true, envs: [{ key: 'A', value: Buffer.from('x=y') }] })).process;
-  t.same(env, ['PATH=/bin', 'TERM=xterm', 'HOSTNAME=pod-1', 'A=x=y']);
+  t.strictSame(env, ['PATH=/bin', 'TERM=xterm', 'HOSTNAME=pod-1', 'A=x=y']);
   t.equal(cwd, '/srv');
   t.equal(containerSpec(input({ workingDir: '/w' })).process.cwd, '/w');
   t.end();
@@ -57,13 +57,13 @@ void t.test('mounts of the pod replace those of the runtime, and outer ones come
     { containerPath: '/etc/hosts', hostPath: '/h/hosts', recursiveReadOnly: true, readonly: true },
   ];
   const { mounts: made, linux } = containerSpec(input({ mounts }));
-  t.same(
+  t.strictSame(
     made.slice(-6).map(({ destination }) => destination),
     ['/data', '/dev/shm', '/etc/hostname', '/etc/resolv.conf', '/data/inner', '/etc/hosts'],
   );
   t.equal(made.filter(({ destination }) => destination === '/etc/hosts').length, 1);
-  t.same(made.at(-1)?.options, ['rbind', 'rprivate', 'ro', 'rro']);
-  t.same(made.at(-2)?.options, ['rbind', 'rprivate', 'ro']);
+  t.strictSame(made.at(-1)?.options, ['rbind', 'rprivate', 'ro', 'rro']);
+  t.strictSame(made.at(-2)?.options, ['rbind', 'rprivate', 'ro']);
   t.equal(linux.rootfsPropagation, 'rslave');
   t.end();
 });
@@ -77,10 +77,10 @@ void t.test('processes have their own namespace, or that of the pod, of a target
       (each) => `${each.type} ${each.path ?? ''}`,
     );
   };
-  t.same(typesOf(namespaceMode.container), ['mount ', 'network /p/net', 'pid ']);
-  t.same(typesOf(namespaceMode.pod, '/p/pid'), ['mount ', 'network /p/net', 'pid /p/pid']);
-  t.same(typesOf(namespaceMode.target, '/proc/7/ns/pid'), ['mount ', 'network /p/net', 'pid /proc/7/ns/pid']);
-  t.same(typesOf(namespaceMode.node), ['mount ', 'network /p/net']);
+  t.strictSame(typesOf(namespaceMode.container), ['mount ', 'network /p/net', 'pid ']);
+  t.strictSame(typesOf(namespaceMode.pod, '/p/pid'), ['mount ', 'network /p/net', 'pid /p/pid']);
+  t.strictSame(typesOf(namespaceMode.target, '/proc/7/ns/pid'), ['mount ', 'network /p/net', 'pid /proc/7/ns/pid']);
+  t.strictSame(typesOf(namespaceMode.node), ['mount ', 'network /p/net']);
   t.end();
 });
 
@@ -102,7 +102,11 @@ void t.test('the default seccomp profile omits system calls that need missing ca
 
 void t.test('absent limits are not set', (t) => {
   const resourcesOf = (resources: object) => containerSpec(input({ linux: { resources } })).linux.resources;
-  t.same(resourcesOf({ cpuQuota: 0, memoryLimitInBytes: 0 }), { cpu: {}, memory: {}, devices: input().devices.rules });
+  t.strictSame(resourcesOf({ cpuQuota: 0, memoryLimitInBytes: 0 }), {
+    cpu: {},
+    memory: {},
+    devices: input().devices.rules,
+  });
   t.match(resourcesOf({ cpuQuota: 5000, cpuPeriod: 100_000, memoryLimitInBytes: 9 }), {
     cpu: { quota: 5000, period: 100_000 },
     memory: { limit: 9, swap: 9 },

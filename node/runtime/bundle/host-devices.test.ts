@@ -5,16 +5,16 @@ const asked = [{ hostPath: '/dev/null', containerPath: '/dev/own', permissions: 
 
 void t.test('a container has the devices that it lists', { skip: process.platform !== 'linux' }, async (t) => {
   const own = await containerDevices(asked, false);
-  t.same(
+  t.strictSame(
     own.devices.map(({ path }) => path),
     ['/dev/own'],
   );
-  t.same(own.rules, [
+  t.strictSame(own.rules, [
     { allow: false, access: 'rwm' },
     { allow: true, type: 'c', major: 1, minor: 3, access: 'r' },
   ]);
   const privileged = await containerDevices(asked, true);
   const paths = privileged.devices.map(({ path }) => path);
   t.ok(paths.includes('/dev/own') && paths.includes('/dev/null'), 'a privileged one has those of the machine, too');
-  t.same(privileged.rules, [{ allow: true, access: 'rwm' }]);
+  t.strictSame(privileged.rules, [{ allow: true, access: 'rwm' }]);
 });

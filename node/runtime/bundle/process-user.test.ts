@@ -22,7 +22,7 @@ void t.test('the user comes from the pod or else from the image, with its groups
       { uid: 100, gid: 101, additionalGids: [101, 5, 6] },
     ],
   ];
-  for (const [name, wanted, imageUser, user] of cases) t.same(processUser(wanted, imageUser, files), user, name);
+  for (const [name, wanted, imageUser, user] of cases) t.strictSame(processUser(wanted, imageUser, files), user, name);
   t.throws(() => processUser({}, 'ghost', files), { message: 'the image has no user "ghost"' });
   t.throws(() => processUser({}, 'app:ghosts', files), { message: 'the image has no group "ghosts"' });
   t.throws(() => processUser({}, '99999999999', files), { message: /out of range/ });

@@ -5,9 +5,9 @@ void t.test('a user exists in its namespace, is replaced by the only one, or is 
   const all = [{ first: 0, count: 65_537 }];
   const rootOnly = [{ first: 0, count: 1 }];
   const user = { uid: 100, gid: 101, additionalGids: [101, 70_000] };
-  t.same(userHere(user, all, all), { user: { ...user, additionalGids: [101] }, isReplaced: false });
-  t.same(userHere(user, rootOnly, rootOnly), { user: { uid: 0, gid: 0, additionalGids: [] }, isReplaced: true });
-  t.same(userHere({ uid: 0, gid: 0 }, rootOnly, rootOnly).isReplaced, false);
+  t.strictSame(userHere(user, all, all), { user: { ...user, additionalGids: [101] }, isReplaced: false });
+  t.strictSame(userHere(user, rootOnly, rootOnly), { user: { uid: 0, gid: 0, additionalGids: [] }, isReplaced: true });
+  t.strictSame(userHere({ uid: 0, gid: 0 }, rootOnly, rootOnly).isReplaced, false);
   t.throws(() => userHere({ uid: 70_000, gid: 0 }, all, all), { message: /^user 70000 does not exist here/ });
   t.throws(() => userHere({ uid: 0, gid: 70_000 }, all, all), { message: /^group 70000 does not exist here/ });
   t.end();

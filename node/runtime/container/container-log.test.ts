@@ -15,7 +15,7 @@ void t.test('lines become complete entries, and long or unfinished ones partial 
   await log.write('stdout', Buffer.from(`${'x'.repeat(16 * 1024)}\n${'y'.repeat(20_000)}\nrest`));
   await log.close();
   const lines = (await readFile(path, 'utf8')).split('\n');
-  t.same(
+  t.strictSame(
     lines.map((line) => line.slice(at.length + 1, at.length + 20)),
     [
       'stdout F one',

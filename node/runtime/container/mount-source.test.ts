@@ -16,7 +16,7 @@ void t.test('withSource gives a read-only mount an empty folder where it cannot 
   const folder = t.testdir();
   const { hostPath } = await withSource({ hostPath: unwritable, containerPath: '/x', readonly: true }, 3, folder);
   t.equal(hostPath, join(folder, 'missing', '3'));
-  t.same(readdirSync(hostPath), []);
+  t.strictSame(readdirSync(hostPath), []);
 });
 
 void t.test('withSource refuses a writable mount whose folder it cannot create', async (t) => {

@@ -26,20 +26,20 @@ void t.test('the same numbers are read from both versions of cgroups', async (t)
   }
   const expected = { cpuNs: 12_000, memoryLimitBytes: 0, rssBytes: 4096, readBytes: 40, threads: 0 };
   const wanted = Object.keys(expected) as (keyof typeof expected)[];
-  t.same(
+  t.strictSame(
     readCgroup(wanted, (name) => join(folder, name), '/none'),
     expected,
   );
-  t.same(
+  t.strictSame(
     readCgroup(wanted, () => undefined, join(folder, 'v2')),
     expected,
   );
-  t.same(readCgroup(['cpuUserNs'], (name) => join(folder, name), '/none').cpuUserNs, 30_000_000);
+  t.strictSame(readCgroup(['cpuUserNs'], (name) => join(folder, name), '/none').cpuUserNs, 30_000_000);
 });
 
 void t.test('processes with any name are counted', (t) => {
   const stat = `7 (a) b) S 1 7 7 0 -1 4194304 100 0 0 0 3 4 5 6 20 0 1 0 100 5000 9 18446744073709551615`;
-  t.same(usageIn([stat, '']), { cpuNs: 18e7, rssBytes: 9 * 4096 });
+  t.strictSame(usageIn([stat, '']), { cpuNs: 18e7, rssBytes: 9 * 4096 });
   t.end();
 });
 

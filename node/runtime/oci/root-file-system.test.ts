@@ -30,7 +30,7 @@ void t.test('an image may have as many layers as Docker allows', { skip }, async
   t.equal((await readdir(root)).length, 128);
   t.equal(await readFile(join(root, 'top'), 'utf8'), '126');
   await writeFile(join(root, 'written'), 'x');
-  t.same(await readdir(join(folder, 'c', 'upper')), ['written']);
+  t.strictSame(await readdir(join(folder, 'c', 'upper')), ['written']);
 });
 
 void t.test('a folder of the image can be replaced by another one', { skip }, async (t) => {
@@ -45,5 +45,5 @@ void t.test('a folder of the image can be replaced by another one', { skip }, as
   const inUserNamespace = !isWhole((await ownIds()).uids);
   await makeRoot(join(folder, 'c'), [join(folder, 'layer')], { inUserNamespace, onCopy: (reason) => t.fail(reason) });
   await promisify(execFile)('sh', ['-c', 'rm -r data && mkdir data'], { cwd: join(folder, 'c', 'rootfs') });
-  t.same(await readdir(join(folder, 'c', 'rootfs', 'data')), []);
+  t.strictSame(await readdir(join(folder, 'c', 'rootfs', 'data')), []);
 });

@@ -33,7 +33,7 @@ void t.test('pods reach each other and the node; a pod that leaves frees its add
   await removeNamespaces(join(folder, 'aaaa'));
   await network.setPodCidr('10.99.7.0/29', []);
   const addresses = [await connect('aaaa'), await connect('bbbb')];
-  t.same(addresses, [['10.99.7.2'], ['10.99.7.3']]);
+  t.strictSame(addresses, [['10.99.7.2'], ['10.99.7.3']]);
   const filters = 'cat /proc/sys/net/bridge/bridge-nf-call-* 2>/dev/null || :';
   const filtered = await run('nsenter', [`--net=${network.namespace}`, 'sh', '-c', filters]);
   t.notMatch(filtered.stdout, /1/, 'the bridge itself applies no rules, so a pod reaches itself through a Service');
@@ -96,7 +96,7 @@ void t.test('pods reach each other by IPv6, but not past the node', { skip: skip
     await makeNamespaces(join(folder, pod), { own: ['network'], sysctls: network.podSysctls });
     addresses.push(await network.connect(pod, join(folder, pod, 'network')));
   }
-  t.same(addresses, [
+  t.strictSame(addresses, [
     ['10.99.7.2', 'fd00:99:7::2'],
     ['10.99.7.3', 'fd00:99:7::3'],
   ]);

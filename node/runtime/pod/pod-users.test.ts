@@ -21,7 +21,7 @@ const cases: Readonly<Record<string, readonly [ExistingIds, readonly number[]]>>
 };
 for (const [name, [existing, wanted]] of Object.entries(cases)) {
   void t.test(`podRanges of ${name}`, (t) => {
-    t.same(podRanges(existing, 3), wanted);
+    t.strictSame(podRanges(existing, 3), wanted);
     t.end();
   });
 }

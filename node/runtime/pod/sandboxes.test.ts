@@ -20,6 +20,6 @@ void t.test('a pod without an address leaves no files, processes and cgroups', {
   await client.call('RemovePodSandbox', { podSandboxId });
   const other = await client.call('RunPodSandbox', { config: podNamed('other', '') });
   await t.rejects(run('second'), { message: /no free address/ });
-  t.same(await readdir(join(folder, 'root', 'sandboxes')), [other.podSandboxId]);
+  t.strictSame(await readdir(join(folder, 'root', 'sandboxes')), [other.podSandboxId]);
   t.equal(isThere(), false);
 });

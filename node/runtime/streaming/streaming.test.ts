@@ -25,7 +25,7 @@ void t.test('headers of clients that use the dictionary of SPDY are read', async
     block.write(value, 22);
     const packed = new Promise<Buffer>((resolve) => deflate.once('data', resolve));
     deflate.write(block);
-    t.same([...(await reader.read(await packed))], [['streamtype', value]]);
+    t.strictSame([...(await reader.read(await packed))], [['streamtype', value]]);
   }
   t.equal(spdyDictionary.length, 1423);
   await t.rejects(reader.read(Buffer.from('nonsense')));
@@ -74,8 +74,8 @@ void t.test('clients join processes and ports of containers', { skip, timeout: 2
     stdin.write(Buffer.from('typed'));
     stdin.end();
     await eventually('it has ended', () => client.over.has('error'));
-    t.match(client.heard, { stdout: 'typed', stderr: 'oops\n' });
-    t.match(JSON.parse(client.heard['error'] ?? ''), {
+    t.hasStrict(client.heard, { stdout: 'typed', stderr: 'oops\n' });
+    t.hasStrict(JSON.parse(client.heard['error'] ?? ''), {
       reason: 'NonZeroExitCode',
       details: { causes: [{ message: '3' }] },
     });
@@ -136,7 +136,7 @@ void t.test('clients join processes and ports of containers', { skip, timeout: 2
     other.send(Buffer.from('\x00input'));
     other.send(Buffer.from([channel.close, channel.stdin]));
     await once(other, 'close');
-    t.same(text.filter((line) => line.length > 2).toSorted(), [
+    t.strictSame(text.filter((line) => line.length > 2).toSorted(), [
       '1 input',
       '2 oops\n',
       '3 {"metadata":{},"status":"Success"}',

@@ -140,7 +140,11 @@ export async function testOciRuntime(t: Test): Promise<void> {
     const config = containerOf('', { command: ['/nothing'] });
     const made = await node.client.call('CreateContainer', { podSandboxId, config });
     await t.rejects(node.client.call('StartContainer', made), { message: /\/nothing.*no such file/i });
-    t.match(await statusOf(made.containerId), { state: containerState.exited, exitCode: 128, reason: 'StartError' });
+    t.hasStrict(await statusOf(made.containerId), {
+      state: containerState.exited,
+      exitCode: 128,
+      reason: 'StartError',
+    });
     await node.client.call('RemovePodSandbox', { podSandboxId });
   });
 
@@ -153,7 +157,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     const exec = (script: string, timeout = 0) =>
       node.client.call('ExecSync', { containerId, cmd: ['sh', '-c', script], timeout });
     const { stdout, stderr, exitCode } = await exec('echo out; echo err >&2; exit 3');
-    t.same([Buffer.from(stdout).toString(), Buffer.from(stderr).toString(), exitCode], ['out\n', 'err\n', 3]);
+    t.strictSame([Buffer.from(stdout).toString(), Buffer.from(stderr).toString(), exitCode], ['out\n', 'err\n', 3]);
     await t.rejects(exec('sleep 500', 1), { code: 4, message: /timeout 1s exceeded/ });
     t.notMatch(Buffer.from((await exec('ps')).stdout).toString(), 'sleep 500');
     await t.rejects(node.client.call('ExecSync', { containerId, cmd: ['nope'], timeout: 0 }), {
@@ -182,7 +186,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     const { status: before } = await node.client.call('PodSandboxStatus', { podSandboxId });
     await node.restart(() => writeFile(join(node.folder, 'shared', 'go'), ''));
     await ended(containerId);
-    t.match(await statusOf(containerId), { exitCode: 6, reason: 'Error' });
+    t.hasStrict(await statusOf(containerId), { exitCode: 6, reason: 'Error' });
     t.match(await logOf(), /one\ntwo\n$/);
     const { status } = await node.client.call('PodSandboxStatus', { podSandboxId });
     t.match(status, { state: sandboxState.ready, network: before.network });
@@ -247,15 +251,15 @@ export async function testOciRuntime(t: Test): Promise<void> {
     const typesOf = (id: string) =>
       seen.filter((event) => event.containerId === id).map((event) => event.containerEventType);
     await eventually('all events came', () => typesOf(podSandboxId).length === 4);
-    t.same(typesOf(containerId), [created, started, stopped, deleted]);
+    t.strictSame(typesOf(containerId), [created, started, stopped, deleted]);
     over.abort();
     await watching;
   });
 
   await t.test('removed pods leave nothing behind', async (t) => {
     const root = join(node.folder, 'root');
-    t.same(await readdir(join(root, 'sandboxes')), []);
-    t.same(await readdir(join(root, 'containers')), []);
+    t.strictSame(await readdir(join(root, 'sandboxes')), []);
+    t.strictSame(await readdir(join(root, 'containers')), []);
     t.notMatch(await readFile('/proc/self/mounts', 'utf8'), join(root, 'sandboxes'));
     t.notMatch(await readFile('/proc/self/mounts', 'utf8'), join(root, 'containers'));
     t.match(await node.client.call('ImageFsInfo', {}), { imageFilesystems: [{ usedBytes: { value: 2_000_000 } }] });

@@ -16,10 +16,10 @@ void t.test('a driver gets tokens for its audiences, in the requested field', as
   const tokenRequests = [{ audience: 'vault' }];
   const token = { vault: { token: `default-vault.${payload}.x`, expirationTimestamp: '2027-01-15T08:00:00Z' } };
   const expected = { 'csi.storage.k8s.io/serviceAccount.tokens': JSON.stringify(token) };
-  t.same(await contextFor({ tokenRequests }), { volumeContext: expected, secrets: {} });
+  t.strictSame(await contextFor({ tokenRequests }), { volumeContext: expected, secrets: {} });
   const secretly = await contextFor({ tokenRequests, serviceAccountTokenInSecrets: true, podInfoOnMount: true });
-  t.same(secretly.secrets, expected);
-  t.match(secretly.volumeContext, { 'csi.storage.k8s.io/pod.name': 'p', 'csi.storage.k8s.io/ephemeral': 'true' });
+  t.strictSame(secretly.secrets, expected);
+  t.hasStrict(secretly.volumeContext, { 'csi.storage.k8s.io/pod.name': 'p', 'csi.storage.k8s.io/ephemeral': 'true' });
 });
 
 void t.test('a driver gets only calls that it supports', (t) => {
@@ -42,6 +42,6 @@ void t.test('a driver gets only calls that it supports', (t) => {
     const asked = capabilityOf({ ...wanted, mode }, capabilities, 7);
     t.match(asked, { accessMode: { mode: expected }, mount: { volumeMountGroup } }, `${mode}, ${capabilities.size}`);
   }
-  t.same(capabilityOf({ ...wanted, mode: 'ReadWriteOnce', isBlock: true }, all, 7).block, {});
+  t.strictSame(capabilityOf({ ...wanted, mode: 'ReadWriteOnce', isBlock: true }, all, 7).block, {});
   t.end();
 });

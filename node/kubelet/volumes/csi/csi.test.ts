@@ -70,7 +70,7 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
   });
   await eventually('the driver is registered', () => driver.calls.includes('registered true'));
   t.match((server.store.list(csiNodes, '') as CSINode[])[0], {
-    metadata: { name: 'n1' },
+    metadata: { name: /^n1$/ },
     spec: {
       drivers: [{ name: driver.name, nodeID: 'id-1', topologyKeys: ['kuorum.test/rack'], allocatable: { count: 5 } }],
     },
@@ -143,7 +143,7 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
   await eventually('a volume that has grown is expanded', () => driver.calls.includes('expand vol-1 2097152'));
   const claimed = async () => (await client.resource(persistentVolumeClaims).get('data', 'default')).status;
   await eventually('its claim tells', async () => (await claimed())?.capacity?.['storage'] === '2Mi');
-  t.same((await claimed())?.conditions, [], 'and waits no longer');
+  t.strictSame((await claimed())?.conditions, [], 'and waits no longer');
 
   provide('disk', 'pv-2', { csi: { ...csi, volumeHandle: 'vol-2' }, volumeMode: 'Block' });
   attach('vol-2', 'pv-2');

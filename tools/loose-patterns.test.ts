@@ -1,5 +1,5 @@
 import t from 'tap';
-import { emptyPatterns } from './empty-patterns.ts';
+import { loosePatterns } from './loose-patterns.ts';
 
 const cases: Record<string, [source: string, lines: number[]]> = {
   'a whole pattern': ['t.match(x, []);', [1]],
@@ -12,4 +12,10 @@ const cases: Record<string, [source: string, lines: number[]]> = {
 };
 
 for (const [name, [source, lines]] of Object.entries(cases))
-  void t.test(`emptyPatterns: ${name}`, async (t) => t.strictSame(emptyPatterns(source), lines));
+  void t.test(`loosePatterns: ${name}`, async (t) => t.strictSame(loosePatterns(source), lines));
+
+void t.test('loosePatterns finds names that `match` would accept as a part of another name', async (t) => {
+  t.strictSame(loosePatterns("t.match(a, {\n  code: 1,\n  reason: 'Ready' });"), [3]);
+  t.strictSame(loosePatterns("t.hasStrict(a, { reason: 'Ready' });"), []);
+  t.strictSame(loosePatterns("t.match(of({ name: 'a' }), { reason: /^Ready$/, message: 'not found' });"), []);
+});
