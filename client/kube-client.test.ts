@@ -29,10 +29,10 @@ void t.test('client creates, reads, changes and deletes', async (test) => {
   const { client } = await fake(test);
   const resource = client.resource(configMaps);
   const created = await resource.create({ metadata: { name: 'a', namespace: 'n' }, data: { x: '1' } });
-  test.match(await resource.get('a', 'n'), { kind: 'ConfigMap', data: { x: '1' } });
-  test.match(await resource.update({ ...created, data: { x: '2' } }), { data: { x: '2' } });
+  test.hasStrict(await resource.get('a', 'n'), { kind: 'ConfigMap', data: { x: '1' } });
+  test.hasStrict(await resource.update({ ...created, data: { x: '2' } }), { data: { x: '2' } });
   await test.rejects(resource.update(created), { code: 409, reason: 'Conflict' });
-  test.match(await resource.patch('a', 'merge', { data: { y: '3' } }, 'n'), { data: { x: '2', y: '3' } });
+  test.hasStrict(await resource.patch('a', 'merge', { data: { y: '3' } }, 'n'), { data: { x: '2', y: '3' } });
   await resource.delete('a', 'n');
   await test.rejects(resource.get('a', 'n'), { name: 'ApiError', code: 404, reason: 'NotFound' });
 });

@@ -40,7 +40,7 @@ void t.test('a Deployment starts, scales, rolls out, rolls back and is deleted w
   await eventually('3 available', settled(3));
   const first = list(replicaSets)[0];
   test.match(first?.metadata?.name, /^web-[b-z2-9]{8,10}$/);
-  test.match(deployment(), {
+  test.hasStrict(deployment(), {
     metadata: { annotations: { 'deployment.kubernetes.io/revision': '1' } },
     status: {
       conditions: [
@@ -67,7 +67,7 @@ void t.test('a Deployment starts, scales, rolls out, rolls back and is deleted w
   patch(deployments, 'web', { spec: { template: template('web:1') } });
   await eventually('rolled back', settled(5));
   test.equal(list(replicaSets).length, 2);
-  test.match(store.get(replicaSets, 'default', first?.metadata?.name ?? ''), {
+  test.hasStrict(store.get(replicaSets, 'default', first?.metadata?.name ?? ''), {
     metadata: {
       annotations: { 'deployment.kubernetes.io/revision': '3', 'deployment.kubernetes.io/revision-history': '1' },
     },
@@ -131,7 +131,7 @@ void t.test('Endpoints and EndpointSlices follow the pods of a service', async (
   const found = (): Endpoints | undefined => store.find(endpoints, 'default', 'web');
   const addresses = (): number => found()?.subsets?.[0]?.addresses?.length ?? 0;
   await eventually('2 addresses', () => addresses() === 2);
-  test.match(list(endpointSlices), [
+  test.hasStrict(list(endpointSlices), [
     {
       metadata: { labels: { 'kubernetes.io/service-name': 'web' } },
       addressType: 'IPv4',
@@ -192,7 +192,7 @@ void t.test(
     const node = (name: string): Node => store.get(nodes, '', name);
     await eventually('unknown', () => node('n1').status?.conditions?.[0]?.status === 'Unknown');
     test.match(node('n1').status?.conditions?.[0], {
-      reason: 'NodeStatusUnknown',
+      reason: /^NodeStatusUnknown$/,
       message: 'Kubelet stopped posting node status.',
     });
     const taints = (): string[] => (node('n1').spec?.taints ?? []).map(({ key, effect }) => `${key}:${effect}`);

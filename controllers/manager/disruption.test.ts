@@ -14,7 +14,7 @@ void t.test('a pod that has changed meanwhile ends at the first try, but one tha
   const { metadata, status } = find();
   test.ok(metadata?.deletionTimestamp);
   test.equal(status?.phase, 'Running');
-  test.match(status?.conditions, [{ type: 'DisruptionTarget', reason: 'Test' }]);
+  test.hasStrict(status?.conditions, [{ type: 'DisruptionTarget', reason: 'Test' }]);
 
   patch(pods, 'a', { metadata: { finalizers: [] } });
   create(pods, { metadata: { name: 'a' } });

@@ -1,11 +1,4 @@
-import type {
-  CrashOptions,
-  DiskOperation,
-  Endpoint,
-  SimDiskControl,
-  SimMember,
-  UnsyncedFate,
-} from '../simulator/types.ts';
+import type { CrashOptions, DiskOperation, Endpoint, SimDiskControl, SimMember } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 import { addMember, removeMember, replaceMember } from './member-changes.ts';
 import type { FaultName, PlannedFault } from './schedule.ts';
@@ -46,7 +39,7 @@ const slowDisks: Fault = (env, { pick, strength, atMs, untilMs }) => {
 
 const crashing = (which: typeof anyOf, options: CrashOptions): Fault =>
   onMember(which, (env, member) => env.crash(member, options));
-const powerLoss = (unsynced: UnsyncedFate): CrashOptions => ({ kind: 'power', unsynced });
+const powerLoss = (unsynced: CrashOptions['unsynced']): CrashOptions => ({ kind: 'power', unsynced });
 
 const all = (ends: readonly (() => void)[]): (() => void) => {
   return () => {
@@ -238,7 +231,7 @@ const almostStoppedPpm = -900_000;
 const downTogether = (env: FaultEnv, members: readonly SimMember[], strength: number): (() => void) =>
   all(
     members.map((member, i) => {
-      const fates: readonly UnsyncedFate[] = ['lost', 'torn', 'scattered', 'kept'];
+      const fates = ['lost', 'torn', 'scattered', 'kept'] as const;
       return env.crash(member, powerLoss(fates[Math.floor(strength * 40 + i) % fates.length]!));
     }),
   );

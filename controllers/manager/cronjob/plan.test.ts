@@ -104,7 +104,7 @@ void t.test('surplusHistory returns the oldest Jobs for each result', (test) => 
 
 void t.test('scheduledJob has a fixed name for each time, and respects the time zone', (test) => {
   const made = scheduledJob(cronJob({ timeZone: 'Asia/Kolkata' }), Date.parse('2026-01-02T10:30:00Z'), 'UTC');
-  test.match(made.metadata, {
+  test.hasStrict(made.metadata, {
     name: 'c-29455830',
     annotations: { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-02T16:00:00+05:30' },
     ownerReferences: [{ kind: 'CronJob', uid: 'c' }],

@@ -84,7 +84,7 @@ void t.test('a refused pod is reported by ReplicaSet and Deployment, and tried a
   server.intercept = (method, path) => (method === 'POST' && path.endsWith('/pods') ? quota : undefined);
   create(deployments, web(2));
   await eventually('reported', () => condition('ReplicaFailure')?.status === 'True');
-  test.match(condition('ReplicaFailure'), { reason: 'FailedCreate', message: /exceeded quota/ });
+  test.match(condition('ReplicaFailure'), { reason: /^FailedCreate$/, message: /exceeded quota/ });
   server.intercept = () => undefined;
   await eventually('available', available(2));
   await eventually('well again', () => condition('ReplicaFailure') === undefined);

@@ -281,7 +281,7 @@ void t.test('rolloutStatus reports the progress of a rollout', (test) => {
     replicas: 0,
     conditions: [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'quota' }],
   };
-  test.match(
+  test.hasStrict(
     rolloutStatus(d([]), failing, [failing], now).conditions?.find((c) => c.type === 'ReplicaFailure'),
     { reason: 'FailedCreate' },
   );

@@ -59,7 +59,7 @@ void t.test('an invalid address does not affect the other endpoints', (test) => 
   const [alone] = plan(service(), [onHost]).create;
   test.strictSame(alone?.endpoints, [], 'a service without others knows that it has none');
   const dual = { ...onHost, status: { ...onHost.status, podIPs: [{ ip: '127.0.0.1' }, { ip: '10.0.0.7' }] } };
-  test.match(plan(service(), [dual]).create[0]?.endpoints, [{ addresses: ['10.0.0.7'] }]);
+  test.hasStrict(plan(service(), [dual]).create[0]?.endpoints, [{ addresses: ['10.0.0.7'] }]);
   test.end();
 });
 
@@ -88,7 +88,7 @@ void t.test('planSlices: conditions of endpoints', (test) => {
     if (conditions)
       test.match(
         slice?.endpoints?.[0],
-        { conditions, nodeName: 'node', zone: 'z1', targetRef: { kind: 'Pod', uid: 'u1' } },
+        { conditions, nodeName: 'node', zone: 'z1', targetRef: { kind: /^Pod$/, uid: 'u1' } },
         name,
       );
     else test.strictSame(slice?.endpoints, [], name);
@@ -112,7 +112,7 @@ void t.test('planSlices gives hints for trafficDistribution to ready endpoints',
 
 void t.test('planSlices labels and owns the slices that it creates', (test) => {
   const [slice] = plan(service({ clusterIP: 'None' }), [pod(1)]).create;
-  test.match(slice?.metadata, {
+  test.hasStrict(slice?.metadata, {
     generateName: 's-',
     labels: {
       team: 'x',
@@ -169,7 +169,7 @@ void t.test('planSlices reuses a slice instead of replacing it', (test) => {
   const placeholder = named(plan(service(), []).create);
   const { create, update, remove } = plan(service(), [pod(1)], placeholder);
   test.strictSame([create, remove], [[], []]);
-  test.match(update, [
+  test.hasStrict(update, [
     { metadata: { name: 's-0' }, ports: [{ port: 8080 }], endpoints: [{ addresses: ['10.0.0.1'] }] },
   ]);
   test.end();
@@ -178,14 +178,14 @@ void t.test('planSlices reuses a slice instead of replacing it', (test) => {
 void t.test('desiredEndpoints', (test) => {
   const pods = [pod(2), pod(1), pod(3, { ready: false }), pod(4, { terminating: true }), pod(5, { phase: 'Failed' })];
   const { subsets, metadata } = desiredEndpoints(service(), pods, undefined);
-  test.match(subsets, [
+  test.hasStrict(subsets, [
     {
       addresses: [{ ip: '10.0.0.1' }, { ip: '10.0.0.2' }],
       notReadyAddresses: [{ ip: '10.0.0.3' }],
       ports: [{ name: 'web', port: 8080, protocol: 'TCP' }],
     },
   ]);
-  test.match(metadata?.labels, { team: 'x', 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' });
+  test.hasStrict(metadata?.labels, { team: 'x', 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' });
   const many = desiredEndpoints(
     service(),
     Array.from({ length: 1200 }, (_, i) => pod(i, { ready: i >= 100 })),

@@ -104,14 +104,14 @@ void t.test('an owner with another namespace, name or kind does not count, and a
   );
   await eventually('the foreign one, too', () => !store.find(secrets, 'away', 'foreign'));
   await eventually('only the right reference is left', () => ownersOf('twice').length === 1);
-  test.match(ownersOf('twice'), [{ name: 'owner' }]);
+  test.hasStrict(ownersOf('twice'), [{ name: 'owner' }]);
   test.ok(store.find(secrets, 'default', 'right'));
   await eventually('an event', () => store.list(events, 'away').length > 0);
   test.match(store.list(events, 'away'), [
     {
-      reason: 'OwnerRefInvalidNamespace',
+      reason: /^OwnerRefInvalidNamespace$/,
       message: `ownerRef [v1/ConfigMap, namespace: away, name: owner, uid: ${uid}] does not exist in namespace "away"`,
-      involvedObject: { kind: 'Secret', name: 'foreign' },
+      involvedObject: { kind: /^Secret$/, name: /^foreign$/ },
     },
   ]);
   patch(secrets, 'right', { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'x', uid }] } });

@@ -215,7 +215,7 @@ void t.test('an ended pod is counted once, even if the controller dies at any st
   const of = job({ completions: 3 });
   const seen = view(of, [done('a'), failed('b'), pod('c')]);
   const { status, release } = accountFor(seen, undefined, countsOf(seen), of.status ?? {}, now);
-  test.match(status, {
+  test.hasStrict(status, {
     active: 1,
     succeeded: 0,
     failed: 0,
@@ -231,7 +231,7 @@ void t.test('an ended pod is counted once, even if the controller dies at any st
   test.strictSame(accountFor(again, undefined, countsOf(again), status, now).status, status);
   // it died after the finalizer of one was taken off
   const counted = countReleased(status, new Set(['b', 'c']));
-  test.match(counted, { succeeded: 1, failed: 0, uncountedTerminatedPods: { failed: ['b'] } });
+  test.hasStrict(counted, { succeeded: 1, failed: 0, uncountedTerminatedPods: { failed: ['b'] } });
   const last = view({ ...of, status: counted }, [done('a', { isCounted: true }), failed('b'), pod('c')]);
   test.strictSame([last.succeeded, last.failed], [1, 1]);
   test.end();
@@ -243,7 +243,7 @@ void t.test('finishedStatus waits for pods that are not counted, or still stop',
   test.equal(finishedStatus({ uncountedTerminatedPods: { failed: ['a'] } }, verdict, now), undefined);
   test.match(finishedStatus({ terminating: 0 }, verdict, now), {
     completionTime: now,
-    conditions: [{ type: 'Complete', status: 'True', reason: 'CompletionsReached' }],
+    conditions: [{ type: /^Complete$/, status: /^True$/, reason: /^CompletionsReached$/ }],
   });
   test.end();
 });
@@ -254,7 +254,7 @@ void t.test('suspensionOf stops and restarts the clock of the deadline', (test) 
   test.equal(suspended?.status.startTime, undefined);
   test.equal(suspensionOf(view(job({ suspend: true }, suspended?.status)), now), undefined);
   const resumed = suspensionOf(view(job({}, suspended?.status)), now);
-  test.match(resumed, { event: 'Resumed', status: { startTime: now, conditions: [{ status: 'False' }] } });
+  test.match(resumed, { event: 'Resumed', status: { startTime: now, conditions: [{ status: /^False$/ }] } });
   test.equal(suspensionOf(view(job()), now), undefined);
   test.end();
 });
@@ -283,7 +283,7 @@ void t.test('jobPod has its index in all places, and its number of failures', (t
       annotations: { [indexAnnotation]: '7', [failureCountAnnotation]: '2' },
       finalizers: [trackingFinalizer],
     },
-    spec: { hostname: 'j-7', containers: [{ env: [{ name: 'JOB_COMPLETION_INDEX' }] }] },
+    spec: { hostname: 'j-7', containers: [{ env: [{ name: /^JOB_COMPLETION_INDEX$/ }] }] },
   });
   test.end();
 });

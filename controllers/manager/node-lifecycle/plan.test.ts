@@ -49,7 +49,7 @@ void t.test('planTaints', (test) => {
 
 void t.test('silentConditions and heard', (test) => {
   test.equal(silentConditions(node('n', 'True'), 39_000, 40_000, 'now'), undefined);
-  test.match(silentConditions(node('n', 'True'), 41_000, 40_000, 'now'), [
+  test.hasStrict(silentConditions(node('n', 'True'), 41_000, 40_000, 'now'), [
     { type: 'Ready', status: 'Unknown', reason: 'NodeStatusUnknown', lastTransitionTime: 'now' },
     { type: 'DiskPressure', status: 'Unknown' },
     { type: 'MemoryPressure', status: 'Unknown', reason: 'NodeStatusNeverUpdated' },

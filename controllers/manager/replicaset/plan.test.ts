@@ -109,7 +109,7 @@ void t.test('replicaSetStatus counts and reports failures once', (test) => {
   test.equal(untilAvailableMs(pods, 0, nowMs), undefined);
   const failure = { reason: 'FailedCreate' as const, message: 'quota' };
   const failed = replicaSetStatus(set(3), pods, failure, nowMs, 'now');
-  test.match(failed.conditions, [
+  test.hasStrict(failed.conditions, [
     { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', lastTransitionTime: 'now' },
   ]);
   const again = replicaSetStatus({ ...set(3), status: failed }, pods, failure, nowMs, 'later');
@@ -119,7 +119,7 @@ void t.test('replicaSetStatus counts and reports failures once', (test) => {
 });
 
 void t.test('podFromTemplate is owned by its set', (test) => {
-  test.match(podFromTemplate(replicaSets, set(1), set(1).spec?.template), {
+  test.hasStrict(podFromTemplate(replicaSets, set(1), set(1).spec?.template), {
     metadata: {
       generateName: 's-',
       namespace: 'n',

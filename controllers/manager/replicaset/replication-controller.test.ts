@@ -20,7 +20,7 @@ void t.test(
       return status()?.readyReplicas === 2;
     });
     const [pod] = list(pods);
-    test.match(pod?.metadata?.ownerReferences, [{ apiVersion: 'v1', kind: 'ReplicationController', name: 'rc' }]);
+    test.hasStrict(pod?.metadata?.ownerReferences, [{ apiVersion: 'v1', kind: 'ReplicationController', name: 'rc' }]);
     patch(pods, pod?.metadata?.name ?? '', { metadata: { labels: { app: 'other' } } });
     await eventually('one is released and another made', () => {
       const released = list(pods).find(({ metadata }) => metadata?.name === pod?.metadata?.name);

@@ -72,12 +72,12 @@ void t.test('planPods', (test) => {
 
 void t.test('statefulSetStatus makes the update the current revision when all pods have it', (test) => {
   const during = statefulSetStatus(view(setOf(), '0o 1o 2x'), 0);
-  test.match(during, { currentRevision: 'old', updateRevision: 'new', replicas: 3, readyReplicas: 2 });
+  test.hasStrict(during, { currentRevision: 'old', updateRevision: 'new', replicas: 3, readyReplicas: 2 });
   test.match(during, { currentReplicas: 2, updatedReplicas: 1 });
   const onDelete = setOf({ updateStrategy: { type: 'OnDelete' } });
   for (const set of [setOf(), onDelete])
-    test.match(statefulSetStatus(view(set, '0 1 2'), 0), { currentRevision: 'new', currentReplicas: 3 });
-  test.match(statefulSetStatus(view(setOf(), '0 1'), 0), { currentRevision: 'old' }, 'the third is missing');
+    test.hasStrict(statefulSetStatus(view(set, '0 1 2'), 0), { currentRevision: 'new', currentReplicas: 3 });
+  test.hasStrict(statefulSetStatus(view(setOf(), '0 1'), 0), { currentRevision: 'old' }, 'the third is missing');
   test.end();
 });
 
@@ -87,7 +87,7 @@ void t.test('memberPod has its name, its host and its claims', (test) => {
     { name: 'data', emptyDir: {} },
     { name: 'tmp', emptyDir: {} },
   ];
-  test.match(memberPod(set, 2, 'new', { spec: { containers: [], volumes } }), {
+  test.hasStrict(memberPod(set, 2, 'new', { spec: { containers: [], volumes } }), {
     metadata: {
       name: 'web-2',
       labels: { 'statefulset.kubernetes.io/pod-name': 'web-2', 'apps.kubernetes.io/pod-index': '2' },

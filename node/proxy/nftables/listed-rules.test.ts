@@ -21,6 +21,6 @@ void t.test('listedRules ignores the order of elements and which of its two tabl
     'ip kuorum-proxy set hairpins': [],
   });
   t.strictSame(listedRules(listing('kuorum-proxy-b', ['y', 'x'])), rules);
-  t.notSame(listedRules(listing('kuorum-proxy-b', ['y'])), rules);
+  t.strictNotSame(listedRules(listing('kuorum-proxy-b', ['y'])), rules);
   t.end();
 });
