@@ -242,5 +242,9 @@ export async function runWithCommand(options: CommandOptions): Promise<CommandRe
     startCluster({ ...place, nodes, runtime, separateProcesses: true }),
     interrupted,
   ]);
-  return runIn(cluster.dataDir, options, scenario).finally(() => cluster.stop());
+  try {
+    return await runIn(cluster.dataDir, options, scenario);
+  } finally {
+    await cluster.stop();
+  }
 }

@@ -34,7 +34,7 @@ void t.test('kuorum shake finds a crash between two writes, and keeps its record
     ['replay', join(folder, 'crash-1-create-secrets-default-shop.tgz'), '--history'],
     200_000,
   );
-  t.match(history.stdout, /secret\S*shop/i);
+  t.match(history.stdout, 'Secret default/shop');
 });
 
 void t.test('shake() finds a deletion after a restart with old state, although the end state is right', async (t) => {

@@ -22,12 +22,12 @@ export interface ShakeSettings extends RigOptions, Pick<TrialOptions, 'settleMs'
   readonly ignored: readonly Ignored[];
   readonly signal: AbortSignal;
   /** returns the file for a plan's recording */
-  recordingOf(plan: string): string;
+  readonly recordingOf: (plan: string) => string;
   /** returns the command that repeats a plan */
-  repeatOf(plan: string): string;
-  note(text: string): void;
-  onPlan(done: number, all: number, leftMs: number): void;
-  onFinding(finding: ShakeFinding): void;
+  readonly repeatOf: (plan: string) => string;
+  readonly note: (text: string) => void;
+  readonly onPlan: (done: number, all: number, leftMs: number) => void;
+  readonly onFinding: (finding: ShakeFinding) => void;
 }
 
 type Alarm = NonNullable<Run['alarm']>;

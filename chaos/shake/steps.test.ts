@@ -6,6 +6,7 @@ const manifest = (kind: string, rest: object = {}, apiVersion = 'v1'): string =>
 const definition = manifest('CustomResourceDefinition', { spec: { group: 'example.test' } });
 const shop = manifest('Shop', {}, 'example.test/v1');
 const binding = (name: string): string => manifest('RoleBinding', { subjects: [{ kind: 'ServiceAccount', name }] });
+const noNote = (text: string): void => void t.fail(text);
 const kinds = (objects: readonly { kind: string }[]): string => objects.map(({ kind }) => kind).join();
 
 void t.test('readScenario sorts steps by number, and takes what installs the operator as setup', async (t) => {
@@ -17,7 +18,7 @@ void t.test('readScenario sorts steps by number, and takes what installs the ope
     'package.json': '{}',
     'operator.js': '',
   });
-  const { setup, steps, account } = await readScenario(folder, undefined, t.fail);
+  const { setup, steps, account } = await readScenario(folder, undefined, noNote);
   t.equal(kinds(setup), 'RoleBinding,CustomResourceDefinition');
   t.strictSame(
     steps.map(({ action, objects }) => `${action} ${kinds(objects)}`),
@@ -28,7 +29,7 @@ void t.test('readScenario sorts steps by number, and takes what installs the ope
 
 void t.test('readScenario asks which ServiceAccount is meant if several have rights', async (t) => {
   const folder = t.testdir({ '00-rights.yaml': `${binding('a')}\n---\n${binding('b')}` });
-  await t.rejects(readScenario(folder, undefined, t.fail), /default\/a and default\/b: .* --service-account/);
-  t.equal((await readScenario(folder, 'b', t.fail)).account, 'default/b');
-  t.equal((await readScenario(folder, 'none', t.fail)).account, undefined);
+  await t.rejects(readScenario(folder, undefined, noNote), /default\/a and default\/b: .* --service-account/);
+  t.equal((await readScenario(folder, 'b', noNote)).account, 'default/b');
+  t.equal((await readScenario(folder, 'none', noNote)).account, undefined);
 });

@@ -16,7 +16,7 @@ export function registerShakeCommand(program: Command): void {
     .option(
       '--plan <id>',
       'run only this plan, or all that begin with it, such as crash or crash:2; may be repeated',
-      (id, ids: readonly string[] = []) => [...ids, id],
+      (id, ids?: readonly string[]) => [...(ids ?? []), id],
     )
     .option(
       '--jobs <n>',

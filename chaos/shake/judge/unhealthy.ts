@@ -20,7 +20,7 @@ function problemOf(object: KubeObject): string | undefined {
   if (metadata?.deletionTimestamp !== undefined && kind !== 'PersistentVolume') {
     return `is deleted, but stays; its finalizers are ${metadata.finalizers?.join(', ') ?? 'none'}`;
   }
-  if (kind === 'Pod') return podProblem(object as Pod);
+  if (kind === 'Pod') return podProblem(object);
   const [wanted, has] = [Number(spec?.['replicas']), Number(status?.['replicas'] ?? 0)];
   const lacksPods = object.apiVersion === 'apps/v1' && spec?.['paused'] !== true && has < wanted;
   return lacksPods ? `has ${has} of ${wanted} pods` : undefined;

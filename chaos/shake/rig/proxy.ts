@@ -178,7 +178,10 @@ export class Proxy {
     let isGone = false;
     response.once('close', () => (isGone = true));
     await this.#forward(incoming, request, async (source, code, headers) => {
-      if (isGone) return void source.destroy();
+      if (isGone) {
+        source.destroy();
+        return;
+      }
       const { resource, info } = request;
       const watch = {
         resource,
