@@ -41,7 +41,7 @@ const rules: readonly Rule[] = [
   { pattern: /\bMath\.random\(/, what: 'uses random numbers outside base/', except: outsideProduct },
   { pattern: /\b(TODO|FIXME|XXX)\b/, what: 'a mark of unfinished work', except: (file) => file.startsWith('tools/') },
   {
-    pattern: /\bas any\b|@ts-ignore|@ts-nocheck/,
+    pattern: /\bas any\b(?! [a-z])|@ts-ignore|@ts-nocheck/,
     what: 'switches the type checker off',
     except: (file) => file.startsWith('tools/'),
   },

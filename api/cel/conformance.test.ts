@@ -5,7 +5,7 @@ import { getConformanceSuite, type IncrementalTestSuite } from '@bufbuild/cel-sp
 import t from 'tap';
 import { compile, evaluate } from './cel.ts';
 import { displayValue } from './display.ts';
-import { celEqual } from './evaluation/equality.ts';
+import { celEqual } from './libraries/equality.ts';
 import type { Environment } from './environment.ts';
 import { kubernetesEnvironment } from './kubernetes-environment.ts';
 import {

@@ -1,4 +1,4 @@
-import { checkedDuration, checkedTimestamp } from './evaluation/arithmetic.ts';
+import { checkedDuration, checkedTimestamp } from './libraries/arithmetic.ts';
 import { EvaluationError } from './errors.ts';
 import type { CelDuration, CelTimestamp } from './values.ts';
 

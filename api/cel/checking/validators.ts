@@ -1,6 +1,6 @@
 /** Finds errors that type checking misses: invalid literals, lists of mixed types, bad format strings. */
 import type { CallNode, Expr, ListNode, Literal, MapNode } from '../syntax/ast.ts';
-import { checkedTimestamp } from '../evaluation/arithmetic.ts';
+import { checkedTimestamp } from '../libraries/arithmetic.ts';
 import type { Checked } from './checker.ts';
 import { EvaluationError } from '../errors.ts';
 import { clauseComplaint, replaceClauses } from '../libraries/format-text.ts';

@@ -1,4 +1,4 @@
-import { checkedInt, checkedTimestamp, checkedUint } from '../evaluation/arithmetic.ts';
+import { checkedInt, checkedTimestamp, checkedUint } from './arithmetic.ts';
 import { displayValue, formatDouble, formatDuration, formatTimestamp } from '../display.ts';
 import type { Library } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';

@@ -1,6 +1,6 @@
-import { checkedDuration, checkedInt, checkedUint } from '../evaluation/arithmetic.ts';
+import { checkedDuration, checkedInt, checkedUint } from './arithmetic.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
-import { celEqual } from '../evaluation/equality.ts';
+import { celEqual } from './equality.ts';
 import { EvaluationError, noSuchOverload } from '../errors.ts';
 import { ArrayList, CelDuration, CelList, CelOptional, CelUint, mapKey, type CelValue } from '../values.ts';
 import { compareValues } from './operators.ts';

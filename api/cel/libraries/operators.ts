@@ -1,13 +1,6 @@
-import {
-  checkedDuration,
-  checkedInt,
-  checkedTimestamp,
-  checkedUint,
-  divide,
-  modulo,
-} from '../evaluation/arithmetic.ts';
+import { checkedDuration, checkedInt, checkedTimestamp, checkedUint, divide, modulo } from './arithmetic.ts';
 import type { FunctionEntry, Library } from '../environment.ts';
-import { asNumeric, celEqual, compareBytes, compareStrings } from '../evaluation/equality.ts';
+import { asNumeric, celEqual, compareBytes, compareStrings } from './equality.ts';
 import { EvaluationError, noSuchOverload } from '../errors.ts';
 import type { CelList } from '../values.ts';
 import { CelDuration, CelMap, CelTimestamp, CelUint, type CelValue } from '../values.ts';

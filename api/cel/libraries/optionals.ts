@@ -1,4 +1,4 @@
-import { celEqual } from '../evaluation/equality.ts';
+import { celEqual } from './equality.ts';
 import type { Library } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';
 import {

@@ -1,5 +1,5 @@
 import type { CallCost, Library } from '../environment.ts';
-import { celEqual } from '../evaluation/equality.ts';
+import { celEqual } from './equality.ts';
 import { type CelList, EntryMap, mapKey, type CelMap, type CelValue } from '../values.ts';
 import { EvaluationError } from '../errors.ts';
 import { displayValue } from '../display.ts';
