@@ -83,7 +83,7 @@ export class History {
     return this.named(name, namespace).some(([, object]) => isLock(object));
   }
 
-  /** Gives an object a new resourceVersion, as any other client's write does. */
+  /** Gives an object a new resourceVersion, like another client's write. */
   async touch(key: string): Promise<void> {
     const [kv] = (await patiently(() => this.#store.range({ key }))).kvs;
     if (kv === undefined) return;
