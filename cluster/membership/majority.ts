@@ -33,4 +33,4 @@ export function restartObstacle(
 }
 
 export const outageAdvice = (voters: readonly string[]): string =>
-  `${voters.length < 3 ? 'Grow to three replicas' : 'See `kuorum status` and start the other replicas'}, or add --allow-outage`;
+  `${voters.length < 3 ? 'Add' : 'Start the other replicas first, or add'} --allow-outage to accept a pause`;
