@@ -89,6 +89,9 @@ network:
   proxy: builtin
   # TCP ports of this machine's localhost that pods may reach at host.kuorum.internal or host.docker.internal, such as [5432].
   sharedPorts: []
+  # Where NodePorts, load balancers and host ports open besides loopback, for anyone who reaches this machine: network
+  # interfaces such as [eth0], addresses, or [all].
+  openOn: []
 
 timeouts:
   # Raft's heartbeat interval and election timeout, like etcd's --heartbeat-interval and --election-timeout.

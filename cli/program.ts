@@ -9,6 +9,7 @@ import { registerComponentCommands } from './commands/component-commands.ts';
 import { registerTestCommands } from './commands/test-commands.ts';
 import { registerHabitCommands } from './commands/habit-commands.ts';
 import { registerImageCommands } from './commands/image-commands.ts';
+import { registerMachineCommands } from './commands/machine-commands.ts';
 import { registerMembershipCommands } from './commands/membership-commands.ts';
 import { registerShakeCommand } from './commands/shake-command.ts';
 import { closest } from '../base/suggest.ts';
@@ -44,6 +45,7 @@ export function createProgram(): Command {
   registerChangeCommands(program);
   registerDashboardCommand(program);
   registerMembershipCommands(program);
+  registerMachineCommands(program);
   registerImageCommands(program);
   registerBackupCommands(program);
   registerComponentCommands(program);

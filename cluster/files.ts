@@ -15,7 +15,9 @@ export {
   unusedData,
 } from './folders/refuse-folder.ts';
 export { kubeconfigPaths } from './kubeconfig/kubeconfig-place.ts';
-export { type Layout, type ReplicaPlace, componentsOf, everyPlace, layoutOf } from './layout/layout.ts';
+export { type Layout, type ReplicaPlace, allReplicas, componentsOf, everyPlace, layoutOf } from './layout/layout.ts';
 export { findState, loadState, loadStateOrDefaults, saveState } from './layout/state.ts';
 export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './project/find-folder.ts';
 export { hasLostProject, noteOrigin, originOf, originalOf } from './project/origin.ts';
+export { otherMachines, ownMachine, refuseOnMachines } from './config/machine-table.ts';
+export { linkedClusters } from './project/state-home.ts';

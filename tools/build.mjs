@@ -225,7 +225,7 @@ async function bundleAll(wanted) {
     [apiserverProgram, onlyCommand('../components/apiserver.ts')],
     [controllersProgram, onlyCommand('../components/controllers.ts')],
     [dashboardProgram, onlyCommand('./dashboard.ts'), withoutLibrary(/^@grpc\/grpc-js$/)],
-    [nodeProgram, onlyCommand(...nodeCommands), withoutLibrary(/^\.\/replica\.ts$|\/audit-log\.ts$/)],
+    [nodeProgram, onlyCommand(...nodeCommands), withoutLibrary(/^\.\/replica\.ts$|\/(audit-log|start-link)\.ts$/)],
   ]) {
     files.push(...(await bundleProgram(esbuild, 'cli/main.ts', program, wanted, plugins)).files);
   }

@@ -15,7 +15,7 @@ export interface KubeletClientSettings extends ClientPem {
   /** for nodes whose status names no port; default 10250 */
   readonly port?: number;
   /** where kubelets listen that do not listen at their node's address, by the node's name */
-  readonly hosts?: ReadonlyMap<string, string>;
+  readonly hosts?: Pick<ReadonlyMap<string, string>, 'get'>;
   /** default 5 s */
   readonly timeoutMs?: number;
 }

@@ -4,6 +4,8 @@
  *
  *   npm run bench:network -- [--services 5000] [--changes 20] [--turns 9] [--seconds 5] [--save]
  *
+ * With `--machines` it measures [pods of two machines](between-machines.ts) instead.
+ *
  * It needs root and runs in its own network namespace. If kube-proxy is not in PATH, it measures only our proxy.
  */
 import { spawnSync, type ChildProcess } from 'node:child_process';
@@ -25,6 +27,7 @@ import { saveResult } from '../report/save-result.ts';
 
 if (process.getuid?.() !== 0)
   throw new Error('this benchmark needs root, because it creates networks and firewall rules');
+if (process.argv.includes('--machines')) await import('./between-machines.ts');
 const marker = 'KUORUM_BENCH_NETWORK';
 if (process.env[marker] === undefined) {
   const words = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];

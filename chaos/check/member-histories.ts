@@ -4,7 +4,7 @@ import type { Violation } from '../../sim/check/index.ts';
 import type { HashKVResponse, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { sleep } from '../../base/clock.ts';
 import { grouped } from '../../base/grouped.ts';
-import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
+import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { prefix, prefixEnd } from '../load/draw-request.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { openWatch } from '../load/watch-stream.ts';
@@ -13,7 +13,7 @@ const convergeMs = 30_000;
 const readMs = 20_000;
 
 /** Waits until all members have applied the same revision, and returns its hashes, without members that do not answer. */
-export async function memberStates(cluster: ChaosCluster): Promise<{ states: MemberState[]; problems: string[] }> {
+export async function memberStates(cluster: LoadedCluster): Promise<{ states: MemberState[]; problems: string[] }> {
   const clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));
   const deadline = performance.now() + convergeMs;
   let problem = '';
@@ -76,7 +76,7 @@ const byRevision = (events: readonly Event[]): Map<number, Event[]> => grouped(e
 
 /** Checks that every member's own history of the load's keys equals the events that the watch on all keys got during the run. */
 export async function checkMemberHistories(
-  cluster: ChaosCluster,
+  cluster: LoadedCluster,
   truth: readonly RevisionRecord[],
   compactRevision: number,
 ): Promise<Violation[]> {

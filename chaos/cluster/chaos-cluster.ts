@@ -291,3 +291,6 @@ export class ChaosCluster {
 }
 
 const clockFile = (layout: Layout, name: string): string => join(layout.runDir, `${name}.clock`);
+
+/** What the clients and their checks need of a cluster. */
+export type LoadedCluster = Pick<ChaosCluster, 'layout' | 'runOf'>;

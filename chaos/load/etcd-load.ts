@@ -2,7 +2,7 @@ import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { noLease } from '../../sim/check/history.ts';
 import type { Operation, Outcome, Request, Response } from '../../sim/check/history.ts';
-import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
+import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import type { Activity } from './activity.ts';
 import { drawRequest, newMemory } from './draw-request.ts';
 import type { Memory } from './draw-request.ts';
@@ -12,7 +12,7 @@ import type { Recorder } from './recorder.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 
 export interface LoadContext {
-  readonly cluster: ChaosCluster;
+  readonly cluster: LoadedCluster;
   readonly recorder: Recorder;
   readonly activity: Activity;
   readonly random: Random;

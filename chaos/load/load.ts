@@ -1,7 +1,7 @@
 import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
-import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
+import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { Activity } from './activity.ts';
 import { AuthLoadClient, enableAuth } from './auth-load.ts';
 import { prefix } from './draw-request.ts';
@@ -17,7 +17,7 @@ import { TruthWatch } from './truth-watch.ts';
 import { WatchLoadClient } from './watch-load.ts';
 
 export interface LoadOptions {
-  readonly cluster: ChaosCluster;
+  readonly cluster: LoadedCluster;
   readonly random: Random;
   /** clients of the etcd API; the Kubernetes API has five clients and two watchers */
   readonly clients: number;

@@ -13,7 +13,15 @@ import {
   wantedFor,
   withClusterFolder,
 } from '../../cluster/cluster.ts';
-import { checkBackupFile, findFolder, findState, noteOrigin, requireOwnStore, saveState } from '../../cluster/files.ts';
+import {
+  checkBackupFile,
+  findFolder,
+  findState,
+  noteOrigin,
+  requireOwnStore,
+  saveState,
+  refuseOnMachines,
+} from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
 import { storeFlagsOf } from '../../cluster/layout/store-flags.ts';
@@ -67,6 +75,11 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
       noteOrigin(dataDir, origin);
     }
     requireOwnStore(layout.config, 'a restore', instead);
+    refuseOnMachines(
+      layout.config,
+      '`kuorum restore`',
+      'Restore into a new cluster with --data-dir, and let the machines join that',
+    );
     refuseRunning(layout);
     await finishWork(layout, notice);
     const [{ revision, records, leases, fromLog }] = (await makeAll(layout, backup, options)) as [Restored];

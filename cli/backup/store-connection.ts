@@ -9,6 +9,7 @@ import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { findState, requireOwnStore } from '../../cluster/files.ts';
+import { refuseWorker } from '../../cluster/cluster.ts';
 
 /** The address and credentials for a store's client port. */
 export interface StoreAddress {
@@ -71,6 +72,7 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
   const layout = findState(dataDir);
   if (layout === undefined) return { endpoints: [defaultEndpoint], tls: given, user };
   requireOwnStore(layout.config, 'a backup or recording', 'Use `etcdctl snapshot save`');
+  refuseWorker(layout);
   const pki = (name: string): string => readFileSync(join(layout.pkiDir, name), 'utf8');
   const tls = {
     ca: given.ca ?? pki('etcd-ca.crt'),

@@ -11,6 +11,7 @@ import {
   healingsOf,
   isInFleet,
   isRejoining,
+  machineWith,
   mergeKubeconfig,
   missingMajority,
   noteStarted,
@@ -26,10 +27,12 @@ async function componentNamed(cluster: Cluster, target: string): Promise<string>
   if (target === 'leader') {
     const leader = await cluster.leader();
     if (leader === undefined) throw new UserError('the cluster has no leader at the moment; see `kuorum status`');
-    return leader;
+    return componentNamed(cluster, leader);
   }
   const name = /^\d+$/.test(target) ? `replica-${target}` : target;
   const { layout } = cluster;
+  const machine = machineWith(layout, name);
+  if (machine !== undefined) throw new UserError(`${name} is on the machine ${machine.name}. Run the command there`);
   const components = ownComponents(layout);
   if (!components.includes(name) && !isInFleet(layout, name)) {
     throw new UserError(`unknown component "${target}". Choose one of leader, ${components.join(', ')}`);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/message-of.ts';
-import { exportSettingsOf, nodeNotes, runtimeNoteOf, serviceUrlOf } from '../../cluster/cluster.ts';
+import { exportSettingsOf, nodeNotes, runtimeNoteOf, serviceUrlOf, awaitedMachines } from '../../cluster/cluster.ts';
 import { type Layout, hasOwnStore } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
@@ -22,9 +22,15 @@ function logsLine({ config }: Layout): string[] {
   }
 }
 
+export const awaitedText = (machines: readonly string[]): string =>
+  `the cluster has no majority without ${machines.join(' or ')}, which this machine does not reach`;
+
 /** Returns the message of `up` when the cluster is ready: the kubeconfig's path, and commands to try. */
 export function greeting(layout: Layout, ms: number): string {
   const kuorum = commandName();
+  const awaited = awaitedMachines(layout);
+  if (awaited.length > 0)
+    return pc.yellow(`Started, but ${awaitedText(awaited)}. It becomes ready by itself when they are back`);
   const services = layout.nodes.length === 0 ? undefined : serviceUrlOf(layout);
   const command = (text: string, why: string): string => `  ${pc.cyan(text.padEnd(58))}${pc.dim(why)}`.trimEnd();
   return [

@@ -36,6 +36,9 @@ export function registerImageCommands(program: Command): void {
   image
     .command('serve-pull', { hidden: true })
     .action(async () => (await import('../images/serve-pull.ts')).servePull());
+  image
+    .command('load-shared <name>', { hidden: true })
+    .action(async (name: string) => (await actions()).loadShared(name));
   const prune = image
     .command('prune')
     .description('remove images without a name that no container uses')

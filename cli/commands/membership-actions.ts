@@ -7,12 +7,15 @@ import {
   describeMember,
   hexId,
   joinReplica,
+  machineWith,
+  mayAnswer,
   memberOf,
+  refuseWorker,
   removeReplica,
   replicaRoles,
   stateOf,
 } from '../../cluster/cluster.ts';
-import { loadState } from '../../cluster/files.ts';
+import { allReplicas, loadState, refuseOnMachines } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { alignColumns } from '../status/status-text.ts';
 
@@ -21,13 +24,16 @@ function replicaNamed(layout: Layout, target: string): ReplicaPlace {
   const name = /^\d+$/.test(target) ? `replica-${target}` : target;
   const replica = layout.replicas.find((r) => r.name === name);
   if (replica !== undefined) return replica;
+  refuseWorker(layout);
+  const machine = machineWith(layout, name);
+  if (machine !== undefined) throw new UserError(`${name} is on the machine ${machine.name}. Run the command there`);
   const known = layout.replicas.map((r) => r.name).join(', ');
   throw new UserError(`unknown replica "${target}". Choose one of ${known}`);
 }
 
 async function roleOf(layout: Layout, replica: ReplicaPlace): Promise<string> {
-  const state = stateOf(layout, replica.name);
-  if (state.state !== 'running') return state.state;
+  if (!mayAnswer(layout, replica.name))
+    return machineWith(layout, replica.name) ? 'unreachable' : stateOf(layout, replica.name).state;
   const member = await describeMember(layout, replica).catch(() => undefined);
   return member?.role ?? 'unreachable';
 }
@@ -37,7 +43,7 @@ export async function memberList(dataDir: string): Promise<void> {
   const members = await new StoreAdmin(layout).list();
   const roles = replicaRoles(layout);
   const rows = await Promise.all(
-    layout.replicas.map(async (replica) => {
+    allReplicas(layout).map(async (replica) => {
       const member = memberOf(members, replica);
       if (member === undefined) return [replica.name, '-', roles[replica.name] ?? 'no member', '-', replica.peerUrl];
       const kind = member.isLearner ? 'learner' : 'voter';
@@ -45,7 +51,7 @@ export async function memberList(dataDir: string): Promise<void> {
     }),
   );
   const strangers = members
-    .filter((member) => !layout.replicas.some((replica) => memberOf([member], replica)))
+    .filter((member) => !allReplicas(layout).some((replica) => memberOf([member], replica)))
     .map(({ ID, name, peerURLs, isLearner }) => [
       name,
       hexId(ID),
@@ -69,6 +75,11 @@ export const memberAdd = (dataDir: string, target: string): Promise<void> =>
 
 export const memberPromote = (dataDir: string, target: string): Promise<void> =>
   changeCluster(dataDir, async (layout) => {
+    refuseOnMachines(
+      layout.config,
+      '`kuorum member promote`',
+      'A learner votes as soon as the number of voters stays odd',
+    );
     const replica = replicaNamed(layout, target);
     const admin = new StoreAdmin(layout);
     const member = memberOf(await admin.list(), replica);
@@ -80,6 +91,7 @@ export const memberPromote = (dataDir: string, target: string): Promise<void> =>
 
 export const memberRemove = (dataDir: string, target: string): Promise<void> =>
   changeCluster(dataDir, async (layout) => {
+    refuseOnMachines(layout.config, '`kuorum member remove`', 'Use `kuorum machine remove` or `kuorum leave`');
     const replica = replicaNamed(layout, target);
     const aside = await removeReplica(layout, replica, print);
     print(`${replica.name} is out of the cluster${aside === undefined ? '' : `; its data was moved to ${aside}`}`);

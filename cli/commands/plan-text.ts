@@ -2,11 +2,14 @@ import { counted } from '../../base/counted.ts';
 import { print } from '../../base/print.ts';
 import { stepText } from '../../cluster/cluster.ts';
 import type { Plan } from '../../cluster/cluster.ts';
-import type { ClusterConfig } from '../../cluster/files.ts';
+import { type ClusterConfig, ownMachine } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
 
-export const sizeText = ({ replicas, nodes }: ClusterConfig): string =>
-  `${counted(replicas, 'replica')}, ${counted(nodes.count, 'node')}`;
+export function sizeText({ replicas, nodes, machines }: ClusterConfig): string {
+  const own = machines && ownMachine(machines);
+  const size = `${counted(own?.replicas.length ?? replicas, 'replica')}, ${counted(own?.nodes.length ?? nodes.count, 'node')}`;
+  return own === undefined ? size : `${size} on ${own.name}`;
+}
 
 export function printHeading({ config }: Plan['wanted']): void {
   print(`${pc.bold(config.name)}: ${sizeText(config)}, data in ${config.dataDir}`);

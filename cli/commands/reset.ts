@@ -21,13 +21,15 @@ import {
   loadStateOrDefaults,
   originOf,
   originalOf,
+  otherMachines,
+  ownMachine,
 } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
 
 /** Stops a cluster, and deletes its data and the links of its project. `folder` is the one by which the user has named it. */
-export async function deleteCluster(folder: string): Promise<void> {
+export async function deleteCluster(folder: string, isTold = true): Promise<void> {
   const dataDir = dataBehind(folder);
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(dataBehind(each), dataDir),
@@ -44,9 +46,16 @@ export async function deleteCluster(folder: string): Promise<void> {
   for (const links of projects) removeLinks(links);
   const kept = [...new Set([dataDir, ...projects])].flatMap(removeFolder);
   forgetGoneClusters();
+  if (!isTold) return;
   const stay = kept.length === 0 ? '' : `. Other files in that folder stay: ${kept.join(', ')}`;
   print(`Deleted ${config.name} and all its data in ${dataDir}${stay}`);
   if (!hasOwnStore(config)) print(`Its objects stay in the etcd at ${config.store.endpoints.join(', ')}`);
+  const own = config.machines && ownMachine(config.machines);
+  if (own && otherMachines(config.machines).length > 0) {
+    print(
+      `The other machines still count on this one. To keep using them, run \`kuorum machine remove ${own.name}\` there`,
+    );
+  }
 }
 
 /** Deletes the remains of a cluster that is not there, or that belongs to another project. Returns false if there are none. */

@@ -10,7 +10,8 @@ import { sizeText } from '../../node/images/size-text.ts';
 import { UserError } from '../../base/user-error.ts';
 import { alignColumns } from '../status/status-text.ts';
 import { counted } from '../../base/counted.ts';
-import { openSource } from './image-source.ts';
+import { linkedClusters } from '../../cluster/files.ts';
+import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
 
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
@@ -38,20 +39,36 @@ function warnAboutOwnership({ keepsOwnership }: ImageStore): void {
   );
 }
 
+async function loadInto(store: ImageStore, { content, name, done }: ImageSource): Promise<StoredImage[]> {
+  // prefer the error of the program that saves the image
+  const [loaded, saved] = await Promise.allSettled([store.load(content, name), done]);
+  if (saved.status === 'rejected') throw saved.reason;
+  if (loaded.status === 'rejected') throw loaded.reason;
+  for (const image of loaded.value) print(`Loaded ${nameOf(image)} (${sizeText(image.sizeBytes)})`);
+  return loaded.value;
+}
+
 /** `kuorum image load` */
 export async function load(sources: readonly string[]): Promise<void> {
+  const clusters = linkedClusters();
   await withStore(async (store) => {
     warnAboutOwnership(store);
-    for (const source of sources) {
-      const { content, name, done } = await openSource(source);
-      const loading = store.load(content, name);
-      // prefer the error of the program that saves the image
-      const [loaded, saved] = await Promise.allSettled([loading, done]);
-      if (saved.status === 'rejected') throw saved.reason;
-      if (loaded.status === 'rejected') throw loaded.reason;
-      for (const image of loaded.value) print(`Loaded ${nameOf(image)} (${sizeText(image.sizeBytes)})`);
+    for (const text of sources) {
+      const source = await openSource(text);
+      if (clusters.length === 0) await loadInto(store, source);
+      else await (await import('./share-image.ts')).loadAndShare(clusters, source, (file) => loadInto(store, file));
     }
   });
+}
+
+/** Loads the archive of another machine from standard input. `name` may be ''. */
+export async function loadShared(name: string): Promise<void> {
+  await withStore((store) => store.load(process.stdin, name || undefined));
+}
+
+async function stopSharing(images: readonly StoredImage[]): Promise<void> {
+  const clusters = linkedClusters();
+  if (clusters.length > 0) (await import('./share-image.ts')).stopSharing(clusters, images);
 }
 
 /** Shows the progress in one line of the terminal. The returned function removes it. */
@@ -108,6 +125,7 @@ export async function remove(references: readonly string[]): Promise<void> {
       const image = await store.resolve(reference);
       if (image === undefined) throw new UserError(`no image ${reference}; kuorum image list shows all`);
       await store.remove(reference);
+      await stopSharing([image]);
       print(`Removed ${nameOf(image)}`);
     }
   });
@@ -118,6 +136,7 @@ export async function prune({ all = false }: { all?: boolean }): Promise<void> {
   await withStore(async (store) => {
     const before = await store.usedBytes();
     const pruned = await store.prune({ all });
+    await stopSharing(pruned);
     for (const image of pruned) print(`Removed ${nameOf(image)}`);
     const freed = Math.max(0, before - (await store.usedBytes()));
     print(`Removed ${counted(pruned.length, 'image')}, which frees ${sizeText(freed)}`);

@@ -7,8 +7,8 @@ import { type Survivor, forceNewCluster, holdsMember, readSurvivor } from '../..
 import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
-import { doWork, lostReplicas, noteStarted, replicaRoles, stateOf } from '../../cluster/cluster.ts';
-import { betterPlace, findState, requireOwnStore } from '../../cluster/files.ts';
+import { doWork, lostReplicas, noteStarted, replicaRoles, stateOf, refuseWorker } from '../../cluster/cluster.ts';
+import { betterPlace, findState, requireOwnStore, otherMachines } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
 import { planRecovery } from './recovery-plan.ts';
@@ -61,9 +61,11 @@ const highestTerm = (findings: readonly Finding[]): number =>
 
 async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
   requireOwnStore(layout.config, '`kuorum recover`');
-  const running = layout.replicas.filter(({ name }) => stateOf(layout, name).pid !== undefined);
+  refuseWorker(layout);
+  const parts = [...layout.replicas.map(({ name }) => name), ...(layout.config.machines ? ['link'] : [])];
+  const running = parts.filter((name) => stateOf(layout, name).pid !== undefined);
   if (running.length > 0) {
-    const names = running.map(({ name }) => name).join(', ');
+    const names = running.join(', ');
     throw new UserError(
       `${unchanged}, because replicas are running (${names}). Stop the cluster first with \`kuorum down\``,
     );
@@ -74,6 +76,12 @@ async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
     );
   }
   const findings = await Promise.all(layout.replicas.map((replica) => findingOf(layout, replica)));
+  const lost = otherMachines(layout.config.machines).filter(({ replicas }) => replicas.length > 0);
+  if (lost.length > 0) {
+    print(
+      `This removes the machines ${lost.map(({ name }) => name).join(', ')}. Writes that only their replicas have are lost.`,
+    );
+  }
   const base = await decide(findings, yes);
   keepCopy(base.dataDir);
   const { name } = layout.replicas.find(({ dir }) => dir === base.dataDir)!;

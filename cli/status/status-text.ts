@@ -68,8 +68,13 @@ export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
 }
 
 /** Returns why components do not run, and how to start them. */
-function stopLines({ front, boundary, replicas, nodes, fleet }: ClusterStatus): string[] {
-  const all = [front, ...replicas, ...(fleet ? [fleet] : nodes), ...(boundary ? [boundary] : [])];
+function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [] }: ClusterStatus): string[] {
+  const elsewhere = machines.flatMap((each) =>
+    each.state === 'this machine' ? [] : [...each.replicas, ...each.nodes],
+  );
+  const all = [front, ...replicas, ...(fleet ? [fleet] : nodes), ...[boundary ?? [], link ?? []].flat()].filter(
+    ({ name }) => !elsewhere.includes(name),
+  );
   const stopped = all.filter(({ stopReason }) => stopReason !== null);
   if (stopped.length === 0) return [];
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
@@ -83,6 +88,15 @@ function stopLines({ front, boundary, replicas, nodes, fleet }: ClusterStatus): 
     ...(startable.length > 0 ? [`To start ${whom} again: \`${again}\``] : []),
     '',
   ];
+}
+
+function machineLines({ machines, losses = '' }: ClusterStatus): string[] {
+  if (machines === undefined) return [];
+  const rows = machines.map(({ name, state, role, addresses, replicas, nodes }) =>
+    [name, state, role, addresses[0] ?? '', replicas.join(','), nodes.join(',')].map(orDash),
+  );
+  const color = losses.startsWith('The cluster survives') ? pc.green : pc.yellow;
+  return [...alignColumns([['MACHINE', 'STATE', 'ROLE', 'ADDRESS', 'REPLICAS', 'NODES'], ...rows]), color(losses), ''];
 }
 
 const troubledMax = 20;
@@ -121,14 +135,14 @@ export function statusText(status: ClusterStatus): string {
       node.residentBytes === 0 ? '-' : mebibytes(node.residentBytes),
     ]),
   ];
-  const otherRows = [status.front, ...(status.boundary ? [status.boundary] : [])].map(
-    ({ name, state, pid, residentBytes }) => [
+  const otherRows = [status.front, status.boundary ?? [], status.link ?? []]
+    .flat()
+    .map(({ name, state, pid, residentBytes }) => [
       name,
       state,
       orDash(pid),
       residentBytes === 0 ? '-' : mebibytes(residentBytes),
-    ],
-  );
+    ]);
   const nodeLines = status.nodes.length > 0 ? alignColumns(nodeRows) : [];
   const change = status.lastLeaderChange;
   const leaders = Object.entries(status.leaders ?? {}).map(([name, holder]) => `  ${name}: ${holder || 'none'}`);
@@ -137,6 +151,7 @@ export function statusText(status: ClusterStatus): string {
     ...(status.serviceUrl === null ? [] : [`Services: ${status.serviceUrl}`]),
     ...(status.externalStore ? [`Store: the etcd at ${status.externalStore.join(', ')}`] : []),
     '',
+    ...machineLines(status),
     ...replicaLines,
     ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problem}`))),
     ...damageLines(status.replicas),

@@ -1,9 +1,9 @@
 import type { BackendHealth } from './choose-backend.ts';
 import type { PassedConnection } from './passed-connection.ts';
 
-export interface BackendPlace {
+export interface BackendPlace extends Pick<BackendHealth, 'isRemote'> {
   readonly port: number;
-  /** Returns true if its process is stopped (SIGSTOP). Called only while the API server is silent. */
+  /** Returns true if its process is stopped (SIGSTOP), or its machine is silent. Called only while the API server is silent. */
   isPaused(): boolean;
   /** Returns true if its process runs. Absent if the operating system cannot tell cheaply, so that only pings show it. */
   runs?(): boolean;
@@ -20,6 +20,7 @@ export interface Backend extends BackendPlace, BackendHealth {
 
 export const newBackend = (place: BackendPlace): Backend => ({
   port: place.port,
+  isRemote: place.isRemote,
   isPaused: () => place.isPaused(),
   runs: () => place.runs?.() === true,
   failures: 1, // it counts as failed until it is ready

@@ -93,7 +93,10 @@ class TcpBalancer {
   /** Follows the replicas that join and leave. */
   #renewBackends(): void {
     const known = new Map(this.#backends.map((backend) => [backend.port, backend]));
-    const now = this.#options.backends().map((place) => known.get(place.port) ?? newBackend(place));
+    const now = this.#options.backends().map((place) => {
+      const backend = known.get(place.port);
+      return backend !== undefined && backend.isRemote === place.isRemote ? backend : newBackend(place);
+    });
     this.#backends.splice(0, Infinity, ...now);
   }
 

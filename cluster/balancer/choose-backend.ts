@@ -2,10 +2,12 @@
 export interface BackendHealth {
   /** consecutive failures of probes and connections */
   readonly failures: number;
+  /** true for an API server of another machine */
+  readonly isRemote?: boolean | undefined;
 }
 
 /**
- * Returns the order in which to try the backends for connection number `turn`. Those without failures come first. Each group
+ * Returns the order in which to try the backends for connection number `turn`. Those without failures come first, and among them this machine's. Each group
  * starts one further than the last time, so that connections spread.
  *
  *     failures 0 3 0, turn 1  →  third, first, second
@@ -15,7 +17,9 @@ export function chooseBackend<B extends BackendHealth>(backends: readonly B[], t
     const start = group.length === 0 ? 0 : turn % group.length;
     return [...group.slice(start), ...group.slice(0, start)];
   };
-  const healthy = rotate(backends.filter((backend) => backend.failures === 0));
+  const healthy = [false, true].flatMap((remote) =>
+    rotate(backends.filter(({ failures, isRemote = false }) => failures === 0 && isRemote === remote)),
+  );
   const doubtful = backends.filter((backend) => backend.failures > 0).sort((a, b) => a.failures - b.failures);
   return [...healthy, ...doubtful];
 }

@@ -15,6 +15,8 @@ const readyTimeoutMs = 1000;
 const pingTimeoutMs = 350;
 /** A request that is late keeps its connection this long. */
 const lateMsMax = 10_000;
+/** A new connection to another machine takes four round trips. The link notices sooner if that machine is silent. */
+const remoteTimeoutMs = 3000;
 
 export interface ProberOptions {
   readonly host: string;
@@ -91,6 +93,7 @@ export class Prober {
   /** Sends a request, unless the same one is under way. `settle` gets the status, or undefined without an answer in time. */
   #ask(backend: Backend, path: string, timeoutMs: number, settle: (status: number | undefined) => void): void {
     const question = `${backend.port}${path}`;
+    if (backend.isRemote === true && backend.isPaused()) return settle(undefined);
     if (this.#underWay.has(question)) return;
     this.#underWay.add(question);
     let isOver = false;
@@ -101,7 +104,9 @@ export class Prober {
       cancelTimeout();
       settle(status);
     };
-    const cancelTimeout = systemClock.after(timeoutMs, () => done(undefined));
+    const cancelTimeout = systemClock.after(backend.isRemote === true ? remoteTimeoutMs : timeoutMs, () =>
+      done(undefined),
+    );
     // A server accepts one connection per turn of its event loop. New ones for each probe would crowd out its clients.
     if (this.#unanswered.has(question)) return;
     this.#unanswered.add(question);

@@ -5,6 +5,7 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import { copyAsRoot, removeAsRoot } from '../../node/namespaces/container-files.ts';
+import { refuseOnMachines } from '../config/machine-table.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { dataBehind, hasCluster, linkTarget } from '../folders/linked-folder.ts';
 import { clusterFolderFault, refuse } from '../folders/refuse-folder.ts';
@@ -37,6 +38,7 @@ async function copyCluster(folder: string, original: string, say: Say): Promise<
   const copy = async (): Promise<void> => {
     if (dataBehind(folder) !== from) return; // another command has done it
     const layout = loadState(from);
+    refuseOnMachines(layout.config, 'a copy of the project', 'To begin with an empty cluster, run `kuorum reset` here');
     if (runningComponents(layout).length > 0) {
       throw new UserError(
         `this project is a copy of ${dirname(original)}, whose cluster is running. To copy that cluster, stop it with ` +

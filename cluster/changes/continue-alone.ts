@@ -1,5 +1,6 @@
 import { silentLog } from '../../base/log.ts';
 import { forceNewCluster } from '../../store/etcd/member/member.ts';
+import { saveTable, withOnlyOwnReplicas } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import { setAside } from '../membership/set-aside.ts';
@@ -15,4 +16,6 @@ export async function continueAlone(layout: Layout, replica: string, term: numbe
   }
   await forceNewCluster(layout.replicas.find(({ name }) => name === replica)!.dir, silentLog, term);
   setReplicaRole(layout, replica, undefined);
+  const { machines } = layout.config;
+  if (machines !== undefined) saveTable(layout.dataDir, withOnlyOwnReplicas(machines));
 }

@@ -6,12 +6,14 @@ import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { socketIn } from '../../base/unix-socket.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { fleetName } from '../layout/layout.ts';
+import { linkName } from '../config/machine-table.ts';
+import { allReplicas, fleetName } from '../layout/layout.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
 import { damageIn } from '../membership/damage.ts';
 import { onEndClients } from '../processes/component-signals.ts';
 import { restoreAuthorities } from '../processes/component-environment.ts';
+import { machineWith, mayAnswer } from '../processes/other-machines.ts';
 import { noteEnd, stateOf } from '../processes/processes.ts';
 import { hasProc } from '../../base/process-table.ts';
 import { latestLayout, loadState } from '../layout/state.ts';
@@ -58,7 +60,12 @@ async function routerSockets(layout: Layout, log: Log): Promise<Part[]> {
     outward: serveOutward,
     resolver: serveResolver,
     images: servePulls,
-    ports: () => servePorts(layout, { dial: serviceDialer(layout), isReserved: portReservation(layout) }),
+    ports: () =>
+      servePorts(layout, {
+        dial: serviceDialer(layout),
+        isReserved: portReservation(layout),
+        openOn: layout.config.network.openOn,
+      }),
   })) {
     try {
       const server = await serve(layout);
@@ -116,11 +123,15 @@ async function runBalancer(layout: Layout): Promise<void> {
     port: layout.config.port,
     ...(hasProc && { socket: socketIn(layout.runDir, 'front') }), // only Linux has nodes with their own network
     backends: () =>
-      latest().replicas.map(({ name, apiPort }) => ({
-        port: apiPort,
-        isPaused: () => stateOf(layout, name).state === 'paused',
-        ...(hasProc && { runs: () => stateOf(layout, name).state === 'running' }),
-      })),
+      allReplicas(latest()).map(({ name, apiPort }) => {
+        const isRemote = machineWith(latest(), name) !== undefined;
+        return {
+          port: apiPort,
+          isRemote,
+          isPaused: () => (isRemote ? !mayAnswer(latest(), name) : stateOf(layout, name).state === 'paused'),
+          ...(hasProc && { runs: () => mayAnswer(latest(), name) }),
+        };
+      }),
     ca: readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'),
     log,
   });
@@ -137,6 +148,13 @@ async function runBalancer(layout: Layout): Promise<void> {
     ...(await routerSockets(layout, log)),
   ];
   await liveUntilSignal(parts, log);
+}
+
+async function runLink(layout: Layout): Promise<void> {
+  const log = createLog(linkName);
+  dieLoudly(log);
+  const { startLink } = await import('../machines/start-link.ts');
+  await liveUntilSignal([folderGuard(layout), logBound(layout, linkName, log), ...(await startLink(layout, log))], log);
 }
 
 async function runManyNodes(layout: Layout): Promise<void> {
@@ -188,6 +206,7 @@ export async function runLocalComponent(
   const node = layout.nodes.find((n) => n.name === name);
   try {
     if (name === 'front') await runBalancer(layout);
+    else if (name === linkName) await runLink(layout);
     else if (name === fleetName) await runManyNodes(layout);
     else if (node !== undefined) await runNode(layout, node, inNode);
     else await runReplica(layout, name, readFlags);

@@ -5,6 +5,7 @@ import { socketIn } from '../../base/unix-socket.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { shutdownMs } from '../../node/kubelet/shutdown/plan-shutdown.ts';
 import { withoutDelays } from '../../node/simulator/without-delays.ts';
+import { machineLabel, ownMachine } from '../config/machine-table.ts';
 import { familiesOf } from '../config/network-ranges.ts';
 import { marksOf } from '../config/node-groups.ts';
 import { kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
@@ -85,6 +86,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
   const settings = { ...configured, registerWithTaints: [...configured.registerWithTaints, ...taints] };
   const anyAddress = familiesOf(node.podCidr).includes('IPv6') ? '::' : '0.0.0.0';
   const proxy = inNode ? await serviceProxyOf(layout, node, log) : undefined;
+  const own = layout.config.machines && ownMachine(layout.config.machines);
   const kubelet = await startKubelet({
     ...(inNode ? realNode(layout, node) : await simulatedNode(layout, node, settings, log)),
     client,
@@ -92,6 +94,10 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     nodeName: node.name,
     podCidr: node.podCidr,
     sharedVolumesFolder: join(layout.dataDir, 'node-volumes'),
+    // the key tells a machine from a later one with its name, which lacks its volumes
+    sharedVolumesGroup:
+      own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,
+    labels: own && { [machineLabel]: own.name },
     settings,
     statusUpdateMs: settings.nodeStatusUpdateFrequency,
     allowedUnsafeSysctls: settings.allowedUnsafeSysctls,

@@ -13,6 +13,7 @@ import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { type EtcdMember, startEtcdMember } from '../../store/etcd/member/member.ts';
 import type { ComponentOptions, ComponentSettings } from './component-options.ts';
 import { externalTls, hasOwnStore } from '../config/external-store.ts';
+import { allReplicas, nodesElsewhere } from '../layout/layout.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { loopbacksFor } from '../layout/loopbacks.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
@@ -32,7 +33,7 @@ import type { Part } from '../lifecycle/process-life.ts';
 /** Returns the replicas with this one first, so that it prefers itself. */
 const ownFirst = (layout: Layout, replica: ReplicaPlace): ReplicaPlace[] => [
   replica,
-  ...layout.replicas.filter((other) => other.name !== replica.name),
+  ...allReplicas(layout).filter((other) => other.name !== replica.name),
 ];
 
 /** A cluster of one can grow to seven at once. */
@@ -136,14 +137,16 @@ async function frontProxyOf(
 /** Undefined if an older version created the cluster, in which kubelets had no port. */
 async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServerOptions, 'kubeletClient'>> {
   if (!existsSync(join(layout.pkiDir, 'apiserver-kubelet-client.crt'))) return {};
+  const latest = latestLayout(layout);
   return {
     kubeletClient: {
       ...(await renewedPair(layout, 'apiserver-kubelet-client', log, 'ca')),
       preferredAddressTypes: ['InternalIP', 'ExternalIP', 'Hostname'],
-      // nodes in this machine's network have its address, but all ports of the cluster are open on loopback only
-      ...(!hasNodeNetwork(layout) && {
-        hosts: new Map(layout.nodes.map(({ name, podCidr }) => [name, loopbacksFor(podCidr)[0] ?? ''])),
-      }),
+      hosts: hasNodeNetwork(layout)
+        ? // a simulated node of another machine reports loopback
+          { get: (node) => nodesElsewhere(latest()).find(({ name }) => name === node)?.addresses[0] }
+        : // nodes in this machine's network have its address, but all ports of the cluster are open on loopback only
+          new Map(layout.nodes.map(({ name, podCidr }) => [name, loopbacksFor(podCidr)[0] ?? ''])),
     },
   };
 }
@@ -192,7 +195,7 @@ async function storeOf(layout: Layout, replica: ReplicaPlace, options: ReplicaOp
   const latest = latestLayout(layout);
   const access = {
     etcdServers: ownFirst(layout, replica).map((r) => r.clientUrl),
-    currentEtcdServers: () => latest().replicas.map((r) => r.clientUrl),
+    currentEtcdServers: () => allReplicas(latest()).map((r) => r.clientUrl),
     etcdTls,
     ...ownMemberOf(port, etcdTls.cert),
   };

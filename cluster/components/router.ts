@@ -10,7 +10,7 @@ import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
 import { HostPorts } from '../../node/ports/host-ports.ts';
 import { routerName, clusterDomain } from '../layout/layout.ts';
-import { loadState } from '../layout/state.ts';
+import { latestLayout, loadState } from '../layout/state.ts';
 import { relayMetrics } from '../monitoring/relay-metrics.ts';
 import { renewedPair } from '../pki/renewed-pair.ts';
 import { logBound } from './log-bound.ts';
@@ -54,7 +54,14 @@ export async function runRouter(dataDir: string): Promise<void> {
   });
   const { services } = source;
   const startAgain = (): void => void process.kill(process.pid, 'SIGTERM'); // a shell starts it again
-  const hostPorts = new HostPorts({ client: portsClient, services, socket: socketIn(layout.runDir, 'ports'), log });
+  const latest = latestLayout(layout);
+  const hostPorts = new HostPorts({
+    client: portsClient,
+    services,
+    socket: socketIn(layout.runDir, 'ports'),
+    opensBalancers: () => latest().config.machines !== undefined,
+    log,
+  });
   const monitoring = await relayMetrics(layout, log);
   const parts = [
     monitoring,

@@ -3,6 +3,7 @@ import { gatePattern } from '../../api/schema/features.ts';
 import { IpBlock } from '../../base/ip-block.ts';
 import { goDurationMs, wholeOrDecimal } from '../../base/go-duration.ts';
 import { flagMap } from './component-flags.ts';
+import type { Machines } from './machine-table.ts';
 import { nodeGroups } from './node-groups.ts';
 import type { Rule } from './rule.ts';
 
@@ -247,6 +248,7 @@ export const configSchema = {
     nodeCidr: ranges('10.95.0.0/24', 'fd00:10:95::/112'),
     proxy: word('builtin', ['builtin', 'external']),
     sharedPorts,
+    openOn: textList(/^[\w.:@-]+$/, 'network interfaces or addresses of this machine, or all'),
   },
   timeouts: {
     heartbeat: duration(100, 10, 5_000),
@@ -278,4 +280,7 @@ export const configSchema = {
 } as const;
 
 type ValuesOf<S> = { readonly [K in keyof S]: S[K] extends { readonly fallback: infer T } ? T : ValuesOf<S[K]> };
-export type ClusterConfig = ValuesOf<typeof configSchema>;
+export type ClusterConfig = ValuesOf<typeof configSchema> & {
+  /** no key of cluster.yaml; absent for a cluster of one machine. The table then says which replicas and nodes run here */
+  readonly machines?: Machines | undefined;
+};

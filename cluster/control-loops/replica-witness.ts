@@ -1,6 +1,8 @@
 import type { LeaseWitness } from '../../client/lease-witness.ts';
 import type { EtcdMember } from '../../store/etcd/member/member.ts';
 import { type Layout, type ReplicaPlace, everyPlace } from '../layout/layout.ts';
+import { latestLayout } from '../layout/state.ts';
+import { machineWith } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
 
 /** The share of a Lease's duration after which a holder without a connection has stopped its work. */
@@ -53,11 +55,13 @@ export class ReplicaWitness implements LeaseWitness {
 
 export function witnessOf(layout: Layout, replica: ReplicaPlace, member: EtcdMember): ReplicaWitness {
   const { lease, election } = layout.config.timeouts;
+  const latest = latestLayout(layout);
   return new ReplicaWitness({
     own: replica.name,
     replicas: everyPlace(layout).map(({ name }) => name),
     silentMsMax: Math.max(lease * silentShare, election * silentElections),
     member: { leader: () => member.status().leader, linkTo: (name) => member.linkTo(name) },
-    hasEnded: (name) => stateOf(layout, name).state === 'stopped',
+    // only silence shows that a replica of another machine has ended
+    hasEnded: (name) => machineWith(latest(), name) === undefined && stateOf(layout, name).state === 'stopped',
   });
 }

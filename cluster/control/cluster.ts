@@ -50,6 +50,8 @@ export class Cluster {
   /** Returns the steps that make a new or existing cluster run as wanted, and changes nothing. Throws a UserError if that cannot work. */
   static async plan(wanted: Wanted, say: Say = quiet): Promise<Plan> {
     const existing = findState(wanted.config.dataDir);
+    const machines = existing?.config.machines;
+    if (machines !== undefined) wanted = { ...wanted, config: { ...wanted.config, machines } };
     const layout = layoutDuring(wanted.config, existing?.replicas.length);
     await checkConfig(layout, existing, say);
     const planned = plan(wanted, observe(layout, existing));
@@ -132,14 +134,17 @@ export class Cluster {
     return stateOf(this.layout, name);
   }
 
-  status(): Promise<ClusterStatus> {
-    return clusterStatus(this.layout);
+  async status(): Promise<ClusterStatus> {
+    if (this.layout.config.machines === undefined) return clusterStatus(this.layout);
+    return (await import('../machines/machine-status.ts')).statusOfMachines(this.layout);
   }
 
   /** Resolves with the replica that leads the store. Undefined if there is no leader. */
   async leader(): Promise<string | undefined> {
     requireOwnStore(this.layout.config, 'a leading replica', 'Name a replica instead');
-    return findLeader(this.layout);
+    if (this.layout.config.machines === undefined) return findLeader(this.layout);
+    const leaders = (await this.status()).replicas.filter(({ role }) => role === 'leader');
+    return leaders.sort((a, b) => (b.term ?? 0) - (a.term ?? 0))[0]?.name;
   }
 
   /** Deletes the files of a stopped cluster. Other files in its folder stay. */

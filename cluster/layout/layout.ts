@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { familyItems, IpBlock } from '../../base/ip-block.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { hasOwnStore } from '../config/external-store.ts';
+import { linkName, otherMachines, ownMachine } from '../config/machine-table.ts';
 import { nodeBits, nodesApartMax } from '../config/network-ranges.ts';
 
 export interface ReplicaPlace {
@@ -89,6 +90,13 @@ export const podCidrOf = (ranges: string, number: number): string =>
 export const addressesAt = (ranges: string, number: number): string[] =>
   familyItems(ranges).flatMap((cidr) => IpBlock.parse(cidr)?.at(number) ?? []);
 
+export const nodePlace = ({ dataDir, network }: ClusterConfig, number: number): NodePlace => ({
+  name: `node-${number}`,
+  dir: join(dataDir, `node-${number}`),
+  podCidr: podCidrOf(network.podCidr, number),
+  addresses: addressesAt(network.nodeCidr, number + 1),
+});
+
 /** The component that runs all nodes of a large simulated cluster. */
 export const fleetName = 'nodes';
 
@@ -109,6 +117,7 @@ export const placesOf = (config: ClusterConfig, before = 0): number =>
 export function layoutOf(config: ClusterConfig, places = config.replicas): Layout {
   const { dataDir } = config;
   const { count } = config.nodes;
+  const own = config.machines && (ownMachine(config.machines) ?? { replicas: [], nodes: [] });
   return {
     config,
     dataDir,
@@ -122,13 +131,8 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
     apiAddresses: addressesAt(config.network.nodeCidr, 1),
     apiServiceAddresses: addressesAt(config.network.serviceCidr, 1),
     dnsServiceAddresses: addressesAt(config.network.serviceCidr, 10),
-    replicas: numbers(places).map((n) => replicaPlace(config, n)),
-    nodes: numbers(count > nodesApartMax ? 0 : count).map((n) => ({
-      name: `node-${n}`,
-      dir: join(dataDir, `node-${n}`),
-      podCidr: podCidrOf(config.network.podCidr, n),
-      addresses: addressesAt(config.network.nodeCidr, n + 1),
-    })),
+    replicas: (own?.replicas ?? numbers(places)).map((n) => replicaPlace(config, n)),
+    nodes: (own?.nodes ?? numbers(count > nodesApartMax ? 0 : count)).map((n) => nodePlace(config, n)),
     fleet: numbers(count > nodesApartMax ? count : 0).map((n) => ({
       name: `node-${n}`,
       podCidr: podCidrOf(config.network.podCidr, n),
@@ -140,11 +144,21 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
 export const everyPlace = ({ config }: Layout): ReplicaPlace[] =>
   numbers(replicasMax).map((n) => replicaPlace(config, n));
 
+/** Returns the replicas of this machine, then those of others, whose ports the link opens here. */
+export const allReplicas = ({ config, replicas }: Layout): ReplicaPlace[] => [
+  ...replicas,
+  ...otherMachines(config.machines).flatMap((machine) => machine.replicas.map((n) => replicaPlace(config, n))),
+];
+
+export const nodesElsewhere = ({ config }: Layout): NodePlace[] =>
+  otherMachines(config.machines).flatMap((machine) => machine.nodes.map((n) => nodePlace(config, n)));
+
 export const replicaNamed = ({ replicas }: Layout, name: string): ReplicaPlace =>
   replicas.find((each) => each.name === name)!;
 
 /** Returns all processes of a cluster in the order of their start: the replicas, the nodes, and the balancer. */
 export const componentsOf = (layout: Layout): string[] => [
+  ...(layout.config.machines === undefined ? [] : [linkName]),
   ...layout.replicas.map((r) => r.name),
   'front',
   ...layout.nodes.map((n) => n.name),
@@ -159,6 +173,6 @@ export const isOfCluster = (name: string): boolean =>
   /^((cluster|membership|healed|unfinished|merged|origin)\.json|kubeconfig|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(
     name,
   ) ||
-  /^(pki|logs|run|node-volumes|(replica|node)-\d+(\.restored|\.(removed|damaged|before-\w+)-\d{8}T\d{6}Z(-\d+)?)?)$/.test(
+  /^(pki|link|logs|run|node-volumes|(replica|node)-\d+(\.restored|\.(removed|damaged|before-\w+)-\d{8}T\d{6}Z(-\d+)?)?)$/.test(
     name,
   );

@@ -8,7 +8,7 @@ export const prefersOci = ({ config, dataDir }: Pick<Layout, 'config' | 'dataDir
 
 /**
  * True if nodes may have their own network, which this machine reaches only through the balancer. The balancer
- * also finds nodes with simulated pods. Only Linux has such nodes.
+ * also finds nodes with simulated pods. Only Linux has such nodes, and other machines may have them.
  */
 export const hasNodeNetwork = (layout: Pick<Layout, 'config' | 'dataDir'>): boolean =>
-  hasProc && layout.config.nodes.count > 0 && prefersOci(layout);
+  hasProc && (layout.config.machines !== undefined || (layout.config.nodes.count > 0 && prefersOci(layout)));

@@ -6,6 +6,8 @@ import { writeWholeSync } from '../../base/write-whole.ts';
 import { freeNodeCidr } from '../config/network-ranges.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
+import { DamagedStateError, readLinkFile, refuseOnMachines, tableFileOf } from '../config/machine-table.ts';
+import type { Machines } from '../config/machine-table.ts';
 import { dataBehind } from '../folders/linked-folder.ts';
 import { betterPlace } from '../folders/refuse-folder.ts';
 import { layoutOf, placesOf, podCidrOf } from './layout.ts';
@@ -13,6 +15,8 @@ import type { Layout } from './layout.ts';
 
 /** The format of <data-dir>/cluster.json, in which `kuorum up` stores the configuration for all other commands. */
 const formatVersion = 1;
+/** The format on a machine among others. Older versions refuse it, because they would start all replicas there. */
+const formatOfMachines = 2;
 
 /** Clusters of older versions lack some keys. */
 type StoredConfig = Omit<ClusterConfig, 'network' | 'nodes' | 'schedulerConfig' | 'apiServer'> & {
@@ -75,14 +79,17 @@ function writeState(dataDir: string, state: StateFile): void {
 }
 
 /** Replicas beyond `config.replicas` keep their places until they have left the store. */
-export function saveState(config: ClusterConfig, started = startedReplicas(config.dataDir)): Layout {
+export function saveState(
+  config: ClusterConfig,
+  started = startedReplicas(config.dataDir),
+  founders = foundersOf(config.dataDir),
+): Layout {
   const { dataDir, replicas } = config;
   const before = readState(dataDir);
-  const founders = foundersOf(dataDir);
   const places = placesOf(config, before?.places ?? before?.config.replicas);
   writeState(dataDir, {
-    formatVersion,
-    config,
+    formatVersion: config.machines === undefined ? formatVersion : formatOfMachines,
+    config: { ...config, machines: undefined },
     started,
     restored: before?.restored,
     auto: autoRuntimeOf(dataDir),
@@ -104,8 +111,6 @@ export function noteRestored({ dataDir, config, replicas }: Layout): void {
   updateState(dataDir, { started: [], restored: true, founders });
 }
 
-class DamagedStateError extends UserError {}
-
 function readState(dataDir: string): StateFile | undefined {
   const path = join(dataDir, 'cluster.json');
   if (!existsSync(path)) return undefined;
@@ -117,9 +122,9 @@ function readState(dataDir: string): StateFile | undefined {
       `${path} is damaged (${(error as Error).message}). Restore the file, or delete the cluster with \`kuorum reset\``,
     );
   }
-  if (state.formatVersion !== formatVersion) {
+  if (state.formatVersion !== formatVersion && state.formatVersion !== formatOfMachines) {
     throw new UserError(
-      `${path} was written by a newer version of Kuorum (format ${state.formatVersion}; this version reads ${formatVersion}). Install that version`,
+      `${path} was written by a newer version of Kuorum (format ${state.formatVersion}; this version reads up to ${formatOfMachines}). Install that version`,
     );
   }
   return state;
@@ -140,8 +145,17 @@ export function findState(folder: string): Layout | undefined {
   const nodes = { ...defaults.nodes, ...state.config.nodes };
   const store = { ...defaults.store, ...state.config.store };
   const apiServer = { ...defaults.apiServer, ...state.config.apiServer };
+  const machines = readLinkFile<Machines>(tableFileOf(dataDir));
+  if (machines === undefined && state.formatVersion === formatOfMachines) {
+    throw new DamagedStateError(
+      `${tableFileOf(dataDir)} is missing. Restore the file, or run \`kuorum reset\` and join again`,
+    );
+  }
   // use the current path, because the folder may have moved
-  return layoutOf({ ...defaults, ...state.config, network, nodes, store, apiServer, dataDir }, state.places);
+  return layoutOf(
+    { ...defaults, ...state.config, network, nodes, store, apiServer, dataDir, ...(machines && { machines }) },
+    state.places,
+  );
 }
 
 export function loadState(dataDir: string): Layout {
@@ -160,7 +174,7 @@ export function loadState(dataDir: string): Layout {
 export function latestLayout(first: Layout): () => Layout {
   let [layout, stamp] = [first, ''];
   return () => {
-    const now = stampOf([first.stateFile]);
+    const now = stampOf([first.stateFile, tableFileOf(first.dataDir)]);
     if (now !== stamp) [layout, stamp] = [findState(first.dataDir) ?? layout, now];
     return layout;
   };
@@ -191,6 +205,10 @@ export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void 
   const changes = fixed.flatMap(([key, is, wants]) =>
     is === wants ? [] : [`with ${key} ${String(is)}, which cannot change to ${String(wants)}`],
   );
+  if (existing.config.replicas !== wanted.replicas || existing.config.nodes.count !== wanted.nodes.count) {
+    const cure = 'Use `kuorum invite` and `kuorum machine remove`, or let a machine leave and join with other --nodes';
+    refuseOnMachines(existing.config, 'a change of replicas or nodes.count', cure);
+  }
   if (changes.length === 0) return;
   throw new UserError(
     `the cluster in ${existing.dataDir} was created ${changes.join(', and ')}. ` +

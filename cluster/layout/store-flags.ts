@@ -11,7 +11,8 @@ export function storeFlagsOf(
   { name, peerUrl }: ReplicaPlace,
   founders = foundersOf(layout.dataDir) ?? layout.replicas.length,
 ): BootstrapOptions {
-  const places = everyPlace(layout).slice(0, Math.max(founders, layout.replicas.length));
+  const count = layout.config.machines === undefined ? Math.max(founders, layout.replicas.length) : undefined;
+  const places = everyPlace(layout).slice(0, count);
   return {
     name,
     initialCluster: Object.fromEntries(places.map((place) => [place.name, [place.peerUrl]])),

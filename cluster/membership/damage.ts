@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/write-whole.ts';
 import { hasOwnStore } from '../config/external-store.ts';
-import type { Layout } from '../layout/layout.ts';
+import { type Layout, allReplicas } from '../layout/layout.ts';
 import { notedDamageOf } from '../processes/processes.ts';
 import { replicaRoles } from './replica-roles.ts';
 
@@ -56,8 +56,8 @@ export function noteHealing(layout: Layout, replica: string, healing: Healing | 
 }
 
 /** Two replicas are no majority without each other, so only three or more can heal. */
-export const canHeal = ({ config, replicas }: Layout): boolean =>
-  config.healReplicas && hasOwnStore(config) && replicas.length >= 3;
+export const canHeal = (layout: Layout): boolean =>
+  layout.config.healReplicas && hasOwnStore(layout.config) && allReplicas(layout).length >= 3;
 
 /** Returns the damage that has ended a voting replica, if the cluster heals its replicas. */
 export const damageToHeal = (layout: Layout, replica: string): string | undefined =>

@@ -2,7 +2,7 @@ import { counted } from '../../base/counted.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 import type { Layout } from '../layout/layout.ts';
-import { stateOf } from '../processes/processes.ts';
+import { machineWith, mayAnswer } from '../processes/other-machines.ts';
 import { votersOf } from './replica-roles.ts';
 
 /** Returns how many of the voting replicas must work: a majority, or one on an external etcd. */
@@ -12,9 +12,10 @@ export const quorumOf = (config: ClusterConfig, voters: readonly string[]): numb
 /** Names the replicas to start so that the store can work. Undefined if a majority runs. */
 export function missingMajority(layout: Layout): string | undefined {
   const members = votersOf(layout);
-  const idle = members.filter((name) => stateOf(layout, name).state !== 'running');
+  const idle = members.filter((name) => !mayAnswer(layout, name));
   if (members.length - idle.length >= quorumOf(layout.config, members)) return undefined;
-  return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${idle.join(', ')}`;
+  const places = idle.map((name) => [name, machineWith(layout, name)?.name].filter(Boolean).join(' on '));
+  return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${places.join(', ')}`;
 }
 
 /** Tells why the cluster would not serve while `component` restarts; undefined if it would. */

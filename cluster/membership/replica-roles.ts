@@ -1,6 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncToDisk, writeWholeSync } from '../../base/write-whole.ts';
+import { isVoting, otherMachines, ownMachine } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 
 /**
@@ -21,10 +22,21 @@ export function replicaRoles(layout: Layout): ReplicaRoles {
   }
 }
 
+/** True on a machine whose replica gets its vote from the link, when the number of voters stays odd. */
+export const staysLearner = ({ config: { machines } }: Layout): boolean =>
+  machines !== undefined && ownMachine(machines)?.isLearner === true;
+
+/** Returns the names of the voters on other machines. */
+export const votersElsewhere = ({ config }: Layout): string[] =>
+  otherMachines(config.machines)
+    .filter(isVoting)
+    .flatMap(({ replicas }) => replicas.map((number) => `replica-${number}`));
+
 /** Returns the names of the ordinary members. */
 export function votersOf(layout: Layout): string[] {
   const roles = replicaRoles(layout);
-  return layout.replicas.map(({ name }) => name).filter((name) => roles[name] === undefined);
+  const own = staysLearner(layout) ? [] : layout.replicas.map(({ name }) => name);
+  return [...own.filter((name) => roles[name] === undefined), ...votersElsewhere(layout)];
 }
 
 /** Undefined makes the replica an ordinary member. */

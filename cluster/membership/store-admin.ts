@@ -138,12 +138,17 @@ export class StoreAdmin {
   }
 
   #call<Res>(method: string, request: object, last?: Placed): Promise<Res> {
+    return this.call(`Cluster/${method}`, request, last);
+  }
+
+  /** Calls a method of etcd's API, such as `KV/Range`. A call may arrive twice. */
+  call<Res>(method: string, request: object, last?: Placed): Promise<Res> {
     const isLast = ({ peerUrl }: ReachedMember): number => Number(peerUrl === last?.peerUrl);
     return this.#repeat(async () => {
       let trouble: Error = new UserError('no replica is running; start them with `kuorum up`');
       for (const member of this.#reach.members().toSorted((a, b) => isLast(a) - isLast(b))) {
         try {
-          return await call<Res>(member, `Cluster/${method}`, request);
+          return await call<Res>(member, method, request);
         } catch (error) {
           if (!(error instanceof GrpcError && passing(error))) throw error;
           trouble = error;

@@ -1,7 +1,7 @@
 import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { GrpcJsClient } from '../../wire/grpc/grpc-js-client.ts';
-import type { Layout } from '../layout/layout.ts';
-import { stateOf } from '../processes/processes.ts';
+import { type Layout, allReplicas } from '../layout/layout.ts';
+import { mayAnswer } from '../processes/other-machines.ts';
 import { memberEndpoint } from './call-member.ts';
 import { missingMajority } from './majority.ts';
 
@@ -21,11 +21,11 @@ export interface StoreReach {
   obstacle(): string | undefined;
 }
 
-/** Reaches the replicas that run on this machine. */
+/** Reaches the replicas that run on this machine, and those of other machines through its link. */
 export const localReach = (layout: Layout): StoreReach => ({
   members: () =>
-    layout.replicas
-      .filter(({ name }) => stateOf(layout, name).state === 'running')
+    allReplicas(layout)
+      .filter(({ name }) => mayAnswer(layout, name))
       .map((replica) => ({
         peerUrl: replica.peerUrl,
         async call(call) {

@@ -2,7 +2,7 @@ import { isAlreadyExists } from '../../client/api-errors.ts';
 import { services } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { hasOwnStore } from '../config/external-store.ts';
-import type { Layout } from '../layout/layout.ts';
+import { type Layout, allReplicas } from '../layout/layout.ts';
 import { monitoredParts, monitoredPorts } from '../layout/monitored-ports.ts';
 import { ensureEndpoints } from './ensure-endpoints.ts';
 
@@ -18,9 +18,10 @@ const unlessExists = (error: unknown): undefined => {
 };
 
 /** Creates the Service by which Prometheus finds the metrics of all replicas, and updates its addresses. */
-export async function ensureMonitoringService(client: KubeClient, { config, replicas }: Layout): Promise<void> {
+export async function ensureMonitoringService(client: KubeClient, layout: Layout): Promise<void> {
+  const replicas = allReplicas(layout).sort((a, b) => a.apiPort - b.apiPort);
   const ports = monitoredParts
-    .filter((name) => name !== 'kube-etcd' || hasOwnStore(config))
+    .filter((name) => name !== 'kube-etcd' || hasOwnStore(layout.config))
     .map((name) => ({ name, port: monitoredPorts[name], protocol: 'TCP' }));
   const addresses = replicas.flatMap(({ addresses: own }) => own.slice(0, 1)).map((ip) => ({ ip }));
   if (addresses.length === 0) return;

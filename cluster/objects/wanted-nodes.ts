@@ -5,6 +5,7 @@ import { ifFound, isConflict } from '../../client/api-errors.ts';
 import { nodes, pods } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
+import { ownMachine } from '../config/machine-table.ts';
 import { marksOf, taintId } from '../config/node-groups.ts';
 import type { NodeMarks } from '../config/node-groups.ts';
 import { cordonPatch, isDraining } from './drain-nodes.ts';
@@ -17,9 +18,9 @@ export type NodeStep =
   | { readonly do: 'patch'; readonly name: string; readonly patch: object };
 
 /** False for a kubelet that the user has started, whatever its name. Nodes of a fleet have no folder for volumes. */
-const isOfUp = ({ metadata }: Node): boolean =>
+export const isOfUp = ({ metadata }: Node): boolean =>
   /^node-[1-9]\d*$/.test(metadata?.name ?? '') &&
-  (metadata?.labels?.[sharedVolumesLabel] === 'true' ||
+  (metadata?.labels?.[sharedVolumesLabel] !== undefined ||
     /^$|\/node-\d+\/volumes$/.test(metadata?.annotations?.[volumesFolderAnnotation] ?? '-'));
 
 /** Returns a merge patch that gives the node these marks. Labels and taints from other sources stay. */
@@ -55,7 +56,7 @@ export const planNodes = ({ count, groups }: ClusterConfig['nodes'], all: readon
   });
 
 /** Deletes stopped nodes, and their pods at once, so that controllers replace them. */
-async function removeNodes(client: KubeClient, names: readonly string[]): Promise<void> {
+export async function removeNodes(client: KubeClient, names: readonly string[]): Promise<void> {
   for (const name of names) await ifFound(client.resource(nodes).delete(name));
   for (const name of names) {
     const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${name}` });
@@ -77,7 +78,13 @@ const roundsMax = 20;
 /** Removes the nodes that the cluster no longer has from the API, and gives the others their labels and taints. */
 export async function ensureWantedNodes(client: KubeClient, config: ClusterConfig): Promise<void> {
   for (let round = 1; round <= roundsMax; round++) {
-    const steps = planNodes(config.nodes, (await client.resource(nodes).list()).items);
+    const { items } = await client.resource(nodes).list();
+    const own = config.machines && ownMachine(config.machines);
+    // each machine marks its own nodes, and the links remove those of former machines
+    const isOwn = ({ metadata }: Node): boolean => own?.nodes.some((n) => metadata?.name === `node-${n}`) === true;
+    const steps = own
+      ? planNodes({ ...config.nodes, count: Infinity }, items.filter(isOwn))
+      : planNodes(config.nodes, items);
     await removeNodes(
       client,
       steps.filter((step) => step.do === 'remove').map(({ name }) => name),

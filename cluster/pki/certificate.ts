@@ -97,10 +97,20 @@ function issuerOf(ca: KeyPair): Promise<Issuer> {
   return known;
 }
 
-/** Issues a certificate for `subject`, signed by `ca`. */
+/** Issues a certificate for `subject` with a new key, signed by `ca`. */
 export async function issueCertificate(ca: KeyPair, subject: Subject, days: number): Promise<KeyPair> {
-  const issuer = await issuerOf(ca);
   const { keys, keyPem } = await newKeys();
+  return { cert: await signCertificate(ca, subject, days, keys.publicKey), key: keyPem };
+}
+
+/** Returns the PEM of a certificate. A key in bytes is an SPKI. */
+export async function signCertificate(
+  ca: KeyPair,
+  subject: Subject,
+  days: number,
+  publicKey: webcrypto.CryptoKey | Uint8Array<ArrayBuffer>,
+): Promise<string> {
+  const issuer = await issuerOf(ca);
   const names = (subject.names ?? []).map((value) => ({
     type: isIP(value) ? ('ip' as const) : ('dns' as const),
     value,
@@ -111,7 +121,7 @@ export async function issueCertificate(ca: KeyPair, subject: Subject, days: numb
     issuer: issuer.name,
     ...validity(days),
     signingAlgorithm: algorithm,
-    publicKey: keys.publicKey,
+    publicKey,
     signingKey: issuer.signingKey,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
@@ -121,5 +131,5 @@ export async function issueCertificate(ca: KeyPair, subject: Subject, days: numb
       ...(names.length > 0 ? [new x509.SubjectAlternativeNameExtension(names)] : []),
     ],
   });
-  return { cert: `${certificate.toString('pem')}\n`, key: keyPem };
+  return `${certificate.toString('pem')}\n`;
 }

@@ -24,7 +24,15 @@ interface Leaf {
 
 const loopback = ['localhost', '127.0.0.1', '::1'];
 
-function leavesOf({ config, replicas, nodes, fleet, apiAddresses, apiServiceAddresses }: Layout): Record<string, Leaf> {
+/** Returns the certificates that this machine needs, by name. */
+export function leavesOf({
+  config,
+  replicas,
+  nodes,
+  fleet,
+  apiAddresses,
+  apiServiceAddresses,
+}: Layout): Record<string, Leaf> {
   const apiNames = [
     ...loopback,
     'kubernetes',
@@ -44,11 +52,8 @@ function leavesOf({ config, replicas, nodes, fleet, apiAddresses, apiServiceAddr
     ca: 'ca',
     subject: { commonName, organizations: ['system:nodes'], names: [...loopback, ...names], usages: ['server'] },
   });
-  return {
-    admin: client('kubernetes-admin', 'system:masters'),
-    'controller-manager': client('system:kube-controller-manager'),
+  const ofReplicas: Record<string, Leaf> = {
     scheduler: client('system:kube-scheduler'),
-    'kube-proxy': client('system:kube-proxy'),
     apiserver: { ca: 'ca', subject: { commonName: 'kube-apiserver', names: apiNames, usages: ['server'] } },
     'front-proxy-client': {
       ca: 'front-proxy-ca',
@@ -66,6 +71,12 @@ function leavesOf({ config, replicas, nodes, fleet, apiAddresses, apiServiceAddr
     ),
     // kubeadm's old group. With it, kubelets need not ask an API server for each authorization
     'apiserver-kubelet-client': client('kube-apiserver-kubelet-client', 'system:masters'),
+  };
+  return {
+    admin: client('kubernetes-admin', 'system:masters'),
+    'controller-manager': client('system:kube-controller-manager'),
+    'kube-proxy': client('system:kube-proxy'),
+    ...(replicas.length > 0 && ofReplicas),
     ...Object.fromEntries(nodes.map(({ name }) => [name, client(`system:node:${name}`, 'system:nodes')])),
     ...Object.fromEntries(
       nodes.map(({ name, addresses }): [string, Leaf] => [
@@ -83,7 +94,7 @@ export const readPair = (dir: string, name: string): KeyPair => ({
 });
 
 /** Writes the key first, because a certificate's file shows that the pair exists. */
-async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
+export async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
   await writeWhole(join(dir, `${name}.key`), pair.key, { isDurable });
   await writeWhole(join(dir, `${name}.crt`), pair.cert, { mode: 0o644, isDurable });
 }
@@ -139,17 +150,27 @@ function ensureTokenKeys(dir: string, isDurable: boolean): void {
   writeWholeSync(join(dir, 'sa.pub'), publicKey, { mode: 0o644, isDurable });
 }
 
-/** Returns the names of the certificates that are missing or need renewal, and `sa` for the keys of tokens. Writes nothing. */
-export function dueCertificates(layout: Layout): string[] {
+/** Returns the names of the certificates that are missing or need renewal. */
+export function dueLeaves(layout: Layout): string[] {
   const dir = layout.pkiDir;
-  const cas = new Map(caNames.map((name) => [name, readCa(dir, name)]));
+  // a worker has no key of an authority
+  const cas =
+    layout.replicas.length === 0
+      ? new Map([['ca', readFileSync(join(dir, 'ca.crt'), 'utf8')]])
+      : new Map(caNames.map((name) => [name, readCa(dir, name)?.cert]));
   const isGood = (name: string, { ca, subject }: Leaf): boolean => {
     const authority = cas.get(ca);
     if (authority === undefined || !existsSync(join(dir, `${name}.crt`))) return false;
     const current = certificateOf(readPair(dir, name));
-    return current !== undefined && !needsRenewal(current, new X509Certificate(authority.cert), subject);
+    return current !== undefined && !needsRenewal(current, new X509Certificate(authority), subject);
   };
-  const leaves = Object.entries(leavesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
+  return Object.entries(leavesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
+}
+
+/** Returns the certificates that this machine must make, and `sa` for the keys of tokens. A worker's link renews its own. Writes nothing. */
+export function dueCertificates(layout: Layout): string[] {
+  if (layout.replicas.length === 0) return [];
+  const [dir, leaves] = [layout.pkiDir, dueLeaves(layout)];
   // a full disk or a power failure may have damaged the second file
   const hasTokenKeys =
     existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;

@@ -2,9 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../base/counted.ts';
 import { refuseFault } from '../../base/finding.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
 import { checkIpv6 } from '../config/check-kernel.ts';
 import { checkNetworks } from '../config/check-networks.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
+import { requireOwnStore } from '../config/external-store.ts';
+import { refuseRemoved } from '../config/machine-table.ts';
 import { nodesApartMax } from '../config/network-ranges.ts';
 import { readKubeletConfiguration } from '../layout/kubelet-configuration.ts';
 import type { Layout } from '../layout/layout.ts';
@@ -28,6 +31,24 @@ async function checkApiAddress({ apiServer: { address }, nodes }: ClusterConfig)
   if (code !== undefined) throw new UserError(`apiServer.address ${address} is no address of this machine (${code})`);
 }
 
+/** Refuses settings that tie a cluster, or a machine's nodes, to one machine. */
+export function checkCanLink({ config, fleet }: Layout): void {
+  requireOwnStore(config, 'a cluster of several machines', 'Use a cluster without store.endpoints');
+  if (config.apiServer.address !== '') {
+    throw new UserError(
+      'stock kubelets and machines of Kuorum cannot join the same cluster. Remove apiServer.address from cluster.yaml',
+    );
+  }
+  if (fleet.length > 0) {
+    throw new UserError('a cluster of several machines has at most 50 nodes. Run `kuorum scale --nodes 50` or less');
+  }
+  if (config.nodes.runtime.startsWith('unix:')) {
+    throw new UserError(
+      `pods of ${config.nodes.runtime} cannot reach other machines. Set nodes.runtime to auto, oci or simulated`,
+    );
+  }
+}
+
 /**
  * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a failed try does not fix
  * the ports. It does not check an existing cluster's settings again.
@@ -35,6 +56,8 @@ async function checkApiAddress({ apiServer: { address }, nodes }: ClusterConfig)
 export async function checkConfig(layout: Layout, existing: Layout | undefined, say: Say): Promise<void> {
   const { config } = layout;
   if (existing) checkSameCluster(existing, config);
+  refuseRemoved(config);
+  if (config.machines !== undefined) checkCanLink(layout);
   refuseFault(await checkLoopback());
   const { count, runtime } = config.nodes;
   if (readKubeletConfiguration(config) !== undefined && count > nodesApartMax) {
@@ -44,8 +67,11 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   }
   checkMachinePaths(config);
   await checkApiAddress(config);
+  for (const place of config.network.openOn.filter((each) => outsideAddresses([each]).length === 0)) {
+    say(`network.openOn names ${place}, which has no address on this machine now`);
+  }
   const lastOfGroups = Math.max(0, ...config.nodes.groups.flatMap(({ nodes }) => nodes.map(([, last]) => last)));
-  if (lastOfGroups > count)
+  if (lastOfGroups > count && config.machines === undefined)
     say(`nodes.groups names node-${lastOfGroups}, but the cluster has ${counted(count, 'node')}`);
   if (config.schedulerConfig !== '') readSchedulerFile(config.schedulerConfig, 'schedulerConfig');
   if (config.apiServer.runtimeConfig.length > 0) {

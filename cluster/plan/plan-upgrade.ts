@@ -1,4 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
+import { refuseOnMachines } from '../config/machine-table.ts';
 import { routerName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { outageAdvice, restartObstacle } from '../membership/majority.ts';
@@ -19,6 +20,7 @@ export interface UpgradeWish {
  */
 export function planUpgrade(layout: Layout, observed: Observed, { leader, allowsOutage }: UpgradeWish): Plan {
   const { processes, members, outdated, dueCertificates } = observed;
+  refuseOnMachines(layout.config, '`kuorum upgrade`', 'Run `kuorum down` and `kuorum up` on one machine after another');
   const paused = Object.keys(processes).filter((name) => processes[name] === 'paused');
   if (paused.length > 0) {
     throw new UserError(`${paused.join(', ')} is paused. First run \`kuorum resume ${paused[0]}\``);

@@ -6,6 +6,7 @@ import type { Layout } from '../layout/layout.ts';
 import { canHeal } from '../membership/damage.ts';
 import { checkMajorityLeft } from '../membership/lost-replicas.ts';
 import { quorumOf } from '../membership/majority.ts';
+import { staysLearner, votersElsewhere } from '../membership/replica-roles.ts';
 import { nodesText } from '../objects/drain-nodes.ts';
 import type { RunState } from '../processes/processes.ts';
 import type { Membership, Observed } from './observe.ts';
@@ -61,6 +62,7 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
       mayStartRouter: component === opener,
     })),
     ...replicasThat(layout, observed, 'lost').map((replica): Step => ({ do: 'skip-lost', replica })),
+    ...when(layout.config.machines !== undefined, { do: 'meet-machines' }),
     { do: 'wait', components },
     ...when(known.length > 0 || mayFindDamage, { do: 'heal', known }),
   ];
@@ -129,11 +131,14 @@ export function plan(wanted: Wanted, found: Observed): Plan {
     notes: notesOn(found, changed ?? [], isServing ? [] : drained),
     stopped,
     ranBefore: stored !== undefined && !componentsOf(layoutOf(stored)).some((name) => stopped.includes(name)),
-    voters: replicasThat(layout, observed, undefined, 'lost'),
-    isNew: !found.hasStarted,
+    voters: [
+      ...(staysLearner(layout) ? [] : replicasThat(layout, observed, undefined, 'lost')),
+      ...votersElsewhere(layout),
+    ],
+    isNew: !found.hasStarted && config.machines === undefined,
   };
   if (unfinished !== undefined) return { ...facts, steps: [{ do: 'finish', work: unfinished.kind }] };
-  checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
+  if (!staysLearner(layout)) checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
   if (resize.leaving.length > 0 || replicasThat(layout, observed, 'joins').length > 1) checkCanResize(found);
   const isRestored = found.isRestored || snapshot !== undefined;
   const steps: Step[] = [

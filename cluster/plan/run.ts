@@ -1,10 +1,11 @@
-import { systemClock } from '../../base/clock.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/user-error.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { finishWork } from '../changes/unfinished-work.ts';
+import { linkName, refuseRemoved } from '../config/machine-table.ts';
 import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
-import { type Layout, replicaNamed } from '../layout/layout.ts';
+import { type Layout, allReplicas, replicaNamed } from '../layout/layout.ts';
 import { keepSchedulerFile } from '../layout/scheduler-configuration.ts';
 import { findState, loadState, saveState } from '../layout/state.ts';
 import { checkDamage, everStarted, lossText } from '../membership/lost-replicas.ts';
@@ -19,13 +20,14 @@ import { adminClient } from '../pki/admin-client.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
 import { endClients } from '../processes/component-signals.ts';
 import { haltsOf } from '../processes/fleet.ts';
+import { awaitedMachines } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
 import { endUnusedNamespaces, stopComponents } from '../processes/stop-components.ts';
 import { noteOrigin } from '../project/origin.ts';
 import { healReplicas, replicasToHeal } from '../start/heal-replicas.ts';
 import { readinessChecks } from '../start/readiness.ts';
 import { restartComponent } from '../start/restart-component.ts';
-import { runningStart, startNow, untilReady } from '../start/start-one.ts';
+import { runningStart, startNow, untilReady, endStart } from '../start/start-one.ts';
 import type { Start } from '../start/start-one.ts';
 import { changeMembers } from './change-members.ts';
 import { observe } from './observe.ts';
@@ -71,6 +73,24 @@ async function untilAllReady({ layout, outcome, starts, client }: Run, component
     return outcome.add(component, was === 'running' ? 'was running' : 'ready', ready);
   };
   await Promise.all(components.map(wait));
+}
+
+const noMajority = Symbol('no majority');
+const [meetingMs, meetingPollMs] = [10_000, 50];
+
+/** No start may wait long for other machines, because they may wait for a person. */
+async function meetMachines({ layout, starts }: Run): Promise<typeof noMajority | undefined> {
+  await endStart(layout, starts.get(linkName) ?? runningStart(layout, linkName));
+  for (
+    const endMs = systemClock.monotonicMs() + meetingMs;
+    systemClock.monotonicMs() < endMs;
+    await sleep(meetingPollMs)
+  ) {
+    const now = loadState(layout.dataDir);
+    refuseRemoved(now.config);
+    if (awaitedMachines(now).length === 0) return undefined;
+  }
+  return noMajority;
 }
 
 async function drain({ layout, client, say, options }: Run, nodes: readonly string[], report: Report): Promise<void> {
@@ -131,6 +151,8 @@ async function perform(step: Step, run: Run): Promise<unknown> {
       return report(step.component, 'restarted');
     case 'skip-lost':
       return outcome.faults.set(step.replica, lossText(replicaNamed(layout, step.replica)));
+    case 'meet-machines':
+      return meetMachines(run);
     case 'wait':
       return untilAllReady(run, step.components);
     case 'heal':
@@ -160,7 +182,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
   const { progress = quiet, say = quiet, signal } = options;
   const { isNew, voters, wanted } = planned;
   const layout = { ...given, ...layoutDuring(wanted.config, findState(given.dataDir)?.replicas.length) };
-  const servers = layout.replicas.map(({ apiUrl }) => apiUrl);
+  const servers = allReplicas(layout).map(({ apiUrl }) => apiUrl);
   let connected: KubeClient | undefined;
   const client = (): KubeClient => (connected ??= adminClient(layout, servers, 'kuorum-up'));
   const outcome = new StartOutcome({ members: voters, quorum: quorumOf(layout.config, voters), isNew, progress });
@@ -168,7 +190,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
   try {
     for (const step of planned.steps) {
       signal?.throwIfAborted();
-      await perform(step, run);
+      if ((await perform(step, run)) === noMajority) break;
     }
   } catch (error) {
     // do not stop components that have ended by themselves, so that the status still shows why

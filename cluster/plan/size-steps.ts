@@ -16,6 +16,7 @@ export interface Resize {
 
 /** Compares the replicas that have a place with those that `layout.config` wants. */
 export function resizeOf({ config, replicas }: Layout, { stored, places, members }: Observed): Resize {
+  if (config.machines !== undefined) return { added: [], leaving: [] }; // the links decide
   const names = replicas.map(({ name }) => name);
   const kept = names.slice(0, config.replicas);
   const leaving = names.slice(config.replicas).reverse();
@@ -33,7 +34,7 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
 export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
   const kept = layout.replicas.slice(0, layout.config.replicas).map(({ name }) => name);
   // the member of an interrupted removal may be gone, so the removal must finish before the replica joins again
-  const again = kept.filter((name) => members[name] === 'leaves');
+  const again = kept.filter((name) => members[name] === 'leaves' && layout.config.machines === undefined);
   const joining = kept.filter((name) => members[name] === 'joins' || again.includes(name));
   const adding: Step[] = [
     ...again.map((replica): Step => ({ do: 'remove', replica, joinsAgain: true })),

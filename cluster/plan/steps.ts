@@ -29,6 +29,8 @@ export type Step =
   | { readonly do: 'restart'; readonly component: string; readonly leads: boolean; readonly allowsOutage: boolean }
   /** a replica without its data would vote without regard to its earlier promises */
   | { readonly do: 'skip-lost'; readonly replica: string }
+  /** ends the run if no majority answers. The components keep running, and become ready when it does */
+  | { readonly do: 'meet-machines' }
   | { readonly do: 'wait'; readonly components: readonly Awaited[] }
   /** heals `known`, and the replicas that found damage in their data as they started */
   | { readonly do: 'heal'; readonly known: readonly string[] }
@@ -70,6 +72,8 @@ export function stepText(step: Step): string {
       return `restart ${step.component}${step.leads ? ', which leads now' : ''}`;
     case 'skip-lost':
       return `do not start ${step.replica}, because it has lost its data`;
+    case 'meet-machines':
+      return 'connect to the other machines, and skip the next steps if no majority answers';
     case 'wait': {
       const names = step.components.map(({ component, was }) =>
         was === 'paused' ? `${component} (paused)` : component,

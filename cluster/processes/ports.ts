@@ -1,7 +1,8 @@
 import { createServer } from 'node:net';
 import { UserError } from '../../base/user-error.ts';
 import { hasOwnStore } from '../config/external-store.ts';
-import type { Layout } from '../layout/layout.ts';
+import { type Layout, type ReplicaPlace, allReplicas } from '../layout/layout.ts';
+import { linkName } from '../config/machine-table.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { portOwner } from './port-owner.ts';
 import type { PortOwner } from './port-owner.ts';
@@ -26,12 +27,14 @@ export interface TakenPort {
 
 /** Returns ports that our stopped components need, but that other programs use. */
 export async function takenPorts(layout: Layout): Promise<TakenPort[]> {
+  const replicas = allReplicas(layout);
+  const openerOf = (replica: ReplicaPlace): string => (layout.replicas.includes(replica) ? replica.name : linkName);
   const wanted: [string, string, number][] = [
     ['front', 'the Kubernetes API', layout.config.port],
-    ...layout.replicas.flatMap((r): [string, string, number][] => [[r.name, `${r.name}'s API server`, r.apiPort]]),
-    ...(hasOwnStore(layout.config) ? layout.replicas : []).flatMap((r): [string, string, number][] => [
-      [r.name, `${r.name}'s etcd clients`, r.clientPort],
-      [r.name, `${r.name}'s etcd peers`, r.peerPort],
+    ...replicas.flatMap((r): [string, string, number][] => [[openerOf(r), `${r.name}'s API server`, r.apiPort]]),
+    ...(hasOwnStore(layout.config) ? replicas : []).flatMap((r): [string, string, number][] => [
+      [openerOf(r), `${r.name}'s etcd clients`, r.clientPort],
+      [openerOf(r), `${r.name}'s etcd peers`, r.peerPort],
     ]),
   ];
   const taken: TakenPort[] = [];

@@ -256,8 +256,12 @@ export async function stopProcesses(layout: Layout, components: readonly string[
   while (alive().length > 0 && systemClock.monotonicMs() < deadline) await sleep(25);
   send(alive(), 'SIGKILL');
   while (alive().length > 0) await sleep(25);
-  for (const component of components) rmSync(runFileOf(layout, component), { force: true });
+  for (const component of components) forgetRun(layout, component);
 }
+
+/** Lets a component count as stopped by a command. */
+export const forgetRun = (layout: Layout, component: string): void =>
+  rmSync(runFileOf(layout, component), { force: true });
 
 /** Returns the current length of a component's log, to find later lines. */
 export function logBytesOf(layout: Layout, component: string): number {

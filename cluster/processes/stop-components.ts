@@ -1,5 +1,6 @@
 import type { InitProcess } from '../../node/namespaces/init-process.ts';
 import { resumeComponent } from './component-signals.ts';
+import { linkName } from '../config/machine-table.ts';
 import { endOfPodsMs } from '../layout/kubelet-configuration.ts';
 import { routerName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
@@ -32,8 +33,10 @@ export async function stopComponents(
     stopProcesses(layout, names, graceMs + podsMs),
     ...withoutKubelet.map((name) => endContainers(namespaces.initOf(name))),
   ]);
-  const others = components.filter((name) => !names.includes(name));
+  const others = components.filter((name) => !names.includes(name) && name !== linkName);
   await stopProcesses(layout, others, graceMs);
+  // a replica hands its leadership over through the link
+  if (components.includes(linkName)) await stopProcesses(layout, [linkName], graceMs);
   await Promise.all(components.map((name) => namespaces.initOf(name).kill()));
   await endUnusedNamespaces(layout, graceMs);
 }

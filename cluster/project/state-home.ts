@@ -6,6 +6,9 @@ import { isSameFile } from '../../base/same-file.ts';
 import { homePath } from '../config/home-path.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { hasCluster } from '../folders/linked-folder.ts';
+import { tableFileOf } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import { findState } from '../layout/state.ts';
 import { isLink } from './links.ts';
 
 /** The user's clusters: a data folder for each project, and a link to each cluster whose data is elsewhere. */
@@ -65,3 +68,9 @@ export function rememberCluster(dataDir: string): void {
     // the cluster works without its entry, and the next `up` tries again
   }
 }
+
+/** Returns the user's clusters that have several machines. */
+export const linkedClusters = (): Layout[] =>
+  knownClusters()
+    .filter((dataDir) => existsSync(tableFileOf(dataDir)))
+    .flatMap((dataDir) => findState(dataDir) ?? []);

@@ -9,16 +9,17 @@ import type { Event } from '../../api/types/core-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { events } from '../../client/resources.ts';
-import type { Layout, ReplicaPlace } from '../layout/layout.ts';
+import { type Layout, type ReplicaPlace, allReplicas } from '../layout/layout.ts';
 import { canHeal, damageToHeal, healingText, healingsOf, isRejoining, noteHealing } from '../membership/damage.ts';
 import type { Healing } from '../membership/damage.ts';
 import { healingObstacle } from '../membership/healing-obstacle.ts';
 import { checkDamage, lostReplicas } from '../membership/lost-replicas.ts';
-import { setReplicaRole } from '../membership/replica-roles.ts';
+import { setReplicaRole, staysLearner } from '../membership/replica-roles.ts';
 import { setAside } from '../membership/set-aside.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
 import { adminClient } from '../pki/admin-client.ts';
+import { mayAnswer } from '../processes/other-machines.ts';
 import { notedDamageOf, stateOf, stopProcesses } from '../processes/processes.ts';
 import { describeMember } from '../status/describe.ts';
 import { ensureMember } from './join-replica.ts';
@@ -49,7 +50,7 @@ export function replicasToHeal(layout: Layout): string[] {
 }
 
 async function checkOthersAreHealthy(layout: Layout): Promise<void> {
-  const running = layout.replicas.filter(({ name }) => stateOf(layout, name).state === 'running');
+  const running = allReplicas(layout).filter(({ name }) => mayAnswer(layout, name));
   const views = await Promise.all(running.map((each) => describeMember(layout, each, askTimeoutMs).catch(() => [])));
   const obstacle = healingObstacle(views.flat(), replicasToHeal(layout));
   if (obstacle !== undefined) throw new UserError(obstacle);
@@ -92,7 +93,7 @@ async function startLearner(layout: Layout, replica: ReplicaPlace): Promise<Star
 async function promote(layout: Layout, replica: ReplicaPlace): Promise<void> {
   const admin = new StoreAdmin(layout);
   const member = memberOf(await admin.list(), replica);
-  if (member?.isLearner === true) await admin.promote(member.ID);
+  if (member?.isLearner === true && !staysLearner(layout)) await admin.promote(member.ID);
 }
 
 async function recordEvent(layout: Layout, name: string, healing: Healing): Promise<void> {

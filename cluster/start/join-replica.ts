@@ -6,7 +6,7 @@ import { stateOf } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
 import { hasLog } from '../membership/lost-replicas.ts';
 import { noteHealing } from '../membership/damage.ts';
-import { setReplicaRole } from '../membership/replica-roles.ts';
+import { setReplicaRole, staysLearner } from '../membership/replica-roles.ts';
 import { setAside } from '../membership/set-aside.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { hexId, memberOf, StoreAdmin } from '../membership/store-admin.ts';
@@ -27,7 +27,7 @@ async function startAndPromote(layout: Layout, { name }: ReplicaPlace, member: M
   // the role tells the process to join, and a later `up` to finish this work
   setReplicaRole(layout, name, 'joins');
   const ms = stateOf(layout, name).pid === undefined ? await startOne(layout, name) : 0;
-  if (member.isLearner) {
+  if (member.isLearner && !staysLearner(layout)) {
     await new StoreAdmin(layout).promote(member.ID);
     say(`${name} caught up and was promoted`);
   }

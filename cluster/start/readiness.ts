@@ -3,10 +3,12 @@ import type { Node } from '../../api/types/core-v1.ts';
 import { messageOf } from '../../client/api-errors.ts';
 import { nodes } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
+import { linkName } from '../config/machine-table.ts';
 import { routerName, fleetName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { hasLog, noteStarted } from '../membership/lost-replicas.ts';
 import { haltsOf } from '../processes/fleet.ts';
+import { linkReadiness } from '../processes/other-machines.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
 
 /** Returns why the node is not ready, or undefined. Its status may be that of an earlier kubelet, so the kubelet must answer, too. */
@@ -39,7 +41,7 @@ async function fleetReadiness(layout: Layout, client: KubeClient): Promise<strin
 
 /** Returns a check for the components of a cluster that start together. It tells why one is not ready, or returns undefined. */
 export function readinessChecks(layout: Layout, client: KubeClient): (name: string) => Promise<string | undefined> {
-  let isServed = false;
+  let isServed = layout.config.machines !== undefined; // other machines have API servers
   const noted = new Set<string>();
   return async (name) => {
     const replica = layout.replicas.find((each) => each.name === name);
@@ -54,6 +56,7 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
       return problem;
     }
     if (name === routerName) return undefined;
+    if (name === linkName) return linkReadiness(layout);
     // do not check the others before there is an API server, because checks would slow its start
     if (!isServed) return 'no API server is ready';
     if (name === 'front') return apiReadiness(layout, layout.config.port);

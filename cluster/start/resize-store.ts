@@ -10,7 +10,7 @@ import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { updateState } from '../layout/state.ts';
 import { noteHealing } from '../membership/damage.ts';
 import { everStarted, noteStarted } from '../membership/lost-replicas.ts';
-import { setReplicaRole } from '../membership/replica-roles.ts';
+import { setReplicaRole, staysLearner } from '../membership/replica-roles.ts';
 import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
 import { endClients } from '../processes/component-signals.ts';
 import { stopComponents } from '../processes/stop-components.ts';
@@ -18,7 +18,7 @@ import { stopComponents } from '../processes/stop-components.ts';
 /** Promotes the learners when all have caught up, so that the store has an even number of voters only for a moment. */
 export async function promoteAll(layout: Layout, replicas: readonly ReplicaPlace[]): Promise<void> {
   const admin = new StoreAdmin(layout);
-  await admin.promoteTogether(replicas.map(({ peerUrl }) => peerUrl));
+  if (!staysLearner(layout)) await admin.promoteTogether(replicas.map(({ peerUrl }) => peerUrl));
   noteStarted(layout);
   for (const { name } of replicas) setReplicaRole(layout, name, undefined);
 }

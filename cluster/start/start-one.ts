@@ -10,7 +10,9 @@ import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
 import { balancerReadiness } from './balancer-readiness.ts';
 import { exitMessage } from '../processes/exit-message.ts';
-import type { Layout } from '../layout/layout.ts';
+import { linkName, refuseRemoved } from '../config/machine-table.ts';
+import { type Layout, allReplicas } from '../layout/layout.ts';
+import { linkReadiness } from '../processes/other-machines.ts';
 import { lastLogLines, logBytesOf, logFileOf, stateOf } from '../processes/processes.ts';
 import { startComponent } from '../processes/real-nodes.ts';
 
@@ -89,6 +91,7 @@ export async function beginStart(layout: Layout, component: string): Promise<Sta
       `${component} was removed from the cluster. Add it again with \`kuorum member add ${component}\``,
     );
   }
+  refuseRemoved(layout.config);
   await ensurePki(layout);
   renewKubeconfigs(layout);
   const start = startNow(layout, component);
@@ -100,6 +103,7 @@ export async function beginStart(layout: Layout, component: string): Promise<Sta
 export async function endStart(layout: Layout, start: Start): Promise<number> {
   const replica = layout.replicas.find(({ name }) => name === start.component);
   if (replica) return untilReady(layout, start, () => apiReadiness(layout, replica.apiPort));
+  if (start.component === linkName) return untilReady(layout, start, () => Promise.resolve(linkReadiness(layout)));
   if (start.component === 'front') {
     return untilReady(layout, start, () => balancerReadiness(layout.config.port, stateOf(layout, 'front').pid));
   }
@@ -108,7 +112,7 @@ export async function endStart(layout: Layout, start: Start): Promise<number> {
   if (!isNode || missingMajority(layout) !== undefined) return systemClock.monotonicMs() - start.atMs;
   const client = adminClient(
     layout,
-    layout.replicas.map(({ apiUrl }) => apiUrl),
+    allReplicas(layout).map(({ apiUrl }) => apiUrl),
     'kuorum-start',
   );
   try {

@@ -52,6 +52,21 @@ export interface ClusterStatus {
   readonly lastLeaderChange: LeaderChange | null;
   /** the current pulls of images for this user's clusters */
   readonly pulls: readonly PullProgress[];
+  /** the process that connects this machine with the others. This and the next two are absent for a cluster of one machine */
+  readonly link?: ProcessStatus;
+  readonly machines?: readonly MachineStatus[];
+  /** says which losses of machines the cluster survives now */
+  readonly losses?: string;
+}
+
+export interface MachineStatus {
+  readonly name: string;
+  readonly state: 'this machine' | 'connected' | 'unreachable';
+  readonly role: 'voter' | 'learner' | 'worker';
+  /** with their ports */
+  readonly addresses: readonly string[];
+  readonly replicas: readonly string[];
+  readonly nodes: readonly string[];
 }
 
 export interface ProcessStatus {
@@ -138,7 +153,7 @@ export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeou
   });
 }
 
-function processStatus(layout: Layout, name: string): ProcessStatus {
+export function processStatus(layout: Layout, name: string): ProcessStatus {
   const { state, pid } = stateOf(layout, name);
   return {
     name,
@@ -167,7 +182,7 @@ function healingOf(layout: Layout, replica: string): HealingStatus | null {
   return systemClock.nowMs() - Date.parse(healing.at) < healedShownMs ? { ...healing, oldData: null } : null;
 }
 
-async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
+export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
   const process = processStatus(layout, replica.name);
   const problems: string[] = [];
   const isOwn = hasOwnStore(layout.config);
@@ -228,7 +243,7 @@ async function askApi(client: KubeClient): Promise<ApiView> {
 }
 
 /** Returns the API's view, or undefined if no API server answers in time. */
-async function apiView(layout: Layout): Promise<ApiView | undefined> {
+export async function apiView(layout: Layout): Promise<ApiView | undefined> {
   // a failed first start leaves no kubeconfig
   if (!existsSync(layout.kubeconfig)) return undefined;
   const client = createKubeClient({ ...loadKubeconfig(layout.kubeconfig), userAgent: 'kuorum-status' });
@@ -242,7 +257,7 @@ async function apiView(layout: Layout): Promise<ApiView | undefined> {
 }
 
 /** Returns the change with the highest term, if possible from the leader itself, which knows why it campaigned. */
-function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange | null {
+export function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange | null {
   const changes = replicas.flatMap((replica) => {
     const change = replica.lastLeaderChange;
     return change ? [{ change, firstHand: change.leader === replica.name ? 1 : 0 }] : [];
@@ -250,20 +265,23 @@ function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange | null {
   return changes.sort((a, b) => b.change.term - a.change.term || b.firstHand - a.firstHand)[0]?.change ?? null;
 }
 
+export const reportOf = (node: Node | undefined): Pick<NodeStatus, 'ready' | 'runtime'> => ({
+  ready: node?.status?.conditions?.find(({ type }) => type === 'Ready')?.status ?? null,
+  runtime: node?.status?.nodeInfo?.containerRuntimeVersion ?? null,
+});
+
 /** Returns the status of a fleet's nodes, which have no process of their own. */
 function fleetStatus(layout: Layout, view: ApiView | undefined): NodeStatus[] {
   const known = new Map(view?.nodes.map((node) => [node.metadata?.name, node]));
   const stateOfNode = fleetNodeState(layout);
   return layout.fleet.map(({ name }) => {
-    const { conditions, nodeInfo } = known.get(name)?.status ?? {};
     return {
       name,
       state: stateOfNode(name),
       stopReason: null,
       pid: null,
       residentBytes: 0,
-      ready: conditions?.find(({ type }) => type === 'Ready')?.status ?? null,
-      runtime: nodeInfo?.containerRuntimeVersion ?? null,
+      ...reportOf(known.get(name)),
       runtimeNote: null,
     };
   });
@@ -275,10 +293,17 @@ function noteOf(place: NodePlace, node: Node | undefined): string | null {
   return notes.size > 0 ? [...notes].join('; ') : null;
 }
 
-export async function clusterStatus(layout: Layout): Promise<ClusterStatus> {
+/** `node` is its object in the API. */
+export function nodeStatus(layout: Layout, place: NodePlace, node: Node | undefined): NodeStatus {
+  const process = processStatus(layout, place.name);
+  return { ...process, ...reportOf(node), runtimeNote: process.state === 'stopped' ? null : noteOf(place, node) };
+}
+
+/** Returns the status of this machine's components. */
+export async function clusterStatus(layout: Layout, viewing = apiView(layout)): Promise<ClusterStatus> {
   const [replicas, view, pulls] = await Promise.all([
     Promise.all(layout.replicas.map((replica) => replicaStatus(layout, replica))),
-    apiView(layout),
+    viewing,
     pullsUnderWay(imagesFolder()),
   ]);
   return {
@@ -295,17 +320,13 @@ export async function clusterStatus(layout: Layout): Promise<ClusterStatus> {
     nodes:
       layout.fleet.length > 0
         ? fleetStatus(layout, view)
-        : layout.nodes.map((place) => {
-            const node = view?.nodes.find((n) => n.metadata?.name === place.name);
-            const ready = node?.status?.conditions?.find((condition) => condition.type === 'Ready');
-            const process = processStatus(layout, place.name);
-            return {
-              ...process,
-              ready: ready?.status ?? null,
-              runtime: node?.status?.nodeInfo?.containerRuntimeVersion ?? null,
-              runtimeNote: process.state === 'stopped' ? null : noteOf(place, node),
-            };
-          }),
+        : layout.nodes.map((place) =>
+            nodeStatus(
+              layout,
+              place,
+              view?.nodes.find((n) => n.metadata?.name === place.name),
+            ),
+          ),
     leaders: view?.leaders ?? null,
     lastLeaderChange: lastChangeOf(replicas),
     pulls,

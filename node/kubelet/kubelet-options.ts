@@ -38,6 +38,8 @@ export interface KubeletOptions {
   readonly nodeLogs?: string;
   /** the common folder for persistent volumes of this machine's nodes. If absent, they are in `dataDir`, and only this node can use them */
   readonly sharedVolumesFolder?: string;
+  /** names the nodes that share that folder, if other nodes of the cluster share another one */
+  readonly sharedVolumesGroup?: string | undefined;
   /** the range of this node's pods; by default the node's spec.podCIDR */
   readonly podCidr?: string;
   /** replaces the machine's resources, by name */

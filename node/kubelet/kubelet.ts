@@ -277,7 +277,10 @@ class NodeKubelet implements Kubelet {
       name: nodeName,
       ips: familyItems(nodeIp),
       port: this.port,
-      labels: { ...labels, ...(sharedVolumesFolder && { [sharedVolumesLabel]: 'true' }) },
+      labels: {
+        ...labels,
+        ...(sharedVolumesFolder && { [sharedVolumesLabel]: this.#options.sharedVolumesGroup ?? 'true' }),
+      },
       waitsForCloud,
       podCidr,
       taints: settings.registerWithTaints,

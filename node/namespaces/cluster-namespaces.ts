@@ -43,6 +43,8 @@ export interface NodeOptions {
   readonly machineRange?: string;
   /** further folders of this machine that this node must see */
   readonly visible?: readonly string[];
+  /** of the node's link and of its pods; default 1500 */
+  readonly mtu?: number | undefined;
 }
 
 const outerName = 'outer';
@@ -93,14 +95,19 @@ export class ClusterNamespaces {
     return new InitProcess(join(this.#options.folder, name));
   }
 
+  /** The init process of the namespaces around all nodes. */
+  get outer(): InitProcess {
+    return this.initOf(outerName);
+  }
+
   /** Ends all nodes with all their processes. */
   async end(): Promise<void> {
-    await this.initOf(outerName).kill();
+    await this.outer.kill();
     if (process.getuid?.() === 0) execFileSync('sh', ['-c', `${removeCgroups(this.cgroup)} || :`]);
   }
 
   #ensureOuter(): Promise<InitProcess> {
-    const outer = this.initOf(outerName);
+    const { outer } = this;
     const begun = beginning.get(outer.folder);
     if (begun !== undefined) return begun;
     if (outer.pid !== undefined) return Promise.resolve(outer);

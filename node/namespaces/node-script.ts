@@ -24,6 +24,7 @@ export interface NodeNamespaces {
   /** addresses of this machine at which the node finds Services: `127.25.43.0/24`; absent: they are the node itself, as all of 127.0.0.0/8 */
   readonly machineRange?: string;
   readonly nameserver: string;
+  readonly mtu?: number | undefined;
 }
 
 /** Folders that a node replaces by its own, with their names below \`files\`. */
@@ -96,7 +97,7 @@ function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: N
  *     outer: node-1 169.254.1.1 ──────── eth0 10.95.0.2 :node-1
  */
 export function nodeScript(node: NodeNamespaces): string {
-  const { name, folder, addresses } = node;
+  const { name, folder, addresses, mtu = 1500 } = node;
   const own = `${folder}/network`;
   const quoted = shellQuote(own);
   const { outside, inside } = linksOf(node);
@@ -109,7 +110,7 @@ export function nodeScript(node: NodeNamespaces): string {
     ...(addresses.some((address) => address.includes(':'))
       ? [`nsenter --net=${quoted} sh -ec ${shellQuote(turnOnIpv6)}`]
       : []),
-    `ip link add ${name} type veth peer name eth0 netns ${quoted}`,
+    `ip link add ${name} mtu ${mtu} type veth peer name eth0 mtu ${mtu} netns ${quoted}`,
     batch('ip', [`link set ${name} up`, ...outside]),
     batch(`nsenter --net=${quoted} ip`, ['link set lo up', 'link set eth0 up', ...inside]),
     `cd ${shellQuote(folder)}`,

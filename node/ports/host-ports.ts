@@ -7,6 +7,7 @@ import { InformerFactory } from '../../client/informer.ts';
 import { nodes as nodesRef, pods as podsRef, services as servicesRef } from '../../client/resources.ts';
 import type { Informer, KubeClient, ResourceRef } from '../../client/types.ts';
 import { SyncLoop } from '../proxy/sync-loop.ts';
+import { planBalancerPorts } from './plan-balancer-ports.ts';
 import { entranceOf, planHostPorts, portsOfNodes } from './plan-host-ports.ts';
 import type { PortWarning } from './plan-host-ports.ts';
 import { hostPortsOf, onlyHostPorts, planPodPorts } from './plan-pod-ports.ts';
@@ -22,6 +23,8 @@ export interface HostPortsOptions {
   readonly services: Informer<Service>;
   /** the unix socket of the process that listens on this machine */
   readonly socket: string;
+  /** returns true if the controllers may run on another machine, and then open no ports of load balancers here */
+  readonly opensBalancers?: () => boolean;
   readonly log: Log;
 }
 
@@ -42,6 +45,7 @@ export class HostPorts {
   readonly #nodes: Informer<Node>;
   readonly #pods: Informer<Pod>;
   #warned: ReadonlySet<string> = new Set();
+  #balancerOwners: readonly string[] = [];
   #cancelRetry = (): void => {};
   #isStopped = false;
 
@@ -99,6 +103,11 @@ export class HostPorts {
     const { atLocalhost, atNodes } = planPodPorts(pods, entrances);
     const refusedPods = await this.#requests.ask(atLocalhost, 'pods');
     const refusedPodsAtNodes = await this.#requests.ask(atNodes, 'pods at nodes');
+    const balancers = planBalancerPorts(this.#options.opensBalancers?.() === true ? services : []);
+    for (const owner of new Set([...this.#balancerOwners, ...balancers.keys()])) {
+      await this.#requests.ask(balancers.get(owner) ?? [], owner);
+    }
+    this.#balancerOwners = [...balancers.keys()];
     const codes = [refused, refusedAtNodes, refusedPods, refusedPodsAtNodes].flatMap((each) => Object.values(each));
     if (codes.includes('EADDRINUSE')) this.#cancelRetry = systemClock.after(retryMs, () => this.#wake());
     const ofServices = planHostPorts(services, refused, refusedAtNodes).warnings;

@@ -7,7 +7,7 @@ import { serveConnect } from '../../../node/router/connect-server.ts';
 import type { ConnectServer } from '../../../node/router/connect-server.ts';
 import { dial, DialError, dialThrough } from '../../../node/router/dial.ts';
 import type { Target } from '../../../base/connect-target.ts';
-import type { Layout } from '../../layout/layout.ts';
+import { type Layout, nodesElsewhere } from '../../layout/layout.ts';
 import { latestLayout } from '../../layout/state.ts';
 import { runtimeOf } from '../../runtime/choose-runtime.ts';
 import { FirstConnection } from './first-connection.ts';
@@ -49,6 +49,8 @@ export function serveCluster(first: Layout): Promise<ConnectServer> {
     dial: async ({ host, port }) => {
       const layout = latest();
       const [addresses, nodes] = [await addressesOf(host), nodesOf(layout)];
+      // the link has sockets for them, and refuses simulated pods
+      nodes.push(...nodesElsewhere(layout).map((node) => ({ ...node, kind: 'real' as const })));
       for (const { address } of addresses) {
         const route = routeTo(address, nodes, layout.config.network);
         if (route === 'machine') continue;

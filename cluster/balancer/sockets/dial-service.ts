@@ -3,7 +3,7 @@ import { socketIn } from '../../../base/unix-socket.ts';
 import { DialError, dialThrough } from '../../../node/router/dial.ts';
 import { addressFor } from '../../../node/ports/plan-host-ports.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
-import type { Layout } from '../../layout/layout.ts';
+import { type Layout, allReplicas } from '../../layout/layout.ts';
 import { stateOf } from '../../processes/processes.ts';
 import { latestLayout } from '../../layout/state.ts';
 import { nodesOf } from './cluster-socket.ts';
@@ -18,7 +18,7 @@ const attemptsMax = 3;
 export function portReservation(first: Layout): (port: number) => boolean {
   const latest = latestLayout(first);
   return (port) =>
-    latest().replicas.some(({ apiPort, clientPort, peerPort }) => [apiPort, clientPort, peerPort].includes(port));
+    allReplicas(latest()).some(({ apiPort, clientPort, peerPort }) => [apiPort, clientPort, peerPort].includes(port));
 }
 
 /** Connects to the target of a port. With UDP, the result is a stream of datagrams. */

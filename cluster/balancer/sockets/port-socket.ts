@@ -9,6 +9,8 @@ import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import { ownerOfNodes } from '../../../node/ports/port-requests.ts';
 import type { PortAnswer, PortRequest } from '../../../node/ports/port-requests.ts';
 import type { Layout } from '../../layout/layout.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { outsideAddresses } from './outside-addresses.ts';
 import type { DialService } from './dial-service.ts';
 import { listenUdp } from './udp-port.ts';
 
@@ -20,11 +22,13 @@ const portsMax = 1000;
 const portsOfNodesMax = 4000;
 /** The most connections of all ports together. */
 const connectionsMax = 5000;
+const lookAtAddressesMs = 2000;
 const requestBytesMax = 4 * 1024 * 1024;
 
 interface OpenPort {
   readonly owner: string;
-  readonly server: { close(): void };
+  /** by address. Undefined where the port could not be opened */
+  readonly servers: Map<string, { close(): void } | undefined>;
   wanted: HostPort;
 }
 
@@ -32,6 +36,8 @@ export interface PortSocketOptions {
   readonly dial: DialService;
   /** returns true for the cluster's own ports, even while their process is down */
   readonly isReserved: (port: number) => boolean;
+  /** `network.openOn` of cluster.yaml */
+  readonly openOn?: readonly string[];
 }
 
 /** Returns an id with the address, because a port may be open at several. */
@@ -43,6 +49,8 @@ const listenTcp = (port: number, address: string, accept: (client: Socket) => vo
     server.on('error', reject);
     server.listen({ port, host: address }, () => resolve(server));
   });
+
+const close = ({ servers }: OpenPort): void => servers.forEach((server) => server?.close());
 
 /** The ports of this machine that route to Services. */
 class OpenPorts {
@@ -64,7 +72,7 @@ class OpenPorts {
     const kept = new Set(wanted.map(placeOf));
     for (const [place, open] of this.#ports) {
       if (open.owner !== owner || kept.has(place)) continue;
-      open.server.close();
+      close(open);
       this.#ports.delete(place);
     }
     const refused: Record<string, string> = {};
@@ -76,7 +84,7 @@ class OpenPorts {
   }
 
   stop(): void {
-    for (const { server } of this.#ports.values()) server.close();
+    this.#ports.forEach(close);
     for (const client of this.#connections) client.destroy();
   }
 
@@ -94,26 +102,41 @@ class OpenPorts {
   }
 
   async #open(wanted: HostPort, owner: string): Promise<string | undefined> {
-    const { port, address = host, protocol } = wanted;
-    const id = placeOf(wanted);
-    const listen = (at: string): Promise<{ close(): void }> =>
-      protocol === 'UDP'
-        ? listenUdp({ port, host: at }, () => this.#dial(id))
-        : listenTcp(port, at, (client) => void this.#pass(client, id));
+    const { address = host } = wanted;
     try {
-      const servers = [await listen(address)];
-      // the machine may have no IPv6, or another program may use this port there
-      if (address === host)
-        await listen(hostV6).then(
-          (server) => void servers.push(server),
-          () => {},
-        );
-      const server = { close: () => servers.forEach((each) => each.close()) };
-      this.#ports.set(id, { owner, server, wanted });
+      const open = { owner, servers: new Map([[address, await this.#listen(wanted, address)]]), wanted };
+      this.#ports.set(placeOf(wanted), open);
+      await this.#openBeside(open, this.#addresses());
       return undefined;
     } catch (error) {
       return (error as NodeJS.ErrnoException).code ?? messageOf(error);
     }
+  }
+
+  #listen(wanted: HostPort, at: string): Promise<{ close(): void }> {
+    const [{ port, protocol }, id] = [wanted, placeOf(wanted)];
+    return protocol === 'UDP'
+      ? listenUdp({ port, host: at }, () => this.#dial(id))
+      : listenTcp(port, at, (client) => void this.#pass(client, id));
+  }
+
+  #addresses(): string[] {
+    const { openOn = [] } = this.#options;
+    return [host, hostV6, ...(openOn.length > 0 ? outsideAddresses(openOn) : [])];
+  }
+
+  /** Opens a port of 127.0.0.1 at these addresses, and at no others. The machine may have no IPv6, or another program may use the port there. */
+  async #openBeside({ wanted, servers }: OpenPort, addresses: readonly string[]): Promise<void> {
+    if ((wanted.address ?? host) !== host) return;
+    for (const [at, server] of servers) if (!addresses.includes(at) && servers.delete(at)) server?.close();
+    for (const at of addresses)
+      servers.set(at, servers.get(at) ?? (await this.#listen(wanted, at).catch(() => undefined)));
+  }
+
+  /** Follows the addresses of this machine's network interfaces. */
+  async followAddresses(): Promise<void> {
+    const addresses = this.#addresses();
+    for (const open of this.#ports.values()) await this.#openBeside(open, addresses);
   }
 
   async #dial(id: string): Promise<Socket> {
@@ -163,11 +186,14 @@ export async function servePorts(
       client.destroy(); // the request is invalid or too long
     }
   };
+  const follow = (): void => void (last = last.then(() => ports.followAddresses()).catch(() => {}));
+  const stopFollowing = options.openOn?.length ? systemClock.every(lookAtAddressesMs, follow) : undefined;
   const server = createServer((client) => void serve(client));
   const remove = await listenUnix(server, socketIn(runDir, 'ports'));
   return {
     stop: async () => {
       remove();
+      stopFollowing?.();
       const closed = new Promise((resolve) => server.close(resolve));
       for (const client of clients) client.destroy();
       await closed;

@@ -3,6 +3,7 @@ import type { Log } from '../../../base/log.ts';
 import type { LoadBalancerStatus, Service } from '../../../api/types/core-v1.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { keyOf } from '../../../client/types.ts';
+import { isNodePort, ownerAtLocalhost } from '../../../node/ports/plan-balancer-ports.ts';
 import { portId } from '../../../node/ports/plan-host-ports.ts';
 import type { HostPort, RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
 import type { LoadBalancers, ProviderContext } from '../provider.ts';
@@ -25,8 +26,6 @@ export interface LocalBalancersOptions extends ProviderContext {
 }
 
 const retryMs = 1000;
-/** At 127.0.0.1, these ports are reserved for NodePorts. */
-const isNodePort = (port: number): boolean => port >= 30_000 && port <= 32_767;
 
 const whyText = (code: string | undefined): string => {
   if (code === 'EACCES' || code === 'EPERM') return 'this machine lets only root open the port';
@@ -120,7 +119,7 @@ export class LocalBalancers implements LoadBalancers {
     const more = ports.filter((port) => refused[portId(port)] === undefined && !isNodePort(port.port));
     await this.#opener.ask(
       more.map(({ address: _address, ...port }) => port),
-      `${key} at localhost`,
+      ownerAtLocalhost(key),
     );
     return refused;
   }

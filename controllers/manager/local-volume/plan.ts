@@ -37,11 +37,11 @@ function refusal({ spec }: PersistentVolumeClaim): string | undefined {
   return undefined;
 }
 
-const isShared = ({ metadata }: Node): boolean => metadata?.labels?.[sharedVolumesLabel] === 'true';
+const isShared = ({ metadata }: Node): boolean => metadata?.labels?.[sharedVolumesLabel] !== undefined;
 
 /** The label of the nodes that can use the volume. */
 function placeOf(node: Node): { key: string; values: string[] } {
-  if (isShared(node)) return { key: sharedVolumesLabel, values: ['true'] };
+  if (isShared(node)) return { key: sharedVolumesLabel, values: [node.metadata?.labels?.[sharedVolumesLabel] ?? ''] };
   return { key: hostnameLabel, values: [node.metadata?.labels?.[hostnameLabel] ?? node.metadata?.name ?? ''] };
 }
 

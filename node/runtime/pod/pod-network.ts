@@ -97,6 +97,8 @@ export class PodNetwork {
   #addresses: PodAddresses | undefined;
   #gateways: readonly Gateway[] = [];
   #machineRange: string | undefined;
+  /** pods have that of their node's link */
+  #mtu = '1500';
 
   private constructor(namespace: string, ownFolder: string | undefined) {
     this.namespace = namespace;
@@ -138,7 +140,12 @@ export class PodNetwork {
     if (cidr === '' || cidr === this.podCidr) return;
     const addresses = new PodAddresses(cidr);
     addresses.reserve(taken);
-    const routes = await inNetwork(this.namespace, ['sh', '-c', findMachineRoutes]).catch(() => '');
+    const routes = await inNetwork(this.namespace, [
+      'sh',
+      '-c',
+      `ip -o link show eth0 2>/dev/null; ${findMachineRoutes} || :`,
+    ]).catch(() => '');
+    this.#mtu = / mtu (\d+)/.exec(routes)?.[1] ?? this.#mtu;
     this.#machineRange = machineRangeIn(routes);
     const gateways = gatewaysOf(cidr);
     const made = `link add ${bridge} address ${hardwareAddressFor(gateways[0]!)} type bridge`;
@@ -167,7 +174,7 @@ export class PodNetwork {
     try {
       await links(
         this.namespace,
-        `link add ${name} type veth peer name eth0 netns ${podNamespace}`,
+        `link add ${name} mtu ${this.#mtu} type veth peer name eth0 mtu ${this.#mtu} netns ${podNamespace}`,
         `link set ${name} master ${bridge} up`,
         ...addresses.map(routeTo),
         // pods could reach each other by link-local addresses past the rules of NetworkPolicies

@@ -1,0 +1,129 @@
+import { sleep, systemClock } from '../../base/clock.ts';
+import { goDurationMs, wholeOrDecimal } from '../../base/go-duration.ts';
+import { print } from '../../base/print.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { UserError } from '../../base/user-error.ts';
+import {
+  Cluster,
+  answeringMachines,
+  awaitedMachines,
+  folderToStart,
+  wantedFor,
+  withClusterFolder,
+} from '../../cluster/cluster.ts';
+import { dataBehind, findFolder, findState, loadState, ownMachine } from '../../cluster/files.ts';
+import type { ClusterPlace, Layout } from '../../cluster/files.ts';
+import * as machines from '../../cluster/machines/machines.ts';
+import { componentOptionsOf } from '../../cluster/process.ts';
+import { ask, canAsk } from '../ask.ts';
+import { changeCluster, notice } from '../choice/change-cluster.ts';
+import { colors as pc } from '../colors.ts';
+import { awaitedText, commandName } from './greeting.ts';
+import { printProgress } from './plan-text.ts';
+import { deleteCluster } from './reset.ts';
+
+export interface InviteFlags extends ClusterPlace, machines.MachineChoices {
+  readonly replica?: boolean;
+  readonly ttl: string;
+}
+
+export interface JoinFlags extends ClusterPlace, machines.MachineChoices {
+  readonly nodes?: number;
+  readonly runtime?: string;
+}
+
+const lifeMsMax = 168 * 3_600_000;
+const [pollMs, settleMs] = [200, 120_000];
+
+/** Prints only the command to standard output, so that `ssh b "$(kuorum invite)"` works. */
+export async function invite(dataDir: string, flags: InviteFlags): Promise<void> {
+  const lifeMs = goDurationMs(flags.ttl.toLowerCase(), wholeOrDecimal) ?? 0;
+  if (lifeMs < 1000 || lifeMs > lifeMsMax) {
+    throw new UserError(`--ttl must be a duration from 1s to 168h, such as 10m, not "${flags.ttl}"`);
+  }
+  const options = { ...flags, isReplica: flags.replica === true, lifeMs };
+  const token = await changeCluster(dataDir, (layout) => machines.invite(layout, options, notice));
+  if (process.stdout.isTTY)
+    print(
+      pc.dim(`Run this on the other machine. It works once, within ${flags.ttl}, and makes its user an administrator:`),
+    );
+  print(`${commandName()} join ${token}`);
+}
+
+async function checkFlags(layout: Layout): Promise<void> {
+  const components = componentOptionsOf(layout.config);
+  if (components.flags) await (await import('../components/cluster-flags.ts')).checkClusterFlags(layout, components);
+}
+
+/** Returns what the cluster survives, when the links have chosen the voters. */
+async function lossesOnceSettled(dataDir: string): Promise<string> {
+  const endMs = systemClock.monotonicMs() + settleMs;
+  for (;;) {
+    const layout = loadState(dataDir);
+    const answering = answeringMachines(layout);
+    const table = layout.config.machines;
+    const isSettled = !table || !machines.nextVoterChange(table, ({ key }) => answering.includes(key));
+    if (isSettled || systemClock.monotonicMs() > endMs) return (await new Cluster(layout).status()).losses ?? '';
+    await sleep(pollMs);
+  }
+}
+
+export async function join(text: string, flags: JoinFlags): Promise<void> {
+  const began = systemClock.monotonicMs();
+  const token = machines.parseToken(text);
+  const { dataDir: folder, file, nodes, runtime } = flags;
+  const place = folderToStart({ dataDir: folder, file, name: '' });
+  const enter = (dataDir: string): Promise<Layout> | Layout => {
+    const existing = findState(dataDir);
+    const table = existing?.config.machines;
+    const isInviter = ({ key }: { key: string }): boolean => key === token.key && key !== table?.own;
+    if (existing && table && ownMachine(table) && table.machines.some(isInviter)) return existing;
+    if (existing !== undefined) {
+      const cure = 'Delete it with `kuorum reset`, or choose another folder with --data-dir';
+      const what =
+        table && !ownMachine(table) ? 'the data of a removed machine' : `the cluster ${existing.config.name}`;
+      throw new UserError(`${place.folder} already has ${what}. ${cure}`);
+    }
+    const wanted = (count?: number) => wantedFor({ dataDir: folder, file, nodes: count, runtime }, place, dataDir);
+    const own = wanted(nodes ?? ('nodes.count' in (wanted().origin.given ?? {}) ? undefined : 1));
+    return machines.joinCluster({ ...flags, token, own, check: checkFlags }, print);
+  };
+  const start = async (dataDir: string): Promise<{ layout: Layout; faults: readonly string[] }> => {
+    const layout = await enter(dataDir);
+    const { name, machines: table } = layout.config;
+    print(`${pc.bold(name)}: this machine is ${table && ownMachine(table)?.name}, data in ${dataDir}`);
+    const plan = await Cluster.plan({ config: layout.config });
+    return { layout, faults: await new Cluster(layout).run(plan, { progress: printProgress, say: print }) };
+  };
+  const { layout, faults } = await withClusterFolder(place, start, print);
+  const awaited = awaitedMachines(layout);
+  if (awaited.length > 0) throw new UserError(`${awaitedText(awaited)}. Run the same command again when they are back`);
+  if (faults.length > 0) {
+    throw new UserError(
+      `this machine has joined, but some components failed:${faults.map((fault) => `\n  ${fault}`).join('')}`,
+    );
+  }
+  const losses = await lossesOnceSettled(layout.dataDir);
+  print(`${pc.green('Joined')} in ${((systemClock.monotonicMs() - began) / 1000).toFixed(1)} s. ${losses}`);
+  print(`  ${pc.cyan(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`)}`);
+}
+
+export async function remove(dataDir: string, name: string): Promise<void> {
+  const gone = await machines.removeOther(loadState(dataDir), name);
+  const parts = [...gone.replicas.map((n) => `replica-${n}`), ...gone.nodes.map((n) => `node-${n}`)];
+  print(
+    `Removed ${gone.name}${parts.length > 0 ? ` with ${parts.join(', ')}` : ''}. ${await lossesOnceSettled(dataDir)}`,
+  );
+}
+
+export async function leave(place: ClusterPlace, yes: boolean): Promise<void> {
+  const { folder } = findFolder(place, 'project');
+  const layout = loadState(dataBehind(folder));
+  if (!yes && canAsk() && layout.config.machines !== undefined) {
+    const answer = await ask(`Leave the cluster ${layout.config.name}, and delete the volumes on this machine? [y/N] `);
+    if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was changed');
+  }
+  await machines.leaveCluster(layout, print);
+  await deleteCluster(folder, false);
+  print(`This machine has left ${layout.config.name}, and its data is deleted`);
+}

@@ -1,0 +1,47 @@
+import type { Command } from 'commander';
+import { dataDirOf } from '../../cluster/files.ts';
+import type { ClusterPlace } from '../../cluster/files.ts';
+import { withCluster } from '../choice/data-dir.ts';
+import { examples, wholeNumber } from './describe-command.ts';
+import type * as MachineActions from './machine-actions.ts';
+
+const actions = (): Promise<typeof MachineActions> => import('./machine-actions.ts');
+
+const withPlace = (command: Command): Command =>
+  withCluster(command)
+    .option('--name <name>', 'name of this machine in the cluster (default: its host name)')
+    .option('--port <port>', "TCP port for other machines (default: the API's port + 2)", wholeNumber('--port'))
+    .option(
+      '--address <host>',
+      'a further name or address at which others reach this machine; can repeat',
+      (host: string, before?: string[]) => [...(before ?? []), host],
+    );
+
+/** The commands of a cluster of several machines. */
+export function registerMachineCommands(program: Command): void {
+  const invite = withPlace(program.command('invite'))
+    .description('open a port for other machines, and print the command with which one of them joins')
+    .option('--replica', 'the machine gets a replica besides its nodes; three such machines survive the loss of one')
+    .option('--ttl <duration>', 'how long the token is valid', '1h')
+    .action(async (flags: MachineActions.InviteFlags) => (await actions()).invite(dataDirOf(flags), flags));
+  examples(invite, 'kuorum invite\nkuorum invite --replica --ttl 10m');
+  const join = withPlace(program.command('join <token...>'))
+    .description('make this machine part of the cluster that has invited it, and wait until it is ready')
+    .option('--nodes <n>', 'number of nodes on this machine (default: 1)', wholeNumber('--nodes'))
+    .option('--runtime <runtime>', 'what runs their pods: auto, oci or simulated')
+    .action(async (token: string[], flags: MachineActions.JoinFlags) => (await actions()).join(token.join(''), flags));
+  examples(join, 'kuorum join TOKEN\nkuorum join TOKEN --name rack-2 --nodes 0');
+  const leave = withCluster(program.command('leave'))
+    .description("move this machine's pods away, take it out of its cluster, and delete its data")
+    .option('--yes', 'leave without asking')
+    .action(async (flags: ClusterPlace & { yes?: boolean }) => (await actions()).leave(flags, flags.yes === true));
+  examples(leave, 'kuorum leave');
+  const machine = program
+    .command('machine')
+    .description('change the machines of the cluster; `kuorum status` lists them');
+  examples(machine, 'kuorum machine remove b');
+  const remove = withCluster(machine.command('remove <name>'))
+    .description('take another machine out of the cluster at once, whether it runs or not')
+    .action(async (name: string, place: ClusterPlace) => (await actions()).remove(dataDirOf(place), name));
+  examples(remove, 'kuorum machine remove b');
+}

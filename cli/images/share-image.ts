@@ -1,0 +1,44 @@
+/** Images for clusters of several machines. Only users of such a cluster load this code. */
+import { execFile } from 'node:child_process';
+import { createWriteStream, statSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
+import { print } from '../../base/print.ts';
+import type { Layout } from '../../cluster/files.ts';
+import { forgetArchives, shareArchive } from '../../cluster/machines/machines.ts';
+import type { StoredImage } from '../../node/images/image-store.ts';
+import type { ImageSource } from './image-source.ts';
+
+const namesOf = (images: readonly StoredImage[]): string[] =>
+  images.flatMap(({ id, names }) => (names.length > 0 ? names : [id]));
+
+async function asFile({ content, done }: ImageSource, file: string): Promise<string> {
+  if (typeof content !== 'string') await Promise.all([done, pipeline(content, createWriteStream(file))]);
+  else if (statSync(content, { throwIfNoEntry: false })?.isDirectory() !== true) return content;
+  else await promisify(execFile)('tar', ['-C', content, '-chf', file, '.']);
+  return file;
+}
+
+/** Loads the source here with `load`, and then on the other machines of these clusters. */
+export async function loadAndShare(
+  clusters: readonly Layout[],
+  source: ImageSource,
+  load: (source: ImageSource) => Promise<StoredImage[]>,
+): Promise<void> {
+  const folder = await mkdtemp(join(clusters[0]!.runDir, 'image-'));
+  try {
+    const file = await asFile(source, join(folder, 'archive.tar'));
+    const names = namesOf(await load({ content: file, name: source.name }));
+    for (const layout of clusters)
+      for (const line of await shareArchive(layout, file, names, source.name)) print(`  ${line}`);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Stops offering these images to machines that join. */
+export function stopSharing(clusters: readonly Layout[], images: readonly StoredImage[]): void {
+  for (const layout of clusters) forgetArchives(layout, namesOf(images));
+}

@@ -1,0 +1,10 @@
+import { networkInterfaces } from 'node:os';
+
+/** Returns the addresses that `network.openOn` means now. Its items are `all`, names of network interfaces, and addresses. */
+export const outsideAddresses = (openOn: readonly string[], interfaces = networkInterfaces()): string[] =>
+  Object.entries(interfaces).flatMap(([name, own = []]) =>
+    own
+      .filter(({ internal, address }) => !internal && !/^fe[89ab]/i.test(address))
+      .map(({ address }) => address)
+      .filter((address) => ['all', '0.0.0.0', name, address].some((word) => openOn.includes(word))),
+  );

@@ -1,0 +1,53 @@
+import { isDeepStrictEqual } from 'node:util';
+import { writeWholeSync } from '../../base/write-whole.ts';
+import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
+import { readLinkFile } from '../config/machine-table.ts';
+import type { Place } from './port.ts';
+import { hostsMax, isCount, isHost, isKey, isPort, list, machinesMax, object } from './shapes.ts';
+
+/** Where a machine listens. Machines pass these records on, and the highest stamp wins, so they need no quorum. */
+export interface Address extends Place {
+  readonly key: string;
+  readonly stamp: number;
+}
+
+export const isAddresses = list(
+  object<Address>({ key: isKey, stamp: isCount, hosts: list(isHost, hostsMax), port: isPort }),
+  machinesMax,
+);
+
+/** The user's choices for this machine's port. */
+export interface Listening {
+  readonly port: number;
+  /** names and addresses that lead here besides those of the network interfaces */
+  readonly named: readonly string[];
+}
+
+export interface AddressFile extends Listening {
+  readonly addresses: readonly Address[];
+}
+
+/** Returns the addresses of this machine that others may reach, IPv4 first. */
+export const interfaceHosts = (): string[] =>
+  outsideAddresses(['all']).sort((a, b) => Number(a.includes(':')) - Number(b.includes(':')));
+
+export const hostsOf = ({ named }: Listening, found = interfaceHosts()): string[] =>
+  [...new Set([...named, ...found])].slice(0, hostsMax);
+
+/** Returns the newest record of each machine in `keys`. This machine's record gets a higher stamp unless it is right. */
+export function mergeAddresses(
+  all: readonly Address[],
+  keys: readonly string[],
+  own: Omit<Address, 'stamp'>,
+): Address[] {
+  return keys.flatMap((key) => {
+    const [newest] = all.filter((each) => each.key === key).sort((a, b) => b.stamp - a.stamp);
+    const isRight = key !== own.key || (newest?.port === own.port && isDeepStrictEqual(newest.hosts, own.hosts));
+    return isRight ? (newest ?? []) : { ...own, stamp: (newest?.stamp ?? 0) + 1 };
+  });
+}
+
+export const readAddressFile = (path: string): AddressFile | undefined => readLinkFile<AddressFile>(path);
+
+export const writeAddressFile = (path: string, content: AddressFile): void =>
+  writeWholeSync(path, `${JSON.stringify(content, null, 2)}\n`);

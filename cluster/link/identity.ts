@@ -1,0 +1,44 @@
+import { X509Certificate, createHash, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
+import type { SecureContext, TLSSocket } from 'node:tls';
+import { writeWholeSync } from '../../base/write-whole.ts';
+import type { KeyPair } from '../pki/certificate.ts';
+import { readPair } from '../pki/cluster-pki.ts';
+
+/** A machine's key. Its certificate only carries the key through TLS, so neither names nor clocks matter. */
+export interface Identity {
+  readonly key: string;
+  readonly pair: KeyPair;
+  readonly context: SecureContext;
+}
+
+export const hashOf = (bytes: Uint8Array | string): string => createHash('sha256').update(bytes).digest('base64url');
+
+/** 32 random bytes, in the form of a hash. */
+export const newSecret = (): string => randomBytes(32).toString('base64url');
+
+const keyIn = ({ publicKey }: X509Certificate): string => hashOf(publicKey.export({ type: 'spki', format: 'der' }));
+
+/** Returns the key whose possession the other side has proven, or ''. */
+export function keyOfPeer(socket: TLSSocket): string {
+  try {
+    const certificate = socket.getPeerX509Certificate();
+    return certificate === undefined ? '' : keyIn(certificate);
+  } catch {
+    return ''; // a key of a kind that Node.js cannot read
+  }
+}
+
+/** Reads the machine's key from this folder, or makes it there. */
+export async function ensureIdentity(folder: string): Promise<Identity> {
+  if (!existsSync(join(folder, 'machine.crt'))) {
+    const { cert, key } = await (await import('../pki/certificate.ts')).createCa('kuorum-machine', 36_500);
+    writeWholeSync(join(folder, 'machine.key'), key);
+    writeWholeSync(join(folder, 'machine.crt'), cert);
+  }
+  const pair = readPair(folder, 'machine');
+  const context = createSecureContext({ ...pair, minVersion: 'TLSv1.3' });
+  return { key: keyIn(new X509Certificate(pair.cert)), pair, context };
+}

@@ -1,0 +1,165 @@
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { buffer, text } from 'node:stream/consumers';
+import t, { type Test } from 'tap';
+import { silentLog } from '../../base/log.ts';
+import { seededRandom } from '../../base/random.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { ownMachine, tableFileOf } from '../config/machine-table.ts';
+import { writeAddressFile } from './addresses.ts';
+import { ensureIdentity, newSecret } from './identity.ts';
+import { Link, addressFileOf } from './link.ts';
+import { answerCall, sendMessage, strangerBytesMax } from './messages.ts';
+import { dialMachine, strangersMax } from './port.ts';
+import { StreamPool, servePool } from './stream-pool.ts';
+
+const host = '127.0.0.1';
+const waitMs = 60_000;
+t.setTimeout(10 * waitMs);
+
+/** Three links on loopback. `a` has a replica, and learns the others' addresses only from them, so it cannot dial first. */
+async function threeLinks(t: Test) {
+  const folder = t.testdir();
+  const identities = await Promise.all(['a', 'b', 'c', 'stranger'].map((name) => ensureIdentity(join(folder, name))));
+  const machines = ['a', 'b', 'c'].map((name, i) => ({
+    name,
+    key: identities[i]!.key,
+    replicas: i === 0 ? [1] : [],
+    nodes: [i + 1],
+    isLearner: false,
+    isFirst: i === 0,
+  }));
+  const table = { id: newSecret(), version: 1, machines, removed: [] };
+  const strangers: unknown[] = [];
+  const links: Link[] = [];
+  for (const [i, { name, key }] of machines.entries()) {
+    const dataDir = join(folder, name);
+    writeAddressFile(addressFileOf(dataDir), { port: 0, named: [], addresses: links[0]?.addresses ?? [] });
+    const link = new Link({
+      dataDir,
+      host,
+      identity: identities[i]!,
+      table: { ...table, own: key },
+      silentMs: 2000,
+      log: silentLog,
+      serve(socket, from, { service }) {
+        if (service === 'echo') socket.pipe(socket);
+        else void answerCall(socket, () => `${from.name} asked ${name}`);
+      },
+      serveStranger: (socket, _, opening) => void (strangers.push(opening), socket.destroy()),
+      onChange: () => {},
+    });
+    await link.start();
+    t.teardown(() => link.stop());
+    links.push(link);
+  }
+  await eventually('all are connected', () => links.every((link) => machines.every((each) => link.isUp(each))), waitMs);
+  const [a, b, c] = links as [Link, Link, Link];
+  const dialA = (i: number) => dialMachine(identities[i]!, machines[0]!.key, a.addresses[0]!, waitMs);
+  return { a, b, c, table, machines, strangers, folder, dialA, identities };
+}
+
+void t.test('machines find each other through one, and open streams in both directions', async (t) => {
+  const { a, b, c, machines } = await threeLinks(t);
+  const ask = (link: Link, to: number) => link.call(machines[to]!, { service: 'who' }, waitMs);
+  t.strictSame(await Promise.all([ask(a, 1), ask(b, 0), ask(b, 2), ask(c, 1)]), [
+    'a asked b',
+    'b asked a',
+    'b asked c',
+    'c asked b',
+  ]);
+  const bytes = Buffer.alloc(3_000_000, 'stream');
+  const stream = await a.open(machines[1]!, { service: 'echo' });
+  t.ok((await buffer(stream.end(bytes))).equals(bytes), 'a stream carries bytes after its first message, and its end');
+});
+
+async function listening(t: Test, serve: (socket: Socket) => unknown): Promise<number> {
+  const server = createServer({ allowHalfOpen: true }, serve).listen(0, host);
+  t.teardown(() => void server.close());
+  await once(server, 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+void t.test('streams of a pool use a connection one after another, however they end', async (t) => {
+  const dial = (port: unknown) => connect({ host, port: Number(port), allowHalfOpen: true }).on('error', () => {});
+  const [echo, rude] = [
+    await listening(t, (socket) => socket.pipe(socket)),
+    await listening(t, (socket) => socket.resetAndDestroy()),
+  ];
+  const far = await listening(t, (connection) => servePool(connection, dial));
+  let [dials, target, passed] = [0, 0, Promise.resolve()];
+  const pool = new StreamPool(() => Promise.resolve((dials++, dial(far))));
+  t.teardown(() => pool.close());
+  const near = await listening(t, (client) => (passed = pool.pass(client, String(target))));
+  const bytes = Buffer.alloc(3_000_000, 'pool');
+  for (target of [echo, rude, echo]) {
+    const answer = await buffer(dial(near).end(bytes)).catch(() => Buffer.alloc(0));
+    t.equal(answer.equals(bytes), target === echo);
+    await passed;
+  }
+  t.equal(dials, 1);
+});
+
+void t.test('a removed machine loses its streams at once, and gets only the word that it is out', async (t) => {
+  const { a, b, c, table, machines, folder, dialA } = await threeLinks(t);
+  const streams = await Promise.all([0, 1].map((to) => c.open(machines[to]!, { service: 'echo' })));
+  await Promise.all(streams.map((stream) => (stream.write('x'), once(stream, 'data'))));
+  const ended = streams.map((stream) => text(stream).catch(() => ''));
+  a.adopt({ ...table, version: 2, machines: machines.slice(0, 2), removed: [machines[2]!.key] });
+  await Promise.all(ended);
+  await eventually('c knows', () => ownMachine(c.table) === undefined, waitMs);
+  t.equal(b.table.version, 2);
+  t.equal(JSON.parse(readFileSync(tableFileOf(join(folder, 'b')), 'utf8')).version, 2, 'the table is on disk');
+  const socket = await dialA(2);
+  sendMessage(socket, { service: 'who' });
+  t.equal(await text(socket), '');
+});
+
+void t.test('a worker cannot change the table of others', async (t) => {
+  const { a, b, table, machines } = await threeLinks(t);
+  b.adopt({ ...table, version: 9, machines: machines.slice(0, 2) });
+  b.learn([{ key: machines[1]!.key, hosts: [], port: 1, stamp: 7 }]);
+  await eventually('a has later news of b', () => a.addresses.some(({ stamp }) => stamp === 8), waitMs);
+  t.equal(a.table.version, 1);
+});
+
+void t.test('nobody sends to a machine with another key', async (t) => {
+  const { a, identities, machines } = await threeLinks(t);
+  await t.rejects(dialMachine(identities[3]!, machines[1]!.key, a.addresses[0]!, waitMs), /another machine answers/);
+});
+
+void t.test('strangers get no byte, whatever they send, and cannot lock machines out', async (t) => {
+  const { a, b, machines, strangers, dialA } = await threeLinks(t);
+  const random = seededRandom(37);
+  const noise = (length: number) => Buffer.from(Array.from({ length }, () => random.below(256)));
+  const framed = (body: Buffer, length = body.length) =>
+    Buffer.concat([Buffer.from(Uint32Array.of(length).buffer).reverse(), body]);
+  const inputs = [
+    ...['channel', 'call-back', 'echo'].map((service) => framed(Buffer.from(JSON.stringify({ service, epoch: '' })))),
+    ...['null', '7', '{', '['.repeat(8000)].map((json) => framed(Buffer.from(json))),
+    framed(Buffer.alloc(0), strangerBytesMax + 1),
+    framed(Buffer.alloc(0), 2 ** 32 - 1),
+    ...Array.from({ length: 12 }, (_, i) => (i % 2 ? noise(random.below(64)) : framed(noise(random.below(64))))),
+  ];
+  const answers = inputs.map(async (input) => text((await dialA(3)).end(input)).catch(() => ''));
+  t.strictSame([...new Set(await Promise.all(answers))], ['']);
+  t.equal(strangers.length, 3, 'only whole messages reach the services for strangers');
+
+  const { port } = a.addresses[0]!;
+  const plain = connect(port, host).on('error', () => {});
+  await once(plain.end(noise(500)).resume(), 'close').catch(() => {});
+  const idle: Socket[] = [];
+  for (let i = 0; i < strangersMax + 10; i++) {
+    idle.push(
+      connect(port, host)
+        .on('error', () => {})
+        .resume(),
+    );
+    await once(idle.at(-1)!, 'connect');
+  }
+  t.equal(await b.call(machines[0]!, { service: 'who' }, waitMs), 'b asked a');
+  await eventually('the oldest are gone', () => idle.slice(0, 10).every(({ destroyed }) => destroyed), waitMs);
+  for (const socket of idle) socket.destroy();
+});

@@ -1,0 +1,202 @@
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
+import { systemClock } from '../../base/clock.ts';
+import type { Log } from '../../base/log.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { linkFileOf, otherMachines, ownMachine, saveTable } from '../config/machine-table.ts';
+import type { Machine, MachineTable, Machines } from '../config/machine-table.ts';
+import {
+  hostsOf,
+  interfaceHosts,
+  isAddresses,
+  mergeAddresses,
+  readAddressFile,
+  writeAddressFile,
+} from './addresses.ts';
+import type { Address, AddressFile } from './addresses.ts';
+import type { Identity } from './identity.ts';
+import { readAnswer, sendMessage } from './messages.ts';
+import { Peer, silentTicks } from './peer.ts';
+import { dialMachine, openPort } from './port.ts';
+import type { Port } from './port.ts';
+import { checked, isTable } from './shapes.ts';
+
+export type Opening = Record<string, unknown>;
+export type Request = { readonly service: string } & Opening;
+
+export interface LinkOptions {
+  readonly dataDir: string;
+  readonly identity: Identity;
+  readonly table: Machines;
+  /** the time after which a machine that sends nothing counts as silent */
+  readonly silentMs: number;
+  readonly log: Log;
+  /** this machine's only address; by default it has those of its network interfaces */
+  readonly host?: string;
+  /** serves a stream of a machine in the table */
+  serve(socket: Socket, from: Machine, opening: Opening): void;
+  /** serves any other key */
+  serveStranger(socket: Socket, key: string, opening: Opening): void;
+  /** called when the table has changed, or a machine has begun or ceased to answer */
+  onChange(): void;
+}
+
+const dialMs = 4000;
+const lookAtInterfacesMs = 2000;
+
+export const addressFileOf = (dataDir: string): string => linkFileOf(dataDir, 'addresses.json');
+
+/** Keeps this machine connected with all others in the table, and keeps the table and the addresses on its disk. */
+export class Link {
+  readonly #options: LinkOptions;
+  readonly #peers = new Map<string, Peer>();
+  #table: Machines;
+  #file: AddressFile;
+  #port: Port | undefined;
+  #cancels: (() => void)[] = [];
+
+  constructor(options: LinkOptions) {
+    const path = addressFileOf(options.dataDir);
+    const file = readAddressFile(path);
+    if (file === undefined)
+      throw new UserError(`${path} is missing. Restore it, or run \`kuorum reset\` and join again`);
+    [this.#options, this.#table, this.#file] = [options, options.table, file];
+  }
+
+  get table(): Machines {
+    return this.#table;
+  }
+
+  get addresses(): readonly Address[] {
+    return this.#file.addresses;
+  }
+
+  async start(): Promise<void> {
+    const { identity, host, silentMs } = this.#options;
+    this.#port = await openPort({
+      identity,
+      host,
+      port: this.#file.port,
+      isKnown: (key) => this.#peers.has(key),
+      accept: (socket, key, opening) => this.#accept(socket, key, opening),
+    });
+    this.learn([]);
+    this.#followTable();
+    const tick = (): void => this.#peers.forEach((peer) => peer.tick());
+    this.#cancels = [
+      systemClock.every(this.#tickMs(silentMs), tick),
+      systemClock.every(lookAtInterfacesMs, () => this.learn([])),
+    ];
+    tick();
+  }
+
+  stop(): void {
+    for (const cancel of this.#cancels) cancel();
+    this.#port?.stop();
+    for (const peer of this.#peers.values()) peer.stop();
+  }
+
+  /** True for this machine, and for others that answer. */
+  isUp({ key }: Pick<Machine, 'key'>): boolean {
+    return key === this.#table.own || this.#peers.get(key)?.isUp === true;
+  }
+
+  /** Opens a stream to a service of another machine. */
+  async open({ key, name }: Machine, request: Request): Promise<Socket> {
+    try {
+      const peer = this.#peers.get(key);
+      if (peer === undefined) throw new Error('it is not in the cluster');
+      return await peer.open(request);
+    } catch (error) {
+      throw new Error(`cannot reach machine ${name}: ${messageOf(error)}`, { cause: error });
+    }
+  }
+
+  async call<T>(machine: Machine, request: Request, timeoutMs: number): Promise<T> {
+    return readAnswer<T>(await this.open(machine, request), timeoutMs);
+  }
+
+  /** Takes a newer table, and passes it on. Machines that it lacks lose their connections at once. */
+  adopt({ id, version, machines, removed }: MachineTable): void {
+    if (id !== this.#table.id || version <= this.#table.version) return;
+    const table = { id, version, machines, removed, own: this.#table.own };
+    try {
+      saveTable(this.#options.dataDir, table);
+    } finally {
+      this.#table = table; // also on a full disk
+      this.#followTable();
+    }
+  }
+
+  /** Takes newer addresses, looks at this machine's own, and passes changes on. */
+  learn(heard: readonly Address[]): void {
+    const { dataDir, host, log } = this.#options;
+    const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
+    const own = { key: this.#table.own, hosts, port: this.#port?.port ?? this.#file.port };
+    const keys = this.#table.machines.map(({ key }) => key);
+    const addresses = mergeAddresses([...this.#file.addresses, ...heard], keys, own);
+    if (isDeepStrictEqual(addresses, this.#file.addresses)) return;
+    this.#file = { ...this.#file, addresses };
+    for (const peer of this.#peers.values()) peer.tell();
+    try {
+      writeAddressFile(addressFileOf(dataDir), this.#file);
+    } catch (error) {
+      log.warn({ error: messageOf(error) }, 'cannot save the addresses of the machines');
+    }
+  }
+
+  #tickMs(silentMs: number): number {
+    return Math.max(20, Math.round(silentMs / silentTicks));
+  }
+
+  #followTable(): void {
+    const others = ownMachine(this.#table) === undefined ? [] : otherMachines(this.#table);
+    for (const [key, peer] of this.#peers) {
+      if (others.some((machine) => machine.key === key)) continue;
+      this.#peers.delete(key);
+      peer.stop();
+    }
+    for (const machine of others) if (!this.#peers.has(machine.key)) this.#peers.set(machine.key, this.#peer(machine));
+    for (const peer of this.#peers.values()) peer.tell();
+    this.#options.onChange();
+  }
+
+  #peer(machine: Machine): Peer {
+    const { identity, silentMs, log } = this.#options;
+    const { key, name } = machine;
+    return new Peer({
+      tickMs: this.#tickMs(silentMs),
+      dial: (host) => {
+        const { hosts = [], port = 0 } = this.addresses.find((each) => each.key === key) ?? {};
+        return dialMachine(identity, key, { hosts: host === undefined ? hosts : [host], port }, dialMs);
+      },
+      news: () => ({ table: this.#table, addresses: this.addresses }),
+      onNews: ({ table, addresses, isRemoved }) => {
+        // only machines with replicas say who belongs to the cluster
+        const decides = machine.replicas.length > 0;
+        if (isRemoved === true) return decides ? this.#leaveTable() : undefined;
+        if (decides) this.adopt(checked(isTable, table));
+        this.learn(checked(isAddresses, addresses));
+      },
+      serve: (socket, opening) => this.#options.serve(socket, machine, opening),
+      onChange: (trouble) => {
+        if (trouble === undefined) log.info({ machine: name }, `machine ${name} answers`);
+        else log.warn({ machine: name }, `no connection to machine ${name}: ${trouble}`);
+        this.#options.onChange();
+      },
+    });
+  }
+
+  #leaveTable(): void {
+    this.adopt({ ...this.#table, version: this.#table.version + 1, machines: otherMachines(this.#table) });
+  }
+
+  #accept(socket: TLSSocket, key: string, opening: Opening): void {
+    const peer = this.#peers.get(key);
+    if (peer !== undefined) return peer.accept(socket, opening);
+    if (!this.#table.removed.includes(key)) return this.#options.serveStranger(socket, key, opening);
+    if (opening['service'] === 'channel') sendMessage(socket, { isRemoved: true });
+    socket.destroySoon();
+  }
+}

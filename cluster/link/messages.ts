@@ -1,0 +1,72 @@
+/** A message is JSON behind its length in four bytes. Other bytes may follow it on the same connection. */
+import type { Duplex } from 'node:stream';
+import { systemClock } from '../../base/clock.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+
+export const messageBytesMax = 1024 * 1024;
+/** The limit for the first message of a connection whose key is not in the table. */
+export const strangerBytesMax = 8 * 1024;
+
+export function sendMessage(socket: Duplex, message: object): void {
+  const json = Buffer.from(JSON.stringify(message));
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(json.length);
+  if (socket.writable) socket.write(Buffer.concat([length, json]));
+}
+
+export function readBytes(socket: Duplex, count: number): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const look = (): void => {
+      const bytes = socket.read(count) as Buffer | null;
+      if (bytes === null && !socket.destroyed && !socket.readableEnded) return;
+      socket.off('readable', look).off('end', look).off('close', look);
+      if (bytes?.length === count) resolve(bytes);
+      else reject(new Error('the connection has ended'));
+    };
+    socket.on('readable', look).on('end', look).on('close', look);
+    look();
+  });
+}
+
+/** Reads one message, and no byte more. Ends the connection if the message is late, too long or no JSON object. */
+export async function readMessage(
+  socket: Duplex,
+  timeoutMs?: number,
+  bytesMax = messageBytesMax,
+): Promise<Record<string, unknown>> {
+  let isLate = false;
+  const giveUp = (): void => void ((isLate = true), socket.destroy());
+  const cancel = timeoutMs === undefined ? undefined : systemClock.after(timeoutMs, giveUp);
+  try {
+    const length = (await readBytes(socket, 4)).readUInt32BE();
+    if (length === 0 || length > bytesMax) throw new Error(`a message of ${length} bytes is not allowed`);
+    const message: unknown = JSON.parse((await readBytes(socket, length)).toString());
+    if (typeof message !== 'object' || message === null) throw new Error('the message is no object');
+    return message as Record<string, unknown>;
+  } catch (error) {
+    socket.destroy();
+    throw isLate ? new Error('no answer in time') : error;
+  } finally {
+    cancel?.();
+  }
+}
+
+/** Sends the result of a call, or the text of its error, and ends the connection. */
+export async function answerCall(socket: Duplex, work: () => unknown): Promise<void> {
+  try {
+    sendMessage(socket, { result: await work() });
+  } catch (error) {
+    sendMessage(socket, { refusal: messageOf(error) });
+  }
+  socket.end(() => socket.destroy());
+}
+
+/** The other side has answered with an error. After other errors of a call, its outcome is unknown. */
+export class RefusalError extends UserError {}
+
+export async function readAnswer<T>(socket: Duplex, timeoutMs: number): Promise<T> {
+  const { result, refusal } = await readMessage(socket, timeoutMs);
+  socket.destroy();
+  if (typeof refusal === 'string') throw new RefusalError(refusal.replace(/\p{Cc}/gu, ' '));
+  return result as T;
+}

@@ -1,0 +1,232 @@
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { newSecret } from './identity.ts';
+import { messageBytesMax, readMessage, sendMessage } from './messages.ts';
+import { openingMs } from './port.ts';
+
+/** A machine is silent after this many ticks without a message. Ticks, unlike time, do not pass while this process is held up. */
+export const silentTicks = 5;
+/** Streams outlast shorter silences. client-go gives a silent connection up after the same time. */
+const giveUpMs = 30_000;
+const pauseTicksMax = 10;
+const callBacksMax = 1000;
+
+/** A connection for pings and news. One in either direction is enough. */
+interface Channel {
+  readonly socket: TLSSocket;
+  /** true if this machine has dialed it */
+  readonly isDialed: boolean;
+  readonly path: string;
+  missedTicks: number;
+}
+
+export interface PeerOptions {
+  readonly tickMs: number;
+  /** connects to the machine, at `host` or at any known address */
+  dial(host?: string): Promise<TLSSocket>;
+  /** the table and the addresses, with which a channel begins */
+  news(): object;
+  onNews(news: Record<string, unknown>): void;
+  /** serves a stream that the machine has asked for */
+  serve(socket: TLSSocket, opening: Record<string, unknown>): void;
+  /** `trouble` is undefined if the machine answers */
+  onChange(trouble: string | undefined): void;
+}
+
+const pathOf = ({ localAddress, remoteAddress }: Socket): string =>
+  `${localAddress} ${remoteAddress}`.replaceAll('::ffff:', '');
+
+/**
+ * Another machine. Each stream to it is a connection of its own, so that bulk never delays a heartbeat. If only the other
+ * machine can dial, it does so on request:
+ *
+ *     channel  ── {callBack: id} ──▶
+ *     stream   ◀── {service: 'call-back', id} ──   then  ── {service: …} ──▶
+ */
+export class Peer {
+  readonly #options: PeerOptions;
+  readonly #channels = new Set<Channel>();
+  /** with their paths */
+  readonly #streams = new Map<Socket, string>();
+  readonly #callBacks = new Map<string, (socket: TLSSocket | undefined) => void>();
+  /** changes when this side gives the streams up, so that the other side does the same */
+  #epoch = newSecret();
+  #otherEpoch: unknown;
+  #isUp = false;
+  #downTicks = 0;
+  #dialAtTick = 0;
+  #isDialing = false;
+  #isStopped = false;
+  #trouble = '';
+
+  constructor(options: PeerOptions) {
+    this.#options = options;
+  }
+
+  get isUp(): boolean {
+    return this.#isUp;
+  }
+
+  tick(): void {
+    const giveUpTicks = Math.max(2 * silentTicks, Math.ceil(giveUpMs / this.#options.tickMs));
+    for (const channel of this.#channels) {
+      if (++channel.missedTicks > giveUpTicks) channel.socket.destroy();
+      else this.#send(channel, {});
+    }
+    this.#review();
+    if (this.#isUp) return;
+    if (++this.#downTicks === giveUpTicks) {
+      this.#epoch = newSecret();
+      this.#endStreams();
+      for (const { socket } of this.#channels) socket.destroy();
+    }
+    if (this.#downTicks >= this.#dialAtTick && !this.#isDialing) void this.#dial();
+  }
+
+  /** Sends the table and the addresses. */
+  tell(): void {
+    for (const channel of this.#channels) this.#send(channel, this.#options.news());
+  }
+
+  /** Opens a stream, and sends its first message. Rejects at once if the machine is silent. */
+  async open(opening: { readonly service: string }): Promise<TLSSocket> {
+    const live = this.#live();
+    const dialed = live.find(({ isDialed }) => isDialed);
+    if (live[0] === undefined) throw new Error('it does not answer');
+    const socket = await (dialed ? this.#options.dial(dialed.socket.remoteAddress) : this.#callBack(live[0]));
+    this.#keep(socket);
+    sendMessage(socket, opening);
+    return socket;
+  }
+
+  /** Takes a connection that the machine has dialed. */
+  accept(socket: TLSSocket, opening: Record<string, unknown>): void {
+    if (opening['service'] === 'channel') {
+      sendMessage(socket, this.#hello());
+      void this.#listen(socket, false, opening);
+    } else if (opening['service'] === 'call-back') {
+      const waiting = this.#callBacks.get(String(opening['id']));
+      if (waiting === undefined) socket.destroy();
+      else waiting(socket);
+    } else if (this.#keep(socket)) this.#options.serve(socket, opening);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const { socket } of this.#channels) socket.destroy();
+    this.#channels.clear();
+    this.#review();
+    this.#endStreams();
+  }
+
+  #hello(): object {
+    return { service: 'channel', epoch: this.#epoch, ...this.#options.news() };
+  }
+
+  #live(): Channel[] {
+    return [...this.#channels].filter(({ missedTicks }) => missedTicks < silentTicks);
+  }
+
+  #send({ socket }: Channel, message: object): void {
+    if (socket.writableLength > messageBytesMax) socket.destroy();
+    else sendMessage(socket, message);
+  }
+
+  /** Returns false if the machine was removed meanwhile. */
+  #keep(socket: Socket): boolean {
+    if (this.#isStopped) socket.destroy();
+    if (socket.destroyed) return false;
+    this.#streams.set(socket.setKeepAlive(true, giveUpMs), pathOf(socket)); // NAT forgets quiet connections
+    socket.once('close', () => this.#streams.delete(socket));
+    return true;
+  }
+
+  #endStreams(isKept: (path: string) => boolean = () => false): void {
+    for (const [socket, path] of this.#streams) if (!isKept(path)) socket.destroy();
+  }
+
+  #review(): void {
+    const isUp = this.#live().length > 0;
+    if (isUp === this.#isUp) return;
+    [this.#isUp, this.#downTicks, this.#dialAtTick, this.#trouble] = [isUp, 0, 0, ''];
+    if (!isUp) for (const waiting of this.#callBacks.values()) waiting(undefined);
+    this.#options.onChange(
+      isUp ? undefined : this.#channels.size > 0 ? 'it is silent' : 'it has closed the connection',
+    );
+  }
+
+  async #dial(): Promise<void> {
+    this.#isDialing = true;
+    try {
+      const socket = await this.#options.dial();
+      sendMessage(socket, this.#hello());
+      void this.#listen(socket, true, await readMessage(socket, openingMs));
+    } catch (error) {
+      if (!this.#isUp && messageOf(error) !== this.#trouble) this.#options.onChange(messageOf(error));
+      this.#trouble = messageOf(error);
+    }
+    this.#dialAtTick = this.#downTicks + Math.min(this.#downTicks, pauseTicksMax);
+    this.#isDialing = false;
+  }
+
+  /** Adds a channel. It replaces the silent ones, and the streams that went their way or that the other side has forgotten. */
+  #add(channel: Channel, epoch: unknown): void {
+    for (const old of this.#channels) {
+      if (old.isDialed !== channel.isDialed && old.missedTicks < silentTicks) continue;
+      this.#channels.delete(old);
+      old.socket.destroy();
+    }
+    this.#channels.add(channel);
+    const isRemembered = this.#otherEpoch === undefined || epoch === this.#otherEpoch;
+    this.#otherEpoch = epoch;
+    this.#endStreams((path) => isRemembered && [...this.#channels].some((each) => each.path === path));
+  }
+
+  async #listen(socket: TLSSocket, isDialed: boolean, hello: Record<string, unknown>): Promise<void> {
+    const channel: Channel = { socket, isDialed, path: pathOf(socket), missedTicks: 0 };
+    try {
+      if (this.#isStopped) return;
+      this.#options.onNews(hello);
+      if (typeof hello['epoch'] !== 'string' || this.#isStopped) return;
+      this.#add(channel, hello['epoch']);
+      while (this.#channels.has(channel)) {
+        channel.missedTicks = 0;
+        this.#review();
+        const message = await readMessage(socket);
+        if ('table' in message) this.#options.onNews(message);
+        if ('callBack' in message && isDialed) this.#answerCallBack(socket, message['callBack']).catch(() => {});
+      }
+    } catch {
+      // the connection has ended, or the message is invalid
+    } finally {
+      socket.destroy();
+      this.#channels.delete(channel);
+      this.#review();
+    }
+  }
+
+  #callBack(channel: Channel): Promise<TLSSocket> {
+    return new Promise((resolve, reject) => {
+      if (this.#callBacks.size >= callBacksMax) throw new Error('too many streams wait for it');
+      const id = newSecret();
+      const settle = (socket: TLSSocket | undefined): void => {
+        cancel();
+        this.#callBacks.delete(id);
+        if (socket === undefined) reject(new Error('it does not call back'));
+        else resolve(socket);
+      };
+      const cancel = systemClock.after(openingMs, () => settle(undefined));
+      this.#callBacks.set(id, settle);
+      this.#send(channel, { callBack: id });
+    });
+  }
+
+  async #answerCallBack({ remoteAddress }: Socket, id: unknown): Promise<void> {
+    const socket = await this.#options.dial(remoteAddress);
+    if (!this.#keep(socket)) return;
+    sendMessage(socket, { service: 'call-back', id });
+    this.#options.serve(socket, await readMessage(socket, openingMs));
+  }
+}

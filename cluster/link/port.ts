@@ -1,0 +1,135 @@
+/** The two ends of a connection between machines: TLS 1.3, in which each side proves its key. */
+import { once } from 'node:events';
+import type { AddressInfo, Socket } from 'node:net';
+import { connect, createServer } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { hostPort } from '../../base/host-port.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { keyOfPeer } from './identity.ts';
+import type { Identity } from './identity.ts';
+import { messageBytesMax, readMessage, strangerBytesMax } from './messages.ts';
+
+const ALPNProtocols = ['kuorum-link/1'];
+/** The time for a handshake and the first message. */
+export const openingMs = 10_000;
+/** Beyond this number, the oldest connection that has not shown a known key ends. So strangers cannot lock machines out by waiting. */
+export const strangersMax = 256;
+const connectionsMax = 20_000;
+/** The head start of each address over the next one. */
+const staggerMs = 100;
+
+export interface Place {
+  readonly hosts: readonly string[];
+  readonly port: number;
+}
+
+export interface PortOptions {
+  readonly identity: Identity;
+  readonly port: number;
+  /** by default all addresses */
+  readonly host?: string | undefined;
+  isKnown(key: string): boolean;
+  /** gets each connection with its first message */
+  accept(socket: TLSSocket, key: string, opening: Record<string, unknown>): void;
+}
+
+export interface Port {
+  readonly port: number;
+  stop(): void;
+}
+
+const originOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =>
+  `${remoteAddress} ${remotePort} ${localAddress}`;
+
+export async function openPort(options: PortOptions): Promise<Port> {
+  /** the connections that have not opened a stream with a known key, the oldest first. Each ends after `openingMs` unless `cancel` is called */
+  const strangers = new Map<string, { readonly raw: Socket; readonly cancel: () => void }>();
+  const all = new Set<Socket>();
+  const greet = async (socket: TLSSocket): Promise<void> => {
+    const [key, origin] = [keyOfPeer(socket), originOf(socket)];
+    const stranger = strangers.get(origin);
+    if (key === '') return void socket.destroy();
+    const isKnown = options.isKnown(key);
+    if (isKnown) strangers.delete(origin);
+    const opening = await readMessage(socket, undefined, isKnown ? messageBytesMax : strangerBytesMax);
+    stranger?.cancel();
+    options.accept(socket, key, opening);
+  };
+  const tls = {
+    ...options.identity.pair,
+    minVersion: 'TLSv1.3',
+    ALPNProtocols,
+    requestCert: true,
+    rejectUnauthorized: false,
+  } as const;
+  const server = createServer({ ...tls, noDelay: true, allowHalfOpen: true }, (socket) => {
+    socket.on('error', () => socket.destroy());
+    greet(socket).catch(() => socket.destroy());
+  });
+  server.on('tlsClientError', (_, socket) => socket.destroy());
+  server.on('connection', (raw: Socket) => {
+    const origin = originOf(raw);
+    const stranger = { raw, cancel: systemClock.after(openingMs, () => raw.destroy()) };
+    all.add(raw);
+    raw.once('close', () => {
+      stranger.cancel();
+      all.delete(raw);
+      if (strangers.get(origin) === stranger) strangers.delete(origin);
+    });
+    if (strangers.set(origin, stranger).size <= strangersMax) return;
+    const [oldest = ''] = strangers.keys();
+    strangers.get(oldest)?.raw.destroy();
+    strangers.delete(oldest);
+  });
+  server.maxConnections = connectionsMax;
+  await once(server.listen(options.port, options.host), 'listening').catch((error: unknown) => {
+    const why = messageOf(error).includes('EADDRINUSE') ? 'another program uses it' : messageOf(error);
+    throw new UserError(`cannot open port ${options.port} for other machines: ${why}. Choose another with --port`);
+  });
+  server.on('error', () => {}); // a failed accept concerns one connection
+  const stop = (): void => {
+    server.close();
+    for (const socket of all) socket.destroy();
+  };
+  return { port: (server.address() as AddressInfo).port, stop };
+}
+
+async function dialHost(own: Identity, key: string, host: string, port: number, over: AbortSignal): Promise<TLSSocket> {
+  const options = { host, port, secureContext: own.context, ALPNProtocols, allowHalfOpen: true };
+  // no authority signs a machine's key, so the comparison below replaces the usual check
+  const socket = connect({ ...options, rejectUnauthorized: false }).setNoDelay();
+  socket.on('error', () => socket.destroy());
+  try {
+    await once(socket, 'secureConnect', { signal: over });
+    if (keyOfPeer(socket) !== key) throw new Error('another machine answers');
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+/** Connects to the machine with this key, at the first address that works. The error names each address with its fault. */
+export async function dialMachine(own: Identity, key: string, place: Place, timeoutMs: number): Promise<TLSSocket> {
+  const over = new AbortController();
+  const cancel = systemClock.after(timeoutMs, () => over.abort());
+  const attempts = place.hosts.map(async (host, i) => {
+    if (i > 0) await sleep(i * staggerMs, systemClock, over.signal);
+    return dialHost(own, key, host, place.port, over.signal);
+  });
+  try {
+    const first = await Promise.any(attempts);
+    for (const attempt of attempts) attempt.then((socket) => socket === first || socket.destroy()).catch(() => {});
+    return first;
+  } catch (error) {
+    const faults = ((error as AggregateError).errors as NodeJS.ErrnoException[]).map(
+      ({ name, code, message }, i) =>
+        `${hostPort(place.hosts[i] ?? '', place.port)}: ${name === 'AbortError' ? 'no answer' : (code ?? message)}`,
+    );
+    throw new Error(faults.join(', ') || 'no address is known', { cause: error });
+  } finally {
+    cancel();
+    over.abort();
+  }
+}

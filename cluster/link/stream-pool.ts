@@ -1,0 +1,95 @@
+/**
+ * Lets streams use connections one after another. Clients try a dead or busy server many times a second, and a handshake for each try would
+ * keep both machines busy. A stream has its connection to itself, so that none waits for another. Each side sends:
+ *
+ *     {name}, only the client  ──▶  length and bytes, …  ──▶  0 if its socket has no more  ──▶  -1 when its socket has closed
+ */
+import type { Socket } from 'node:net';
+import { messageBytesMax, readBytes, readMessage, sendMessage } from './messages.ts';
+
+const idleMax = 16;
+const [endMark, closeMark] = [0, -1];
+
+function framed(mark: number, bytes: Buffer = Buffer.alloc(0)): Buffer {
+  const frame = Buffer.concat([Buffer.alloc(4), bytes]);
+  frame.writeInt32BE(mark);
+  return frame;
+}
+
+const drained = (socket: Socket): Promise<void> =>
+  new Promise((resolve) => {
+    const done = (): void => resolve(void socket.off('drain', done).off('close', done));
+    socket.on('drain', done).on('close', done);
+  });
+
+/** Passes bytes at the pace of the slower side, until both sockets have closed. Then the connection is free, unless it has ended. */
+async function carry(connection: Socket, socket: Socket): Promise<void> {
+  const send = (frame: Buffer): boolean => !connection.writable || connection.write(frame);
+  const abort = (): void => void socket.destroy();
+  connection.once('close', abort);
+  socket.on('error', abort).once('end', () => send(framed(endMark)));
+  socket.on('data', (chunk: Buffer) => {
+    if (send(framed(chunk.length, chunk))) return;
+    socket.pause();
+    void drained(connection).then(() => socket.resume());
+  });
+  const closed = socket.closed ? Promise.resolve() : new Promise((resolve) => socket.once('close', resolve));
+  const told = closed.then(() => send(framed(closeMark)));
+  try {
+    for (let mark; (mark = (await readBytes(connection, 4)).readInt32BE()) !== closeMark;) {
+      if (mark < 0 || mark > messageBytesMax) throw new Error('the frame is invalid');
+      const bytes = mark === endMark ? undefined : await readBytes(connection, mark);
+      if (bytes === undefined) socket.end();
+      else if (socket.writable && !socket.write(bytes)) await drained(socket);
+    }
+    if (socket.connecting && socket.writableLength === 0) abort();
+    else socket.destroySoon();
+  } catch {
+    connection.destroy();
+    abort();
+  }
+  await told;
+  connection.off('close', abort);
+}
+
+export class StreamPool {
+  readonly #dial: () => Promise<Socket>;
+  #idle: Socket[] = [];
+  #isClosed = false;
+
+  constructor(dial: () => Promise<Socket>) {
+    this.#dial = dial;
+  }
+
+  /** Joins a client with what has this name on the other machine. Resolves when both have closed. */
+  async pass(client: Socket, name: string): Promise<void> {
+    this.#idle = this.#idle.filter(({ readable }) => readable);
+    const connection = this.#idle.pop() ?? (await this.#connect().catch(() => undefined));
+    if (connection === undefined) return void client.destroy();
+    sendMessage(connection, { name });
+    await carry(connection, client);
+    if (this.#isClosed || this.#idle.length >= idleMax) connection.destroy();
+    else this.#idle.push(connection);
+  }
+
+  /** Ends the idle connections, and the others when their streams end. */
+  close(): void {
+    this.#isClosed = true;
+    for (const connection of this.#idle.splice(0)) connection.destroy();
+  }
+
+  async #connect(): Promise<Socket> {
+    const connection = await this.#dial();
+    return connection.once('end', () => connection.destroy());
+  }
+}
+
+/** Serves the other end of a pool's connection. `connect` returns undefined for a name that the other machine may not use. */
+export async function servePool(connection: Socket, connect: (name: unknown) => Socket | undefined): Promise<void> {
+  try {
+    for (let socket; (socket = connect((await readMessage(connection))['name']));) await carry(connection, socket);
+  } catch {
+    // the connection has ended
+  }
+  connection.destroy();
+}

@@ -1,0 +1,44 @@
+import { UserError } from '../../base/user-error.ts';
+import { hostsMax, isCount, isHost, isKey, isPort, list, object, yesOrNo } from './shapes.ts';
+
+/** What `kuorum invite` prints. The inviter has its own record of role and expiry, so a changed token gains nothing. */
+export interface Token {
+  readonly hosts: readonly string[];
+  readonly port: number;
+  /** the inviter's key. The secret goes to no other */
+  readonly key: string;
+  readonly secret: string;
+  readonly isReplica: boolean;
+  readonly untilMs: number;
+}
+
+const prefix = 'kuorum1.';
+const lengthMax = 8192;
+
+const isToken = object<Token>({
+  hosts: list(isHost, hostsMax),
+  port: isPort,
+  key: isKey,
+  secret: isKey,
+  isReplica: yesOrNo,
+  untilMs: isCount,
+});
+
+export const tokenText = ({ hosts, port, key, secret, isReplica, untilMs }: Token): string =>
+  prefix + Buffer.from(JSON.stringify([hosts, port, key, secret, isReplica, untilMs])).toString('base64url');
+
+/** Accepts the line breaks and quotes that mail and chat add, and the whole line of `kuorum invite`. */
+export function parseToken(text: string): Token {
+  const bare = text.length > lengthMax ? '' : text.replace(/[\s'"`]/g, '').replace(/^(npx)?kuorumjoin/, '');
+  try {
+    const fields = JSON.parse(Buffer.from(bare.slice(prefix.length), 'base64url').toString()) as unknown[];
+    const [hosts, port, key, secret, isReplica, untilMs] = fields;
+    const token = { hosts, port, key, secret, isReplica, untilMs };
+    if (bare.startsWith(prefix) && isToken(token) && token.hosts.length > 0) return token;
+  } catch {
+    // the message below covers all faults
+  }
+  throw new UserError(
+    `this is not a whole token. Copy the line that \`kuorum invite\` prints; its token begins with ${prefix}`,
+  );
+}

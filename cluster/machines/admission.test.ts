@@ -1,0 +1,95 @@
+import t from 'tap';
+import { version } from '../../base/version.ts';
+import { parseClusterConfig } from '../config/cluster-config.ts';
+import { layoutOf } from '../layout/layout.ts';
+import { hashOf, newSecret } from '../link/identity.ts';
+import { ensurePki, leavesOf } from '../pki/cluster-pki.ts';
+import { type Host, offer, pkiFilesFor } from './admission.ts';
+import { saveInvitation } from './invitations.ts';
+import { listeningOf, machineName } from './invite.ts';
+import { checkClock, checkRanges, joinedConfig } from './join.ts';
+import { mirroredOf } from './mirror.ts';
+import { signForWorker } from './worker-certificates.ts';
+
+const a = { name: 'a', key: newSecret(), replicas: [1], nodes: [1], isLearner: false, isFirst: true };
+const worker = { name: 'w', key: newSecret(), replicas: [], nodes: [2], isLearner: false, isFirst: false };
+const table = { id: newSecret(), version: 1, machines: [a, worker], removed: [], own: a.key };
+const layoutIn = (dataDir: string, own = a.key) =>
+  layoutOf({ ...parseClusterConfig('', dataDir), dataDir, machines: { ...table, own } });
+
+void t.test('wrong, used and expired tokens get no offer (kubernetes#86936)', (t) => {
+  const layout = layoutIn(t.testdir());
+  const host = { link: { table }, layout: () => layout } as unknown as Host;
+  const key = newSecret();
+  const ask =
+    (invitation: object | undefined, change: object = {}) =>
+    () => {
+      const secret = newSecret();
+      if (invitation)
+        saveInvitation(layout.dataDir, { id: hashOf(secret), isReplica: false, untilMs: 8e15, ...invitation });
+      return offer(host, key, { secret, version, name: 'n', nodeCount: 1, ...change });
+    };
+  t.throws(ask(undefined), /token is wrong.*kuorum invite/);
+  t.throws(ask({}, { secret: '../../cluster' }), /token is wrong/);
+  t.throws(ask({ usedBy: worker.key }), /already used/);
+  t.throws(ask({ untilMs: 1000 }), /expired at 1970-01-01T00:00:01Z/);
+  t.throws(ask({}, { version: '0.1.0' }), /this machine has "0.1.0". Install the same version/);
+  t.throws(ask({}, { nodeCount: -1 }), /invalid/);
+  const { replicas, nodes } = ask({ usedBy: key }, { isReplica: true })().table.machines.at(-1)!;
+  t.strictSame(
+    { replicas, nodes },
+    { replicas: [], nodes: [3] },
+    'the same key may continue, in the role of the invitation',
+  );
+  t.end();
+});
+
+void t.test('a worker gets no key of an authority, no way to the store, and no certificate of others', async (t) => {
+  const layout = layoutIn(t.testdir());
+  t.strictSame(pkiFilesFor(false), ['ca.crt']);
+  t.strictSame(
+    mirroredOf(layout, a, worker).filter(({ name }) => /peer|client/.test(name)),
+    [],
+  );
+  const own = ['admin', 'controller-manager', 'kube-proxy', 'node-2', 'node-2-server'];
+  t.strictSame(Object.keys(leavesOf(layoutIn(layout.dataDir, worker.key))), own);
+  await ensurePki(layout, false);
+  for (const name of ['node-1', 'apiserver', 'apiserver-etcd-client', 'constructor']) {
+    await t.rejects(signForWorker(layout, worker, { wishes: [{ name, publicKey: 'AA==' }] }), /w has no certificate/);
+  }
+});
+
+void t.test('a join refuses a wrong clock (k3s#5163) and addresses in the ranges of the cluster', (t) => {
+  t.throws(() => checkClock(0, 600_000, 601_000), /600 s ahead of.*timedatectl/);
+  t.throws(() => checkClock(100_000, 0, 1000), /99 s behind/);
+  t.doesNotThrow(() => checkClock(100_000, 0, 90_000), 'a slow answer is no wrong clock');
+  const { network } = parseClusterConfig('', '/');
+  t.throws(() => checkRanges(network, ['fd00::1', '10.96.3.4']), /10.96.3.4 is in the cluster's network.serviceCidr/);
+  t.doesNotThrow(() => checkRanges(network, ['192.168.1.5']));
+  t.end();
+});
+
+void t.test("a machine takes the cluster's settings, and keeps those of its nodes", (t) => {
+  const cluster = parseClusterConfig('port: 7000\nnodes: {count: 5, hideHome: true}\nschedulerConfig: s.yaml', '/a');
+  const own = parseClusterConfig('port: 8000\nnodes: {count: 1}\nnetwork: {openOn: [all]}', '/b');
+  const { port, nodes, network, dataDir, schedulerConfig } = joinedConfig(cluster, own, false);
+  t.strictSame([port, nodes, network.openOn, dataDir, schedulerConfig], [7000, own.nodes, ['all'], own.dataDir, '']);
+  t.equal(joinedConfig(cluster, own, true).schedulerConfig, cluster.schedulerConfig);
+  t.end();
+});
+
+void t.test(
+  'names and addresses as people write them',
+  { skip: process.platform !== 'linux' && 'needs Linux' },
+  (t) => {
+    t.strictSame([machineName({}, 'Ada_s Laptop.local'), machineName({ name: 'Rack-2' })], ['ada-s-laptop', 'rack-2']);
+    t.throws(() => machineName({ name: 'a b' }), /no name for a machine/);
+    t.strictSame(listeningOf({ address: ['[fd00::1]', 'a.example'] }, 6443), {
+      port: 6445,
+      named: ['fd00::1', 'a.example'],
+    });
+    t.throws(() => listeningOf({ address: ['a.example:6445'] }, 6443), /without a port/);
+    t.throws(() => listeningOf({ port: 70_000 }, 6443), /from 1 to 65535/);
+    t.end();
+  },
+);

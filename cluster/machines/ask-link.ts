@@ -1,0 +1,23 @@
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import { connectUnix, socketIn } from '../../base/unix-socket.ts';
+import { UserError } from '../../base/user-error.ts';
+import { linkName } from '../config/machine-table.ts';
+import type { Machine } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import type { Request } from '../link/link.ts';
+import { readAnswer, sendMessage } from '../link/messages.ts';
+
+/** Opens a stream to a service of any machine, through this machine's link. */
+export async function openThroughLink({ runDir }: Layout, to: Machine, request: Request): Promise<Socket> {
+  const socket = connectUnix(socketIn(runDir, linkName), { allowHalfOpen: true });
+  await once(socket, 'connect').catch(() => {
+    throw new UserError('the link to the other machines does not run. Start it with `kuorum up`');
+  });
+  socket.on('error', () => socket.destroy());
+  sendMessage(socket, { to: to.key, request });
+  return socket;
+}
+
+export const askLink = async <T>(layout: Layout, to: Machine, request: Request, timeoutMs: number): Promise<T> =>
+  readAnswer<T>(await openThroughLink(layout, to, request), timeoutMs);

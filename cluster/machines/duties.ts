@@ -1,0 +1,186 @@
+/** What a machine's link does by itself. Each duty looks at the table first, so an idle cluster pays nothing, and each can repeat. */
+import { sleep, systemClock } from '../../base/clock.ts';
+import type { Log } from '../../base/log.ts';
+import { messageOf } from '../../base/user-error.ts';
+import { changeCluster } from '../changes/cluster-lock.ts';
+import { isVoting, linkName, otherMachines, ownMachine } from '../config/machine-table.ts';
+import type { Machine } from '../config/machine-table.ts';
+import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
+import { allReplicas, everyPlace } from '../layout/layout.ts';
+import type { Layout } from '../layout/layout.ts';
+import type { Part } from '../lifecycle/process-life.ts';
+import { replicaRoles, setReplicaRole } from '../membership/replica-roles.ts';
+import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
+import { everyComponent, forgetRun, stateOf } from '../processes/processes.ts';
+import { stopComponents } from '../processes/stop-components.ts';
+import { retireReplica } from '../start/resize-store.ts';
+import { apiReadiness } from '../status/cluster-status.ts';
+import type { Host } from './admission.ts';
+import { deleteInvitation, invitationsIn, saveInvitation } from './invitations.ts';
+import { endTable } from './invite.ts';
+import { removeLeftovers, removeMachine } from './remove-machine.ts';
+import { changeTable } from './stored-table.ts';
+import { nextVoterChange, withChanged } from './table-changes.ts';
+import { renewWorkerCertificates } from './worker-certificates.ts';
+
+type Duty = (host: Host, own: Machine, log: Log) => Promise<void> | undefined;
+
+const [periodMs, retryMs] = [1000, 3000];
+const [tableCheckMs, certificateCheckMs, signMs] = [60_000, 3_600_000, 30_000];
+
+const withLock = (layout: Layout, log: Log, work: (layout: Layout) => Promise<void>): Promise<void> =>
+  changeCluster(layout.dataDir, work, (line) => log.info({}, line));
+
+/** Ends this process as a command would. */
+function endLink(layout: Layout): void {
+  forgetRun(layout, linkName);
+  process.kill(process.pid, 'SIGTERM');
+}
+
+async function promote({ layout, link }: Host, machines: readonly Machine[], log: Log): Promise<void> {
+  const admin = new StoreAdmin(layout());
+  const places = everyPlace(layout()).filter((_, i) => machines.some(({ replicas }) => replicas.includes(i + 1)));
+  const members = await admin.list();
+  if (!places.every((place) => memberOf(members, place)?.name)) return; // a join has not started its replica yet
+  await admin.promoteTogether(places.map(({ peerUrl }) => peerUrl));
+  const keys = machines.map(({ key }) => key);
+  await changeTable(layout(), link, (table) => withChanged(table, keys, { isLearner: false }));
+  log.info({}, `${places.map(({ name }) => name).join(' and ')} can vote now`);
+}
+
+/** Several votes on one machine would make the cluster depend on it. */
+async function keepOneReplica(layout: Layout, { link }: Host, own: Machine, log: Log): Promise<void> {
+  const roles = replicaRoles(layout);
+  const kept = layout.replicas.find(
+    ({ name }) => roles[name] === undefined && stateOf(layout, name).state === 'running',
+  );
+  if (kept === undefined) return;
+  const leaving = layout.replicas.filter((replica) => replica !== kept);
+  const staying = allReplicas(layout).filter((replica) => !leaving.includes(replica));
+  await new StoreAdmin(layout).handOver(staying.map(({ peerUrl }) => peerUrl));
+  for (const replica of leaving) await retireReplica(layout, replica);
+  const replicas = own.replicas.filter((number) => `replica-${number}` === kept.name);
+  await changeTable(layout, link, (table) => withChanged(table, [own.key], { replicas }));
+  for (const { name } of leaving) setReplicaRole(layout, name, undefined);
+  log.info({}, `${leaving.map(({ name }) => name).join(' and ')} left, because other machines have replicas now`);
+}
+
+const chooseVoters: Duty = (host, own, log) => {
+  const change = nextVoterChange(host.link.table, (machine) => host.link.isUp(machine));
+  if (change?.by !== own) return undefined;
+  if (change.do === 'promote') return promote(host, change.machines, log);
+  return withLock(host.layout(), log, (layout) => keepOneReplica(layout, host, own, log));
+};
+
+/** Removes a machine whose join broke off and did not continue before its token expired. */
+const tidyInvitations: Duty = async (host) => {
+  const { dataDir } = host.layout();
+  for (const invitation of invitationsIn(dataDir)) {
+    const { usedBy: key, hasArrived = false, untilMs } = invitation;
+    if (key !== undefined && !hasArrived && host.link.isUp({ key })) {
+      saveInvitation(dataDir, { ...invitation, hasArrived: true });
+    } else if (systemClock.nowMs() >= untilMs) {
+      // a link that has ever run has stamped its own address
+      const hasRun = host.link.addresses.some((address) => address.key === key && address.stamp > 0);
+      if (key !== undefined && !hasArrived && !hasRun) await removeMachine(host, key);
+      deleteInvitation(dataDir, invitation);
+    }
+  }
+};
+
+/** Closes the port if the cluster is as it was before the first invitation. */
+const closeIfAlone: Duty = ({ layout, link }, own, log) => {
+  const isAlone = (): boolean => otherMachines(link.table).length === 0 && invitationsIn(layout().dataDir).length === 0;
+  if (!own.isFirst || own.replicas.length !== layout().config.replicas || !isAlone()) return undefined;
+  return withLock(layout(), log, (now) => {
+    if (!isAlone()) return Promise.resolve();
+    log.info({}, 'no other machine is left or invited, so the port closes');
+    link.stop();
+    endTable(now);
+    return Promise.resolve(endLink(now));
+  });
+};
+
+/** Runs a duty only on a machine with a voter, and not while that starts. */
+const ofVoters =
+  (duty: Duty): Duty =>
+  async (host, own, log) => {
+    if (!isVoting(own)) return;
+    const problem = await apiReadiness(host.layout(), host.layout().config.port);
+    if (problem !== undefined) throw new Error('no API server is ready');
+    await duty(host, own, log);
+  };
+
+/** Lets a duty rest for `pauseMs` after each success, unless the table changes. */
+function seldom(pauseMs: number, duty: Duty): Duty {
+  let [version, dueMs] = [0, 0];
+  return async (host, own, log) => {
+    const now = host.link.table.version;
+    if (version === now && systemClock.nowMs() < dueMs) return;
+    await duty(host, own, log);
+    [version, dueMs] = [now, systemClock.nowMs() + pauseMs];
+  };
+}
+
+const renewCertificates: Duty = async ({ layout, link }, _, log) => {
+  const renewed = await renewWorkerCertificates(layout(), (request) => {
+    const signer = otherMachines(link.table).find((machine) => machine.replicas.length > 0 && link.isUp(machine));
+    if (signer === undefined) throw new Error('no machine with a replica answers');
+    return link.call(signer, request, signMs);
+  });
+  if (renewed.length === 0) return;
+  renewKubeconfigs(layout());
+  log.info({ renewed }, 'renewed certificates');
+};
+
+/** Stops all components of a removed machine, because the cluster runs its pods elsewhere now. */
+const stopRemoved = (layout: Layout, log: Log): Promise<void> =>
+  withLock(layout, log, async (now) => {
+    log.warn({}, 'this machine was removed from the cluster, so its components stop');
+    await stopComponents(
+      now,
+      everyComponent(now).filter((name) => name !== linkName),
+    );
+    endLink(now);
+  });
+
+/** Runs each duty every second, and none twice at once. */
+export function startDuties(host: Host, log: Log, more: Readonly<Record<string, Duty>>): Part {
+  const duties: Record<string, Duty> = {
+    'choose the voters': chooseVoters,
+    'tidy the invitations': tidyInvitations,
+    'close the port': closeIfAlone,
+    'renew the certificates': seldom(certificateCheckMs, renewCertificates),
+    // a link may have died between a change in the store and its news
+    'read the table': seldom(
+      tableCheckMs,
+      ofVoters(async () => void (await changeTable(host.layout(), host.link))),
+    ),
+    'remove what no machine has': seldom(
+      Infinity,
+      ofVoters(() => removeLeftovers(host)),
+    ),
+    ...more,
+  };
+  const running = new Set<string>();
+  const troubles = new Map<string, string>();
+  const run = async (name: string, work: () => Promise<void> | undefined): Promise<void> => {
+    if (running.has(name)) return;
+    running.add(name);
+    try {
+      await work();
+      troubles.delete(name);
+    } catch (error) {
+      if (troubles.get(name) !== messageOf(error)) log.warn({}, `cannot ${name} yet: ${messageOf(error)}`);
+      troubles.set(name, messageOf(error));
+      await sleep(retryMs);
+    }
+    running.delete(name);
+  };
+  const cancel = systemClock.every(periodMs, () => {
+    const own = ownMachine(host.link.table);
+    if (own === undefined) void run('stop this machine', () => stopRemoved(host.layout(), log));
+    else for (const [name, duty] of Object.entries(duties)) void run(name, () => duty(host, own, log));
+  });
+  return { name: 'duties', stop: () => Promise.resolve(cancel()) };
+}

@@ -1,0 +1,163 @@
+import { rmSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { systemClock } from '../../base/clock.ts';
+import { UserError } from '../../base/user-error.ts';
+import { ifFound } from '../../client/api-errors.ts';
+import { nodes } from '../../client/resources.ts';
+import { linkName, machineLabel, ownMachine, saveTable } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import { hasNodeNetwork } from '../layout/node-network.ts';
+import { loadState, saveState } from '../layout/state.ts';
+import { hostsOf, readAddressFile, writeAddressFile } from '../link/addresses.ts';
+import type { Listening } from '../link/addresses.ts';
+import { ensureIdentity, hashOf, newSecret } from '../link/identity.ts';
+import { addressFileOf } from '../link/link.ts';
+import { isHost, isMachineName, isPort } from '../link/shapes.ts';
+import { tokenText } from '../link/token.ts';
+import { replicaRoles } from '../membership/replica-roles.ts';
+import type { Say } from '../membership/set-aside.ts';
+import { StoreAdmin } from '../membership/store-admin.ts';
+import { adminClient } from '../pki/admin-client.ts';
+import { checkCanLink } from '../plan/check-config.ts';
+import { buildOf, runningComponents, stateOf } from '../processes/processes.ts';
+import { stopComponents } from '../processes/stop-components.ts';
+import { startOne } from '../start/start-one.ts';
+import { saveInvitation } from './invitations.ts';
+
+/** How a machine appears to the others. */
+export interface MachineChoices {
+  readonly name?: string | undefined;
+  readonly port?: number | undefined;
+  readonly address?: readonly string[] | undefined;
+}
+
+export interface InviteOptions extends MachineChoices {
+  readonly isReplica: boolean;
+  readonly lifeMs: number;
+}
+
+/** The ports after the API's are those for names of Services, and for other machines. */
+const portOffset = 2;
+
+/** Returns the chosen name, or one made from the host name. */
+export function machineName({ name }: MachineChoices, host = hostname()): string {
+  const [label = ''] = host.toLowerCase().split('.');
+  const chosen =
+    name?.toLowerCase() ??
+    label
+      .replace(/[^a-z0-9]+/g, '-')
+      .slice(0, 40)
+      .replace(/^-|-$/g, '');
+  if (isMachineName(chosen)) return chosen;
+  throw new UserError(`"${name ?? host}" is no name for a machine. Give --name up to 40 letters, digits and -`);
+}
+
+export function listeningOf({ port, address }: MachineChoices, apiPort: number, before?: Listening): Listening {
+  if (process.platform !== 'linux') throw new UserError('a cluster of several machines needs Linux on each');
+  const named = address?.map((host) => host.replace(/^\[(.*)\]$/, '$1')) ?? before?.named ?? [];
+  const wrong = named.find((host): boolean => !isHost(host) || /^[^:]*:\d+$/.test(host));
+  if (wrong !== undefined)
+    throw new UserError(`--address must be a host name or an address without a port, not "${wrong}"`);
+  if (port !== undefined && !isPort(port)) throw new UserError(`--port must be from 1 to 65535, not ${String(port)}`);
+  return { port: port ?? before?.port ?? apiPort + portOffset, named };
+}
+
+async function checkCanInvite(layout: Layout): Promise<void> {
+  checkCanLink(layout);
+  const { machines } = layout.config;
+  if (machines !== undefined && layout.replicas.length === 0) {
+    const others = machines.machines.filter(({ replicas }) => replicas.length > 0).map(({ name }) => name);
+    throw new UserError(`only a machine with a replica can invite. Run \`kuorum invite\` on ${others.join(' or ')}`);
+  }
+  if (runningComponents(layout).some((name) => buildOf(layout, name) === undefined)) {
+    throw new UserError('an older version of Kuorum runs this cluster. Run `kuorum upgrade` first');
+  }
+  if (machines === undefined && Object.keys(replicaRoles(layout)).length > 0) {
+    throw new UserError(
+      'a replica is removed, or still joins or leaves. See `kuorum member list`, and run `kuorum up`',
+    );
+  }
+  await new StoreAdmin(layout).list();
+}
+
+/** Writes the first table, in which this machine has all replicas and nodes. */
+function beginTable(layout: Layout, key: string, name: string): Layout {
+  const numbers = (list: readonly unknown[]): number[] => list.map((_, i) => i + 1);
+  const own = { name, key, replicas: numbers(layout.replicas), nodes: numbers(layout.nodes) };
+  const machines = [{ ...own, isLearner: false, isFirst: true }];
+  saveTable(layout.dataDir, { id: newSecret(), version: 1, machines, removed: [], own: key });
+  return saveState(loadState(layout.dataDir).config);
+}
+
+/** Makes the cluster one of a single machine again. Its link must not run. */
+export function endTable({ dataDir, config }: Layout): void {
+  saveState({ ...config, machines: undefined });
+  rmSync(join(dataDir, linkName), { recursive: true, force: true });
+}
+
+/** Starts the link with this port and these addresses. After a failure, all is as before. */
+async function ensureLink(before: Layout, key: string, listening: Listening, options: InviteOptions): Promise<Layout> {
+  const path = addressFileOf(before.dataDir);
+  const known = readAddressFile(path);
+  const isSame = known?.port === listening.port && known.named.join() === listening.named.join();
+  const own = before.config.machines && ownMachine(before.config.machines);
+  if (own !== undefined && options.name !== undefined && machineName(options) !== own.name) {
+    throw new UserError(`this machine is named ${own.name}, which cannot change. Leave out --name`);
+  }
+  const layout = own === undefined ? beginTable(before, key, machineName(options)) : before;
+  if (isSame && stateOf(layout, linkName).pid !== undefined) return layout;
+  await stopComponents(layout, [linkName]);
+  writeAddressFile(path, { addresses: [], ...known, ...listening });
+  try {
+    await startOne(layout, linkName);
+    return layout;
+  } catch (error) {
+    await stopComponents(layout, [linkName]);
+    if (own === undefined || known === undefined) endTable(layout);
+    else {
+      writeAddressFile(path, known);
+      await startOne(layout, linkName);
+    }
+    throw error;
+  }
+}
+
+/** Kubelets that start later do it themselves. */
+async function labelNodes(layout: Layout): Promise<void> {
+  const client = adminClient(
+    layout,
+    layout.replicas.map(({ apiUrl }) => apiUrl),
+    'kuorum-invite',
+  );
+  const patch = { metadata: { labels: { [machineLabel]: ownMachine(layout.config.machines!)?.name } } };
+  const patches = layout.nodes.map(({ name }) => ifFound(client.resource(nodes).patch(name, 'merge', patch)));
+  await Promise.all(patches).finally(() => client.close());
+}
+
+/** Opens the port for other machines, and returns a token for one of them. The caller holds the cluster's lock. */
+export async function invite(before: Layout, options: InviteOptions, say: Say): Promise<string> {
+  const { dataDir, config } = before;
+  const listening = listeningOf(options, config.port, readAddressFile(addressFileOf(dataDir)));
+  const hosts = hostsOf(listening);
+  if (hosts.length === 0) {
+    throw new UserError(
+      'this machine has no address but loopback. Connect it to a network, or name one with --address',
+    );
+  }
+  if (config.machines === undefined) machineName(options);
+  await checkCanInvite(before);
+  const needsRestart = !hasNodeNetwork(before);
+  const { key } = await ensureIdentity(join(dataDir, linkName));
+  const layout = await ensureLink(before, key, listening, options);
+  for (const { name } of needsRestart ? layout.replicas : []) {
+    if (stateOf(layout, name).pid === undefined) continue;
+    say(`Restarting ${name}, so that it reaches the nodes of other machines`);
+    await stopComponents(layout, [name]);
+    await startOne(layout, name);
+  }
+  if (before.config.machines === undefined) await labelNodes(layout);
+  const [secret, untilMs, { isReplica }] = [newSecret(), systemClock.nowMs() + options.lifeMs, options];
+  saveInvitation(dataDir, { id: hashOf(secret), isReplica, untilMs });
+  return tokenText({ hosts, port: listening.port, key, secret, isReplica, untilMs });
+}

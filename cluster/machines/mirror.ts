@@ -1,0 +1,128 @@
+/**
+ * Makes the replicas and nodes of other machines appear on this one, at the ports and sockets that they have at home. So no other
+ * component knows a machine's address:
+ *
+ *     replica-1 ──▶ 127.0.0.1:6485 ──▶ link ═══▶ link ──▶ 127.0.0.1:6485, replica-4
+ */
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import type { Socket } from 'node:net';
+import type { Log } from '../../base/log.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { connectUnix, listenUnix, socketIn } from '../../base/unix-socket.ts';
+import { otherMachines, ownMachine } from '../config/machine-table.ts';
+import type { Machine } from '../config/machine-table.ts';
+import { everyPlace } from '../layout/layout.ts';
+import type { Layout } from '../layout/layout.ts';
+import { monitoredParts, monitoringSocket } from '../layout/monitored-ports.ts';
+import type { Link } from '../link/link.ts';
+import { StreamPool } from '../link/stream-pool.ts';
+
+export interface Mirrored {
+  /** the same on all machines: `replica-4 peer`, `node-3` */
+  readonly name: string;
+  /** a port of loopback, or the path of a unix socket */
+  readonly at: number | string;
+  /** true for the store's ports. Their streams end as soon as the machine is silent, so that members and their clients turn to others */
+  readonly isOfStore?: true;
+}
+
+const connectionsMax = 5000;
+
+/** Returns what `user` may reach of `owner`. Workers do not reach the store. */
+export function mirroredOf(layout: Layout, owner: Machine, user: Machine): Mirrored[] {
+  const replicas = everyPlace(layout).filter((_, i) => owner.replicas.includes(i + 1));
+  const all = replicas.flatMap((replica): Mirrored[] => [
+    { name: `${replica.name} api`, at: replica.apiPort },
+    { name: `${replica.name} client`, at: replica.clientPort, isOfStore: true },
+    { name: `${replica.name} peer`, at: replica.peerPort, isOfStore: true },
+    ...monitoredParts.map((part) => ({ name: `${replica.name} ${part}`, at: monitoringSocket(layout, replica, part) })),
+  ]);
+  return [
+    ...all.filter(({ isOfStore }) => !isOfStore || user.replicas.length > 0),
+    ...owner.nodes.map((number) => ({ name: `node-${number}`, at: socketIn(layout.runDir, `node-${number}`) })),
+  ];
+}
+
+export const connectTo = (at: Mirrored['at']): Socket =>
+  typeof at === 'number'
+    ? connect({ host: '127.0.0.1', port: at, noDelay: true, allowHalfOpen: true })
+    : connectUnix(at, { allowHalfOpen: true });
+
+export class Mirror {
+  readonly #link: Link;
+  readonly #log: Log;
+  /** closes each listener, by the machine's key and the name */
+  readonly #listeners = new Map<string, () => void>();
+  readonly #storeStreams = new Map<Socket, Machine>();
+  readonly #pools = new Map<string, StreamPool>();
+  readonly #failed = new Set<string>();
+  #last = Promise.resolve();
+
+  constructor(link: Link, log: Log) {
+    [this.#link, this.#log] = [link, log];
+  }
+
+  /** True if a port could not be opened, so that `follow` should run again. */
+  get isIncomplete(): boolean {
+    return this.#failed.size > 0;
+  }
+
+  /** Opens and closes listeners as the table says. */
+  follow(layout: Layout): Promise<void> {
+    for (const [socket, machine] of this.#storeStreams) if (!this.#link.isUp(machine)) socket.destroy();
+    for (const [key, pool] of this.#pools) if (!this.#link.isUp({ key }) && this.#pools.delete(key)) pool.close();
+    return (this.#last = this.#last.then(() => this.#follow(layout)));
+  }
+
+  stop(): void {
+    for (const close of this.#listeners.values()) close();
+  }
+
+  async #follow(layout: Layout): Promise<void> {
+    const own = ownMachine(this.#link.table);
+    const wanted = otherMachines(this.#link.table).flatMap((machine) =>
+      (own ? mirroredOf(layout, machine, own) : []).map((each) => ({
+        id: `${machine.key} ${each.name}`,
+        machine,
+        each,
+      })),
+    );
+    const ids = new Set(wanted.map(({ id }) => id));
+    for (const id of this.#failed) if (!ids.has(id)) this.#failed.delete(id);
+    for (const [id, close] of this.#listeners) if (!ids.has(id) && this.#listeners.delete(id)) close();
+    for (const { id, machine, each } of wanted.filter((one) => !this.#listeners.has(one.id))) {
+      try {
+        this.#listeners.set(id, await this.#listen(machine, each));
+        this.#failed.delete(id);
+      } catch (error) {
+        if (!this.#failed.has(id)) this.#log.warn({ error: messageOf(error) }, `${each.name} is unreachable from here`);
+        this.#failed.add(id);
+      }
+    }
+  }
+
+  #poolOf(machine: Machine): StreamPool {
+    const pool = this.#pools.get(machine.key) ?? new StreamPool(() => this.#link.open(machine, { service: 'mirror' }));
+    this.#pools.set(machine.key, pool);
+    return pool;
+  }
+
+  async #listen(machine: Machine, { name, at, isOfStore }: Mirrored): Promise<() => void> {
+    // a client of a port that ends its side has given up, and its connection to the other machine is free at once
+    const server = createServer({ noDelay: true, allowHalfOpen: typeof at === 'string' }, (client) => {
+      client.on('error', () => client.destroy());
+      if (isOfStore) this.#storeStreams.set(client, machine);
+      client.once('close', () => this.#storeStreams.delete(client));
+      if (this.#link.isUp(machine)) void this.#poolOf(machine).pass(client, name);
+      else client.destroy();
+    });
+    server.maxConnections = connectionsMax;
+    const remove =
+      typeof at === 'string'
+        ? await listenUnix(server, at)
+        : void (await once(server.listen(at, '127.0.0.1'), 'listening'));
+    server.on('error', () => {}); // a failed accept concerns one connection
+    return () => void (remove?.(), server.close());
+  }
+}

@@ -1,0 +1,127 @@
+import { execFile, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:dgram';
+import { readlinkSync } from 'node:fs';
+import { searchPath } from '../../base/programs.ts';
+import { linkedMtu } from '../config/machine-table.ts';
+
+const device = 'kuorum-link';
+const [deviceAddress, socketAddress, port] = ['169.254.2.1', '169.254.2.2', 4789];
+/** All machines' devices have this address, so they need no ARP. */
+const hardwareAddress = '02:6b:00:00:00:01';
+/** The last byte of the sender's hardware address. A device drops packets that bear its own. */
+const senderByteAt = 19;
+/** The kernel lowers it to net.core.rmem_max. */
+const bufferBytes = 4 * 1024 * 1024;
+const sendsMax = 1000;
+
+/** Sends a socket of its network to its parent. The socket keeps that network alive. */
+const handSocketOver = `const socket = require('node:dgram').createSocket('udp4');
+socket.bind(${port}, () => process.send('', socket, () => socket.close()));
+process.on('message', () => {});`;
+
+const env = (): NodeJS.ProcessEnv => ({ PATH: searchPath() });
+
+/** An ordinary user is root only in the nodes' user namespace. */
+const asRootOf = (pid: number): string[] =>
+  readlinkSync(`/proc/${pid}/ns/user`) === readlinkSync('/proc/self/ns/user')
+    ? []
+    : [`--user=/proc/${pid}/ns/user`, '--preserve-credentials'];
+
+/** Runs commands of `ip` in the network of a process. */
+const ip = (pid: number, lines: readonly string[]): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const words = [...asRootOf(pid), `--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'];
+    const child = execFile('nsenter', words, { env: env() }, (error, _, stderr) => {
+      if (error === null) resolve();
+      else reject(new Error(`ip failed: ${stderr.trim().replaceAll('\n', '; ') || error.message}`));
+    });
+    child.stdin?.on('error', () => {}).end(lines.join('\n'));
+  });
+
+/** Starts a program in a new network. It ends with this process. */
+const inNewNetwork = (outer: number, words: readonly string[], stdio: 'ipc' | 'ignore'): ChildProcess =>
+  spawn('nsenter', [...asRootOf(outer), `--net=/proc/${outer}/ns/net`, 'unshare', '--net', ...words], {
+    env: env(),
+    stdio: ['pipe', 'pipe', 'inherit', stdio],
+  });
+
+const unlessEnds = <T>(child: ChildProcess, wait: (resolve: (value: T) => void) => void): Promise<T> =>
+  new Promise((resolve, reject) => {
+    child.once('error', reject).once('exit', () => reject(new Error('a network namespace could not be made')));
+    wait(resolve);
+  });
+
+/** The VXLAN device in the network around this machine's nodes. It and its routes vanish when this process ends. */
+export class PodDevice {
+  readonly #outer: number;
+  readonly #holder: ChildProcess;
+  readonly #socket: Socket;
+  #routed: readonly string[] = [];
+
+  private constructor(outer: number, holder: ChildProcess, socket: Socket) {
+    [this.#outer, this.#holder, this.#socket] = [outer, holder, socket];
+  }
+
+  /** `outer` is a process in that network. `take` gets the packets that leave it. */
+  static async create(outer: number, take: (packet: Buffer) => void): Promise<PodDevice> {
+    const holder = inNewNetwork(outer, ['sh', '-c', 'echo; exec cat'], 'ignore');
+    const sender = inNewNetwork(outer, [process.execPath, '-e', handSocketOver], 'ipc');
+    const handed = unlessEnds<Socket>(sender, (resolve) =>
+      sender.once('message', (_, socket) => resolve(socket as Socket)),
+    );
+    try {
+      const [socket] = await Promise.all([
+        handed,
+        unlessEnds(holder, (resolve) => holder.stdout?.once('data', resolve)),
+      ]);
+      await ip(outer, [`link delete ${device}`]).catch(() => {}); // the kernel removes that of the last link a little later
+      // without these options for checksums, packets arrive with unfinished ones
+      const vxlan = `id 1 dstport ${port} remote ${socketAddress} nolearning udpcsum remcsumtx remcsumrx`;
+      await ip(holder.pid!, [
+        `link add way mtu 65535 type veth peer name way mtu 65535 netns ${sender.pid}`,
+        `address add ${deviceAddress}/30 dev way`,
+        'link set way up',
+        `link add ${device} address ${hardwareAddress} mtu ${linkedMtu} type vxlan ${vxlan}`,
+        `link set ${device} netns ${outer}`,
+      ]);
+      await ip(sender.pid!, [`address add ${socketAddress}/30 dev way`, 'link set way up']);
+      await ip(outer, [`link set ${device} arp off up`]);
+      socket.setRecvBufferSize(bufferBytes);
+      socket.setSendBufferSize(bufferBytes);
+      socket.on('message', take).on('error', () => {}); // a lost packet is no fault
+      return new PodDevice(outer, holder, socket);
+    } catch (error) {
+      holder.kill();
+      handed.then((socket) => socket.close()).catch(() => {});
+      throw error;
+    } finally {
+      sender.kill();
+    }
+  }
+
+  /** True while the device exists in the network of this process. */
+  serves(outer: number | undefined): boolean {
+    return outer === this.#outer && this.#holder.exitCode === null && this.#holder.signalCode === null;
+  }
+
+  /** Leads these ranges to the device, and no others. */
+  async route(ranges: readonly string[]): Promise<void> {
+    const lines = [
+      ...ranges.filter((range) => !this.#routed.includes(range)).map((range) => `route replace ${range} dev ${device}`),
+      ...this.#routed.filter((range) => !ranges.includes(range)).map((range) => `route delete ${range} dev ${device}`),
+    ];
+    if (lines.length > 0) await ip(this.#outer, lines);
+    this.#routed = ranges;
+  }
+
+  deliver(packet: Buffer): void {
+    packet[senderByteAt] = 2;
+    if (this.#socket.getSendQueueCount() < sendsMax) this.#socket.send(packet, port, deviceAddress);
+  }
+
+  close(): void {
+    this.#holder.kill();
+    this.#socket.close();
+  }
+}

@@ -1,0 +1,114 @@
+/** What a machine serves: to the machines in its table, to its own commands, and to strangers. */
+import { createServer } from 'node:net';
+import type { Socket } from 'node:net';
+import { listenUnix, socketIn } from '../../base/unix-socket.ts';
+import { UserError } from '../../base/user-error.ts';
+import { serveConnect } from '../../node/router/connect-server.ts';
+import { DialError, dial } from '../../node/router/dial.ts';
+import { linkName, ownMachine } from '../config/machine-table.ts';
+import type { Machine } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import { loopbacksFor } from '../layout/loopbacks.ts';
+import type { Part } from '../lifecycle/process-life.ts';
+import { joinStreams } from '../link/join-streams.ts';
+import type { Opening, Request } from '../link/link.ts';
+import { answerCall, readMessage } from '../link/messages.ts';
+import { openingMs } from '../link/port.ts';
+import { checked, isKey } from '../link/shapes.ts';
+import { servePool } from '../link/stream-pool.ts';
+import { portOwner } from '../processes/port-owner.ts';
+import { stateOf } from '../processes/processes.ts';
+import { runtimeOf } from '../runtime/choose-runtime.ts';
+import { admit, offer, probe } from './admission.ts';
+import type { Host } from './admission.ts';
+import { ownStatus } from './machine-status.ts';
+import { connectTo, mirroredOf } from './mirror.ts';
+import type { PodLink } from './pod-link.ts';
+import { type ImageFetcher, archivesOf, sendArchive } from './shared-images.ts';
+import { removeMachine } from './remove-machine.ts';
+import { signForWorker } from './worker-certificates.ts';
+
+export type Service = (socket: Socket, from: Machine, opening: Opening) => void;
+
+const simulatedSocket = ({ runDir }: Layout): string => socketIn(runDir, 'simulated');
+
+/** Returns the socket through which a node's pods are reached. Pods may outlive their kubelet; then it is the router's. */
+function socketOfNode(layout: Layout, name: string): string | undefined {
+  const node = layout.nodes.find((each) => each.name === name);
+  if (node === undefined) return undefined;
+  if (runtimeOf(node)?.endpoint !== 'oci') return simulatedSocket(layout);
+  return socketIn(layout.runDir, stateOf(layout, name).state === 'running' ? name : 'nodes');
+}
+
+export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map<string, Service> {
+  const { layout, link } = host;
+  const call =
+    (work: (from: Machine, opening: Opening) => unknown): Service =>
+    (socket, from, opening) =>
+      void answerCall(socket, () => work(from, opening));
+  const mirror: Service = (socket, from) =>
+    void servePool(socket, (name) => {
+      const own = ownMachine(link.table);
+      const found = own && mirroredOf(layout(), own, from).find((each) => each.name === name);
+      return found && connectTo(socketOfNode(layout(), found.name) ?? found.at);
+    });
+  return new Map(
+    Object.entries<Service>({
+      mirror,
+      packets: (socket) => pods.receive(socket),
+      images: call(() => archivesOf(layout())),
+      image: (socket, _, { id }) => sendArchive(layout(), socket, id),
+      'fetch-images': call((from) => images.fetchFrom(from)),
+      status: call(() => ownStatus(layout())),
+      sign: call((from, opening) => signForWorker(layout(), from, opening)),
+      probe: call((from, opening) => (from.replicas.length > 0 ? probe(host, opening) : undefined)),
+      remove: call((_, { key }) => removeMachine(host, checked(isKey, key))),
+      // a newcomer is in the table before it has saved it
+      offer: call(({ key }, opening) => offer(host, key, opening)),
+      admit: call(({ key }, opening) => admit(host, key, opening)),
+    }),
+  );
+}
+
+/** A key that is not in the table can only join. */
+export function serveStranger(host: Host, socket: Socket, key: string, opening: Opening): void {
+  const work = opening['service'] === 'offer' ? offer : opening['service'] === 'admit' ? admit : undefined;
+  if (work === undefined) socket.destroy();
+  else void answerCall(socket, () => work(host, key, opening));
+}
+
+/** Passes the streams of this machine's commands and components to services, its own or those of other machines. */
+export async function serveCommands({ link, layout }: Host, serve: Service): Promise<Part> {
+  const pass = async (socket: Socket): Promise<void> => {
+    const { to, request } = (await readMessage(socket, openingMs)) as { to: string; request: Request };
+    const machine = link.table.machines.find(({ key }) => key === to);
+    if (machine === undefined) throw new UserError('the machine is not in the cluster');
+    if (to === link.table.own) serve(socket, machine, request);
+    else joinStreams(socket, await link.open(machine, request));
+  };
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    socket.on('error', () => socket.destroy());
+    pass(socket).catch((error: Error) => answerCall(socket, () => Promise.reject(error)));
+  });
+  const remove = await listenUnix(server, socketIn(layout().runDir, linkName));
+  return { name: 'commands', stop: () => Promise.resolve(void (remove(), server.close())) };
+}
+
+/** Connects API servers of other machines to the kubelets of simulated nodes, and to no other port of this machine. */
+export async function serveSimulatedNodes({ layout }: Host): Promise<Part> {
+  const known = new Map<string, { pid: number | undefined; port: number }>();
+  const server = await serveConnect({
+    socket: simulatedSocket(layout()),
+    dial: ({ host, port }) => {
+      const node = layout().nodes.find(({ addresses }) => addresses.includes(host));
+      if (node === undefined) throw new DialError(403, `pods are simulated there: no process runs at ${host}`);
+      const [{ pid }, last] = [stateOf(layout(), node.name), known.get(node.name)];
+      const isKubelet =
+        pid !== undefined && ((last?.pid === pid && last.port === port) || portOwner(port)?.pid === pid);
+      if (!isKubelet) throw new DialError(502, `${node.name} is not running, or has no port ${port}`);
+      known.set(node.name, { pid, port });
+      return dial({ host: loopbacksFor(node.podCidr)[0] ?? '', port });
+    },
+  });
+  return { name: 'simulated nodes', stop: () => server.stop() };
+}

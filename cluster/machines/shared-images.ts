@@ -1,0 +1,174 @@
+/**
+ * `kuorum image load` keeps the archive in the cluster's folder, and the other machines fetch it from there: at once, or when they next connect.
+ * For each name the last load wins.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createReadStream, rmSync } from 'node:fs';
+import { copyFile } from 'node:fs/promises';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { systemClock } from '../../base/clock.ts';
+import { makeFolderSync } from '../../base/make-folder.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { writeWholeSync } from '../../base/write-whole.ts';
+import { linkFileOf, otherMachines, readLinkFile } from '../config/machine-table.ts';
+import type { Machine } from '../config/machine-table.ts';
+import { namesIn } from '../folders/folder-content.ts';
+import type { Layout } from '../layout/layout.ts';
+import { ownProgram } from '../layout/own-program.ts';
+import { newSecret } from '../link/identity.ts';
+import { checked, isCount, isKey, list, object, text } from '../link/shapes.ts';
+import { answeringMachines } from '../processes/other-machines.ts';
+import type { Host } from './admission.ts';
+import { askLink } from './ask-link.ts';
+
+export interface Archive {
+  readonly id: string;
+  /** of its images; the id of one without a name */
+  readonly names: readonly string[];
+  /** the name that the user gave, if the archive has another one; else '' */
+  readonly alias: string;
+  readonly atMs: number;
+}
+
+const isArchives = list(
+  object<Archive>({
+    id: isKey,
+    names: list(text(/^\S{1,400}$/), 1000),
+    alias: text(/^(\w\S{0,400})?$/),
+    atMs: isCount,
+  }),
+  1000,
+);
+const [listMs, loadMs] = [30_000, 1_800_000];
+
+const folderOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'images');
+const fileOf = (layout: Layout, id: string, ending: 'tar' | 'json'): string =>
+  join(folderOf(layout), `${id}.${ending}`);
+/** Has the time of the last load of each name. */
+const loadedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'loaded-images.json');
+const loadedAt = (layout: Layout): Map<string, number> =>
+  new Map(readLinkFile<[string, number][]>(loadedFileOf(layout)));
+
+export const archivesOf = (layout: Layout): Archive[] =>
+  namesIn(folderOf(layout))
+    .filter((name) => name.endsWith('.json'))
+    .flatMap((name) => readLinkFile<Archive>(join(folderOf(layout), name)) ?? []);
+
+/** Deletes the archives that have only these names. */
+export function forgetArchives(layout: Layout, names: readonly string[]): void {
+  for (const { id } of archivesOf(layout).filter((archive) => archive.names.every((name) => names.includes(name)))) {
+    for (const ending of ['json', 'tar'] as const) rmSync(fileOf(layout, id, ending), { force: true });
+  }
+}
+
+function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
+  forgetArchives(layout, names);
+  const loaded = loadedAt(layout);
+  for (const name of names) loaded.set(name, Math.max(atMs, loaded.get(name) ?? 0));
+  writeWholeSync(loadedFileOf(layout), JSON.stringify([...loaded]));
+}
+
+/** Offers an archive that this machine has loaded. Resolves with a line for each other machine with nodes. */
+export async function shareArchive(
+  layout: Layout,
+  file: string,
+  names: readonly string[],
+  alias = '',
+): Promise<string[]> {
+  const before = loadedAt(layout);
+  // later than each known load, even if this machine's clock is behind
+  const atMs = Math.max(systemClock.nowMs(), ...names.map((name) => (before.get(name) ?? 0) + 1));
+  const archive = { id: newSecret(), names, alias, atMs };
+  makeFolderSync(folderOf(layout), 0o700);
+  await copyFile(file, fileOf(layout, archive.id, 'tar'));
+  noteLoaded(layout, archive);
+  writeWholeSync(fileOf(layout, archive.id, 'json'), JSON.stringify(archive));
+  const answering = answeringMachines(layout);
+  const tell = async (machine: Machine): Promise<string> => {
+    if (!answering.includes(machine.key)) return `${machine.name} gets it when it next connects`;
+    return askLink(layout, machine, { service: 'fetch-images' }, loadMs).then(
+      () => `${machine.name} has it too`,
+      (error: unknown) => `${machine.name} does not have it: ${messageOf(error)}`,
+    );
+  };
+  return Promise.all(
+    otherMachines(layout.config.machines)
+      .filter(({ nodes }) => nodes.length > 0)
+      .map(tell),
+  );
+}
+
+export function sendArchive(layout: Layout, socket: Socket, id: unknown): void {
+  if (isKey(id)) pipeline(createReadStream(fileOf(layout, id, 'tar')), socket.resume()).catch(() => {});
+  else socket.destroy();
+}
+
+/** Unpacks in another process, so that the link's heartbeats stay on time. */
+async function load(stream: Socket, { alias }: Archive): Promise<void> {
+  const { file, flags } = ownProgram();
+  const child = spawn(process.execPath, [...flags, file, 'image', 'load-shared', alias], {
+    stdio: ['pipe', 'ignore', 'pipe'],
+  });
+  let complaint = '';
+  child.stderr.on('data', (chunk: Buffer) => (complaint = `${complaint}${chunk.toString()}`.slice(-2000)));
+  pipeline(stream, child.stdin).catch(() => {}); // the program reports a short archive
+  const [code] = await once(child, 'close').finally(() => stream.destroy());
+  if (code !== 0)
+    throw new Error(
+      complaint
+        .trim()
+        .split('\n')
+        .pop()
+        ?.replace(/^kuorum: /, ''),
+    );
+}
+
+/** Fetches the archives of other machines, one after another. */
+export class ImageFetcher {
+  readonly #host: Host;
+  /** the keys of the machines that were asked since they connected */
+  readonly #asked = new Set<string>();
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  /** Asks each machine once for each time that it connects. */
+  async follow(): Promise<void> {
+    const { link } = this.#host;
+    for (const machine of otherMachines(link.table)) {
+      if (!link.isUp(machine)) this.#asked.delete(machine.key);
+      else if (!this.#asked.has(machine.key)) await this.fetchFrom(machine);
+    }
+  }
+
+  fetchFrom(machine: Machine): Promise<void> {
+    const fetching = this.#last.then(() => this.#fetch(machine));
+    this.#last = fetching.catch(() => {});
+    return fetching;
+  }
+
+  async #fetch(machine: Machine): Promise<void> {
+    const { link, layout } = this.#host;
+    if (layout().nodes.length === 0) return;
+    const archives = checked(isArchives, await link.call(machine, { service: 'images' }, listMs));
+    this.#asked.add(machine.key);
+    let fault: Error | undefined;
+    for (const archive of archives.toSorted((a, b) => a.atMs - b.atMs)) {
+      const loaded = loadedAt(layout());
+      if (archive.names.every((name) => (loaded.get(name) ?? 0) >= archive.atMs)) continue;
+      try {
+        await load(await link.open(machine, { service: 'image', id: archive.id }), archive);
+        noteLoaded(layout(), archive);
+        fault = undefined; // the caller waits for the newest
+      } catch (error) {
+        fault = new Error(`${archive.names.join(', ')}: ${messageOf(error)}`);
+      }
+    }
+    if (fault !== undefined) throw fault;
+  }
+}

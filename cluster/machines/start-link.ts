@@ -1,0 +1,65 @@
+import { join } from 'node:path';
+import type { Log } from '../../base/log.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { linkName } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import { latestLayout } from '../layout/state.ts';
+import type { Part } from '../lifecycle/process-life.ts';
+import { ensureIdentity } from '../link/identity.ts';
+import { Link } from '../link/link.ts';
+import { noteAnswering } from '../processes/other-machines.ts';
+import type { Host } from './admission.ts';
+import { startDuties } from './duties.ts';
+import { Mirror } from './mirror.ts';
+import { PodLink } from './pod-link.ts';
+import { serveCommands, serveSimulatedNodes, serveStranger, servicesOf } from './services.ts';
+import { ImageFetcher } from './shared-images.ts';
+import type { Service } from './services.ts';
+
+/** Starts the parts of the process that connects this machine with the others. */
+export async function startLink(first: Layout, log: Log): Promise<Part[]> {
+  const { dataDir, config } = first;
+  if (config.machines === undefined) throw new UserError('this cluster has one machine; `kuorum invite` adds another');
+  const identity = await ensureIdentity(join(dataDir, linkName));
+  const layout = latestLayout(first);
+  const serve: Service = (socket, from, opening) => {
+    const service = services.get(String(opening['service']));
+    if (service === undefined) socket.destroy();
+    else service(socket, from, opening);
+  };
+  let isReady = false;
+  const follow = async (): Promise<void> => {
+    await mirror.follow(layout());
+    if (isReady)
+      noteAnswering(
+        first,
+        link.table.machines.filter((machine) => link.isUp(machine)),
+      );
+  };
+  const link: Link = new Link({
+    dataDir,
+    identity,
+    table: config.machines,
+    silentMs: config.timeouts.election,
+    log,
+    serve,
+    serveStranger: (socket, key, opening) => serveStranger(host, socket, key, opening),
+    onChange: () => void follow().catch((error: unknown) => log.warn({}, messageOf(error))),
+  });
+  const host: Host = { link, identity, layout };
+  const mirror = new Mirror(link, log);
+  const images = new ImageFetcher(host);
+  const pods = new PodLink(host, log);
+  const services = servicesOf(host, images, pods);
+  const sockets = [await serveSimulatedNodes(host), await serveCommands(host, serve)];
+  await link.start();
+  isReady = true;
+  await follow();
+  const stop = (): Promise<void> => Promise.resolve(void ((isReady = false), link.stop(), mirror.stop(), pods.stop()));
+  const duties = startDuties(host, log, {
+    'open all ports': () => (mirror.isIncomplete ? follow() : undefined),
+    'fetch images': () => images.follow(),
+    'connect the pods': () => pods.follow(),
+  });
+  return [{ name: linkName, stop }, ...sockets, duties];
+}

@@ -1,0 +1,105 @@
+import t from 'tap';
+import { parseClusterConfig } from '../config/cluster-config.ts';
+import { withOnlyOwnReplicas } from '../config/machine-table.ts';
+import { lossesText, nextVoterChange, withMachine, withoutMachine } from './table-changes.ts';
+
+const { network } = parseClusterConfig('', '/');
+
+/** `AAA b -w`: a has three voters, b a learner, and w no replica. Each has one node. */
+function tableOf(text: string) {
+  let number = 0;
+  const machines = text.split(' ').map((word, i) => ({
+    name: word.at(-1)!.toLowerCase(),
+    key: word.at(-1)!.toLowerCase(),
+    replicas: word.startsWith('-') ? [] : word.split('').map(() => ++number),
+    nodes: [i + 1],
+    isLearner: /^[a-z]/.test(word),
+    isFirst: i === 0,
+  }));
+  return { id: 'id', version: 1, machines, removed: [] };
+}
+
+void t.test('a second replica stays a learner until a third has joined (k3s#3723, kubeadm#2275)', (t) => {
+  const cases = [
+    ['AAA b -w', '', undefined],
+    ['AAA b c', '', 'c promotes b,c'],
+    ['AAA b c', 'b', undefined],
+    ['AAA B C', '', 'a keeps one'],
+    ['AAA B C', 'c', undefined],
+    ['AAA B', '', undefined],
+    ['A B C d', '', undefined],
+    ['A B C d e f', 'd', 'f promotes e,f'],
+    ['A B d', '', 'd promotes d'],
+  ] as const;
+  for (const [table, down, expected] of cases) {
+    const change = nextVoterChange(tableOf(table), ({ name }) => name !== down);
+    const what = change?.do === 'promote' ? `promotes ${change.machines.map(({ name }) => name).join()}` : 'keeps one';
+    t.equal(change && `${change.by.name} ${what}`, expected, `${table}, down: ${down}`);
+  }
+  t.end();
+});
+
+void t.test('the status says which losses the cluster survives', (t) => {
+  const cases = [
+    ['AAA -w', { a: 3 }, 'does not survive the loss of a. Add two more machines with `kuorum invite --replica`'],
+    ['A b', { a: 1, b: 1 }, 'does not survive the loss of a. Add one more machine with `kuorum invite --replica`'],
+    ['A B', { a: 1, b: 1 }, 'does not survive the loss of a or b. Add one more machine with `kuorum invite --replica`'],
+    ['A b c', { a: 1 }, 'does not survive the loss of a. Learners vote once all of them have caught up'],
+    ['A B C', { a: 1, b: 1, c: 1 }, 'survives the loss of any one machine'],
+    ['A B C', { a: 1, b: 1 }, 'does not survive the loss of a or b. Bring back the replicas of c'],
+    ['A B C d', { a: 1, d: 1 }, 'has no majority, and takes no writes. Bring back the replicas of b, c'],
+    ['A B C D E', { a: 1, b: 1, c: 1, d: 1, e: 1 }, 'survives the loss of any 2 machines'],
+  ] as const;
+  for (const [table, votes, expected] of cases) {
+    t.equal(lossesText(tableOf(table), new Map(Object.entries(votes))), `The cluster ${expected}`);
+  }
+  t.end();
+});
+
+void t.test('a newcomer gets the lowest free numbers, once', (t) => {
+  const newcomer = { name: 'n', key: 'n', isReplica: true, nodeCount: 2 };
+  const table = withMachine(withoutMachine(tableOf('A B C'), 'b'), newcomer, network);
+  t.strictSame(table.machines.at(-1), {
+    name: 'n',
+    key: 'n',
+    replicas: [2],
+    nodes: [2, 4],
+    isLearner: true,
+    isFirst: false,
+  });
+  t.strictSame(table.removed, ['b']);
+  t.equal(withMachine(table, newcomer, network), table);
+  t.end();
+});
+
+void t.test('refusals name cause and cure', (t) => {
+  const join =
+    (table: string, change: object, podCidr = network.podCidr) =>
+    () =>
+      withMachine(
+        tableOf(table),
+        { name: 'n', key: 'n', isReplica: true, nodeCount: 1, ...change },
+        { ...network, podCidr },
+      );
+  t.throws(join('A B', { name: 'b' }), /already has a machine named b.*--name.*machine remove b/, 'k3s#802');
+  t.throws(join('AAAAAAA', {}), /at most 7 replicas/);
+  t.throws(join('A', { nodeCount: 50 }), /room for 49 more. Lower --nodes/);
+  t.throws(join('A', { nodeCount: 3 }, '10.244.0.0/22'), /podCidr .* too small for 4 nodes/);
+  t.throws(() => withoutMachine(tableOf('AAA b -w'), 'a'), /a has the only replicas that vote/);
+  t.end();
+});
+
+void t.test('a recovery keeps the workers, and no other replica', (t) => {
+  const { machines, removed } = withOnlyOwnReplicas({ ...tableOf('A B C d -w'), own: 'd' });
+  t.strictSame(
+    [machines.map(({ name, isLearner }) => [name, isLearner]), removed],
+    [
+      [
+        ['d', false],
+        ['w', false],
+      ],
+      ['a', 'b', 'c'],
+    ],
+  );
+  t.end();
+});

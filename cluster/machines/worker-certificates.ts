@@ -1,0 +1,60 @@
+/** A worker makes its keys itself, and a machine with a replica signs them. That machine alone decides what the certificates say. */
+import { generateKeyPairSync } from 'node:crypto';
+import { UserError } from '../../base/user-error.ts';
+import type { Machine } from '../config/machine-table.ts';
+import { layoutOf } from '../layout/layout.ts';
+import type { Layout } from '../layout/layout.ts';
+import type { Opening, Request } from '../link/link.ts';
+import { checked, list, machinesMax, object, text } from '../link/shapes.ts';
+import { dueLeaves, leavesOf, readPair, writePair } from '../pki/cluster-pki.ts';
+
+interface Wish {
+  readonly name: string;
+  /** SPKI in base64 */
+  readonly publicKey: string;
+}
+
+const isWishes = list(
+  object<Wish>({ name: text(/^[\w-]{1,40}$/), publicKey: text(/^[\w+/=]{1,200}$/) }),
+  2 * machinesMax + 10,
+);
+
+/** Resolves with the certificates in the order of the wishes. */
+export async function signForWorker(
+  { config, pkiDir, replicas }: Layout,
+  from: Machine,
+  opening: Opening,
+): Promise<string[]> {
+  if (config.machines === undefined || replicas.length === 0 || from.replicas.length > 0) {
+    throw new UserError('only machines with a replica sign, and only for workers');
+  }
+  const machines = { ...config.machines, machines: [from], own: from.key };
+  const leaves = leavesOf(layoutOf({ ...config, machines }));
+  const { signCertificate } = await import('../pki/certificate.ts');
+  const ca = readPair(pkiDir, 'ca');
+  const sign = ({ name, publicKey }: Wish): Promise<string> => {
+    if (!Object.hasOwn(leaves, name)) throw new UserError(`${from.name} has no certificate ${name}`);
+    return signCertificate(ca, leaves[name]!.subject, config.tls.certificateDays, Buffer.from(publicKey, 'base64'));
+  };
+  return Promise.all(checked(isWishes, opening['wishes']).map(async (wish) => sign(wish)));
+}
+
+/** Gets the certificates that are missing or old. Resolves with their names; none on a machine with a replica. */
+export async function renewWorkerCertificates(
+  layout: Layout,
+  ask: (request: Request) => Promise<string[]>,
+): Promise<string[]> {
+  const names = layout.replicas.length > 0 ? [] : dueLeaves(layout);
+  if (names.length === 0) return names;
+  const pairs = names.map((name) => ({ name, ...generateKeyPairSync('ec', { namedCurve: 'P-256' }) }));
+  const wishes = pairs.map(({ name, publicKey }) => ({
+    name,
+    publicKey: publicKey.export({ type: 'spki', format: 'der' }).toString('base64'),
+  }));
+  const certificates = await ask({ service: 'sign', wishes });
+  for (const [i, { name, privateKey }] of pairs.entries()) {
+    const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+    await writePair(layout.pkiDir, name, { key, cert: certificates[i] ?? '' }, true);
+  }
+  return names;
+}

@@ -1,0 +1,53 @@
+/** What this machine's link knows of the others, for processes and commands that decide by it. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeWholeSync } from '../../base/write-whole.ts';
+import { isMajority, isVoting, linkName, otherMachines } from '../config/machine-table.ts';
+import type { Machine } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import { stateOf } from './processes.ts';
+
+const fileOf = ({ runDir }: Layout): string => join(runDir, `${linkName}.answering`);
+
+export function noteAnswering(layout: Layout, machines: readonly Machine[]): void {
+  const keys = machines.map(({ key }) => key);
+  writeWholeSync(fileOf(layout), JSON.stringify({ pid: process.pid, keys }), { isDurable: false });
+}
+
+/** Returns the keys of the machines that answer, with this one. None until the link is ready. */
+export function answeringMachines(layout: Layout): string[] {
+  try {
+    const { pid, keys } = JSON.parse(readFileSync(fileOf(layout), 'utf8')) as { pid: number; keys: string[] };
+    const link = stateOf(layout, linkName);
+    return link.pid === pid && link.state === 'running' ? keys : [];
+  } catch {
+    return []; // the link has never run
+  }
+}
+
+/** Returns the other machine that has this replica or node. */
+export const machineWith = ({ config }: Layout, component: string): Machine | undefined =>
+  otherMachines(config.machines).find(
+    ({ replicas, nodes }) =>
+      replicas.some((number) => component === `replica-${number}`) ||
+      nodes.some((number) => component === `node-${number}`),
+  );
+
+/** True if the replica runs here, or if its machine answers. */
+export function mayAnswer(layout: Layout, replica: string): boolean {
+  const machine = machineWith(layout, replica);
+  return machine ? answeringMachines(layout).includes(machine.key) : stateOf(layout, replica).state === 'running';
+}
+
+/** Returns the names of the voting machines that do not answer, if the others are no majority. */
+export function awaitedMachines(layout: Layout): string[] {
+  const { machines } = layout.config;
+  if (machines === undefined) return [];
+  const answering = [machines.own, ...answeringMachines(layout)];
+  const answers = ({ key }: Machine): boolean => answering.includes(key);
+  if (isMajority(machines, answers)) return [];
+  return machines.machines.filter((machine) => isVoting(machine) && !answers(machine)).map(({ name }) => name);
+}
+
+export const linkReadiness = (layout: Layout): string | undefined =>
+  answeringMachines(layout).length > 0 ? undefined : 'its ports are not open yet';

@@ -1,0 +1,132 @@
+/** What goes wrong for users of k3s, kubeadm and k0s with several machines. The titles name their reports. The tests build on each other. */
+import t, { type Test } from 'tap';
+import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
+import { type TestMachine, machinesLack, startMachines } from '../testing/test-machines.ts';
+
+const timeout = 3_600_000;
+t.setTimeout(timeout);
+
+const survives = /The cluster survives the loss of any one machine/;
+let writes = 0;
+const write = (machine: TestMachine) =>
+  machine.until(`kubectl create configmap write-${++writes} --request-timeout=20s 2>&1`, /created|already exists/);
+const filesOf = (machine: TestMachine) =>
+  machine.ok('find .kuorum .local/state/kuorum/clusters -mindepth 1 2>/dev/null || :');
+
+void t.test('a cluster of several machines', { skip: machinesLack(), timeout, bail: true }, async (t) => {
+  const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
+  t.teardown(stop);
+  const { a, b, c, d } = machines;
+  const step = (title: string, work: (t: Test) => Promise<void>) => t.test(title, { timeout }, work);
+  await a.ok('cat >cluster.yaml; kuorum up --detach', `nodes: {count: 1}\n${patientTimeouts}`);
+  for (const machine of [b, c]) await machine.ok('cat >cluster.yaml', 'nodes: {count: 0}');
+  await d.ok('cat >cluster.yaml', 'nodes: {runtime: simulated}');
+
+  await step('one machine opens no port; an unused invitation closes it again (kubernetes#86936)', async (t) => {
+    const outside = "ss -Hltn | grep -vE '127.0.0.1|::1' | wc -l";
+    t.equal(await a.ok(outside), '0');
+    const line = await a.ok('kuorum invite --ttl 1s');
+    await a.until(outside, /^0/);
+    t.match((await b.run(line)).stderr, /The token expired at .*kuorum invite/);
+  });
+
+  await step('a refused join names cause and cure, and leaves nothing (k3s#5163, k3s#802)', async (t) => {
+    const line = await a.ok('kuorum invite --replica');
+    const refusal = async (words: string) => (await b.run(words)).stderr;
+    await b.ok('cat >late.cjs', 'const { now } = Date; Date.now = () => now() - 3_600_000;');
+    t.match(await refusal(`NODE_OPTIONS=--require=./late.cjs ${line}`), /clock is 3\d+ s behind.*timedatectl/);
+    t.match(await refusal(`${line} --name a`), /already has a machine named a.*--name/);
+    b.asRoot('ip address add 10.244.7.1/32 dev eth0');
+    t.match(await refusal(line), /10.244.7.1 is in the cluster's network.podCidr/);
+    b.asRoot('ip address delete 10.244.7.1/32 dev eth0');
+    b.firewall('tcp dport 6445 drop');
+    t.match(await refusal(line), /a cannot reach this machine.*Open TCP port 6445/);
+    b.firewall();
+    t.equal(await filesOf(b), '');
+    t.notMatch(await a.ok('kuorum status'), /^b /m);
+
+    await b.ok(
+      `${line} >join.log 2>&1 & until [ -e .kuorum/cluster.json ] || grep -q 'machine is b' join.log; do sleep 0.1; done; kill -9 $!`,
+    );
+    t.match(await b.ok(line), /Joined/, 'the token still works, and an interrupted join continues');
+    t.match((await c.run(line)).stderr, /the token was already used/);
+    t.equal(await filesOf(c), '');
+  });
+
+  await step('a second machine that fails does not stop the first (k3s#3723, kubeadm#2275)', async (t) => {
+    b.silence();
+    t.match(await write(a), /created/);
+    b.reconnect();
+    t.match(await joinBy(a, c, '--replica'), survives);
+    t.match(
+      await a.ok('kuorum status'),
+      /^a +this machine +voter +\S+ +replica-1 +node-1$/m,
+      'a keeps one of its three replicas',
+    );
+  });
+
+  await step('a worker needs no open port, and gets no key of an authority', async (t) => {
+    d.firewall('tcp dport 6445 drop');
+    await joinBy(b, d);
+    t.equal(await d.ok('ls "$(dirname "$(kuorum kubeconfig --path)")"/pki | grep -E "ca\\.|sa\\.|etcd"'), 'ca.crt');
+    t.equal(await c.ok('kubectl get --raw /api/v1/nodes/node-2/proxy/healthz'), 'ok');
+    t.match((await d.run('kuorum invite')).stderr, /only a machine with a replica can invite/);
+    t.match((await a.run('kuorum scale --replicas 5')).stderr, /does not work on a cluster of several machines/);
+  });
+
+  await step('a changed address needs no person (k3s#5991, rke2#5651, kind#1689)', async (t) => {
+    a.changeAddress('198.51.100.21');
+    t.match(await d.until('kuorum status', /^a +connected +voter +198.51.100.21:[^]*survives/m), survives);
+    c.silence();
+    t.match(await write(a), /created/, 'the majority needs a');
+    c.reconnect();
+  });
+
+  await step('a laptop that has slept needs no person', async (t) => {
+    b.sleep();
+    await write(d);
+    await new Promise((resolve) => setTimeout(resolve, 35_000)); // the others give its streams up
+    b.wake();
+    await write(b);
+    t.match(await b.until('kuorum status', survives), survives);
+  });
+
+  await step('after a power cut of all, no start depends on the first machine (k3s#2316, k0sctl#561)', async (t) => {
+    for (const machine of [a, b, c, d]) await machine.powerCut();
+    c.address = '198.51.100.23';
+    for (const machine of [d, c, b]) await machine.boot();
+    t.match(await d.ok('kuorum up --detach'), /Started, but the cluster has no majority/);
+    await c.ok('kuorum up --detach');
+    await b.ok('kuorum up --detach');
+    await write(d);
+    t.equal((await d.ok('kubectl get configmaps -o name')).match(/write-/g)?.length, writes);
+  });
+
+  await step('a dead machine is removed with one command, and gets nothing when it returns (k3s#10408)', async (t) => {
+    t.match(await d.ok('kuorum machine remove a'), /^Removed a with replica-1, node-1\./);
+    await a.boot();
+    t.match((await a.run('kuorum up --detach')).stderr, /this machine was removed from the cluster/);
+    await a.ok('kuorum reset --yes');
+    t.match(await joinBy(c, a, '--replica'), survives, 'its name is free again (k3s#802)');
+  });
+
+  await step('a replica that has lost its data heals from other machines', async (t) => {
+    await c.ok(
+      'kuorum stop replica-5; rm -r "$(dirname "$(kuorum kubeconfig --path)")"/replica-5; kuorum start replica-5',
+    );
+    t.match(await c.until('kuorum member list', /(voter[^]*){3}/), /replica-5 .* voter/);
+  });
+
+  await step('a machine leaves', async (t) => {
+    t.match(await a.ok('kuorum leave'), /has left/);
+    t.equal(await filesOf(a), '');
+    t.notMatch(await b.ok('kuorum status'), /^a /m);
+  });
+
+  await step('one machine recovers after the loss of the majority, and keeps its workers', async (t) => {
+    await c.powerCut();
+    t.match(await b.ok('kuorum down && kuorum recover --yes && kuorum up --detach'), /This removes the machines c/);
+    await write(d);
+    t.equal((await d.ok('kubectl get configmaps -o name')).match(/write-/g)?.length, writes);
+  });
+});

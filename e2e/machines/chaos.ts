@@ -1,0 +1,92 @@
+/**
+ * Gives three machines with voters one fault after another, while the clients of `kuorum chaos` work on a fourth, and then checks their
+ * histories. The machines are namespaces of this one. Needs root.
+ *
+ *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient]
+ *
+ * `--period` is the pause of each client in milliseconds. `--patient` raises the timeouts, for a busy machine.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { seededRandom } from '../../base/random.ts';
+import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
+import { type TestMachine, startMachines } from '../testing/test-machines.ts';
+
+const { values: flags } = parseArgs({
+  options: {
+    minutes: { type: 'string', default: '30' },
+    seed: { type: 'string', default: '1' },
+    period: { type: 'string', default: '50' },
+    patient: { type: 'boolean', default: false },
+  },
+});
+const random = seededRandom(Number(flags.seed));
+const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
+const { a, b, c, d } = machines;
+const voters = [a, b, c];
+const lasting = (): Promise<void> => sleep(2000 + random.below(10_000));
+let addresses = 0;
+
+async function behindFirewall(machine: TestMachine, rule: string): Promise<void> {
+  machine.firewall(rule);
+  await lasting();
+  machine.firewall();
+}
+
+const faults: Record<string, (machine: TestMachine, restarts: () => void) => Promise<void>> = {
+  'power cut': async (machine, restarts) => {
+    await machine.powerCut();
+    await lasting();
+    await machine.boot();
+    restarts();
+    await machine.ok('kuorum up --detach');
+  },
+  silence: async (machine) => {
+    machine.silence();
+    await lasting();
+    machine.reconnect();
+  },
+  sleep: async (machine) => {
+    machine.sleep();
+    await lasting();
+    machine.wake();
+  },
+  'partition from the other voters': (machine) =>
+    behindFirewall(machine, `ip saddr { ${voters.map(({ address }) => address).join(', ')} } drop`),
+  '2 % loss': (machine) => behindFirewall(machine, 'numgen random mod 100 < 2 drop'),
+  'changed address': (machine) => {
+    machine.changeAddress(`198.51.100.${10 + (addresses++ % 240)}`);
+    return lasting();
+  },
+};
+
+try {
+  await a.ok(
+    'cat >cluster.yaml; kuorum up --detach',
+    `replicas: 1\nnodes: {count: 0}\n${flags.patient ? patientTimeouts : ''}`,
+  );
+  for (const machine of [b, c, d]) await joinBy(a, machine, '--replica', '--nodes 0');
+  const dataDir = join(d.home, dirname(await d.ok('kuorum kubeconfig --path')).replace('/home/d', ''));
+  const program = [...process.execArgv, fileURLToPath(new URL('chaos-load.ts', import.meta.url))];
+  const words = ['-t', String(d.pid), '-n', process.execPath, ...program, dataDir, flags.seed, flags.period];
+  const load = spawn('nsenter', words, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const exit = once(load, 'exit');
+  load.stdout.pipe(process.stdout);
+  await Promise.race([once(load.stdout, 'data'), exit]);
+  const endMs = systemClock.monotonicMs() + Number(flags.minutes) * 60_000;
+  while (systemClock.monotonicMs() < endMs && load.exitCode === null) {
+    const [name, fault] = Object.entries(faults)[random.below(Object.keys(faults).length)]!;
+    const at = random.below(voters.length);
+    console.log(`${voters[at]!.name}: ${name}`);
+    await fault(voters[at]!, () => load.stdin.write(`replica-${at + 1}\n`));
+    await d.until('kuorum status', /survives the loss of any/);
+  }
+  load.stdin.end();
+  process.exitCode = ((await exit) as [number | null])[0] ?? 1;
+} finally {
+  await stop();
+}

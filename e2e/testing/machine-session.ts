@@ -1,0 +1,29 @@
+import { readFileSync } from 'node:fs';
+import type { Test } from 'tap';
+import { playSession, sessionOf } from './documented-session.ts';
+import type { Step } from './documented-session.ts';
+import type { TestMachine } from './test-machines.ts';
+
+/** Returns the steps of a page's `console` blocks whose prompts name a machine: `a$ kuorum status`. The machine goes last. */
+export const machineSessionOf = (page: string): Step[] =>
+  sessionOf(readFileSync(page, 'utf8').replace(/^(\w)\$ (.*?)(?: +#.*)?$/gm, '$ $2 # on $1')).filter(({ command }) =>
+    / # on \w$/.test(command),
+  );
+
+/** Runs the steps on their machines. `TOKEN` stands for the token of the last invitation. */
+export function machinePlayer(machines: Readonly<Record<string, TestMachine>>) {
+  let token = '';
+  return (t: Test, steps: readonly Step[]): Promise<void> =>
+    playSession(t, steps, async (command) => {
+      const outcome = await machines[command.slice(-1)]!.run(command.replace('TOKEN', token));
+      token = /kuorum1\.\S+/.exec(outcome.stdout)?.[0] ?? token;
+      return outcome;
+    });
+}
+
+/** Timeouts with which a busy machine holds no elections, for tests that measure no time. */
+export const patientTimeouts = 'timeouts: {heartbeat: 1s, election: 6s, lease: 30s}';
+
+/** Lets `newcomer` join by an invitation of `inviter`, and resolves with what it prints. */
+export const joinBy = async (inviter: TestMachine, newcomer: TestMachine, invite = '', join = ''): Promise<string> =>
+  newcomer.ok(`${await inviter.ok(`kuorum invite ${invite}`)} ${join}`);

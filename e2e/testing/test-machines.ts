@@ -1,0 +1,182 @@
+/**
+ * Machines for tests: each has namespaces of its own for network, mounts and processes, a folder and an ordinary user. A switch in
+ * another namespace joins them, and nothing else is reachable from there. Needs root.
+ */
+import { execFile, execFileSync, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { childrenOf } from '../../base/process-table.ts';
+import { searchPath } from '../../base/programs.ts';
+import { otherMachineLacks } from '../machines/other-machine.ts';
+import type { Outcome } from './local-cluster.ts';
+
+const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+const env = { PATH: searchPath() };
+const timeoutMs = 300_000;
+
+/** The option `skip` for tests with such machines. */
+export const machinesLack = (): false | string => (process.getuid?.() === 0 ? otherMachineLacks() : 'needs root');
+
+const inNetwork = (pid: number, line: string): void =>
+  void execFileSync('nsenter', ['-t', String(pid), '-n', 'sh', '-ec', line], { env });
+
+async function started(words: readonly string[]): Promise<ChildProcess> {
+  const child = spawn('unshare', words, { env });
+  const complaint = text(child.stderr);
+  await Promise.race([once(child.stdout, 'data'), once(child, 'exit')]);
+  if (child.exitCode !== null) throw new Error(`unshare ${words.join(' ')} failed: ${await complaint}`);
+  return child;
+}
+
+export class TestMachine {
+  readonly name: string;
+  /** its home, as the test sees it */
+  readonly home: string;
+  /** of a range for documentation (RFC 5737) */
+  address: string;
+  readonly #folder: string;
+  readonly #id: number;
+  readonly #switch: number;
+  #unshare: ChildProcess | undefined;
+  #init = 0;
+  #boots = 0;
+
+  constructor(name: string, number: number, folder: string, switchPid: number) {
+    [this.name, this.#folder, this.#id, this.#switch] = [name, folder, 61_200 + number, switchPid];
+    [this.home, this.address] = [join(folder, name), `198.51.100.${number}`];
+  }
+
+  /** The process through which `nsenter` enters the machine. */
+  get pid(): number {
+    return this.#init;
+  }
+
+  /** The kernel removes the cable of the last boot only a little later. */
+  get #cable(): string {
+    return `${this.name}-${this.#boots}`;
+  }
+
+  async boot(): Promise<void> {
+    const namespaces = ['--mount', '--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc'];
+    const script = [here('test-machine.sh'), this.#folder, this.name, String(this.#id), here('../..')];
+    mkdirSync(this.#folder, { recursive: true });
+    this.#unshare = await started([...namespaces, 'bash', ...script]);
+    this.#init = childrenOf(this.#unshare.pid!)[0]!;
+    this.#boots++;
+    const cable = `link add ${this.#cable} up master switch type veth peer name eth0 netns ${this.#init}`;
+    inNetwork(this.#switch, `ip ${cable}`);
+    const hardware = `02:00:00:00:00:${this.#id % 100}`;
+    this.asRoot(`ip link set eth0 address ${hardware} up; ip address add ${this.address}/24 dev eth0`);
+  }
+
+  /** Ends all processes at once. The others get no word of it. */
+  async powerCut(): Promise<void> {
+    const unshare = this.#unshare;
+    if (unshare === undefined) return;
+    this.silence();
+    this.#unshare = undefined;
+    process.kill(this.#init, 'SIGKILL');
+    await once(unshare, 'exit');
+  }
+
+  /** The switch drops its packets, and the machine does not notice. */
+  silence(): void {
+    inNetwork(this.#switch, `ip link set ${this.#cable} nomaster`);
+  }
+
+  reconnect(): void {
+    inNetwork(this.#switch, `ip link set ${this.#cable} master switch`);
+  }
+
+  /** Stops all processes and the network, like a closed laptop. */
+  sleep(): void {
+    this.silence();
+    this.#signalAll('STOP');
+  }
+
+  wake(): void {
+    this.reconnect();
+    this.#signalAll('CONT');
+  }
+
+  changeAddress(address: string): void {
+    this.address = address;
+    this.asRoot(`ip address flush dev eth0 scope global; ip address add ${address}/24 dev eth0`);
+  }
+
+  /** Replaces the rules for arriving packets, in the words of nft. */
+  firewall(...rules: readonly string[]): void {
+    const chain = `chain arriving { type filter hook input priority 0; iif lo accept; ${rules.map((rule) => `${rule};`).join(' ')} }`;
+    this.asRoot(`nft 'table inet test; delete table inet test; table inet test { ${chain}; }'`);
+  }
+
+  /** Runs a line as root in the machine's network. */
+  asRoot(line: string): void {
+    inNetwork(this.#init, line);
+  }
+
+  /** The arguments of `nsenter` that run a shell line as the machine's user, in the home. */
+  words(line: string): string[] {
+    const [id, home] = [String(this.#id), `/home/${this.name}`];
+    const user = ['setpriv', '--reuid', id, '--regid', id, '--clear-groups', 'env', '-i', '-C', home];
+    const path = `PATH=${home}/bin:/usr/local/bin:/usr/bin:/bin`;
+    const variables = [`HOME=${home}`, `USER=${this.name}`, path, `KUBECONFIG=${home}/.kuorum/kubeconfig`];
+    return ['-t', String(this.#init), '-m', '-n', '-u', '-p', ...user, ...variables, 'bash', '-c', line];
+  }
+
+  /** Never throws because of the exit code. */
+  run(line: string, input = ''): Promise<Outcome> {
+    return new Promise((resolve) => {
+      const options = { env, timeout: timeoutMs, maxBuffer: 64 * 1024 * 1024 };
+      const child = execFile('nsenter', this.words(line), options, (error, stdout, stderr) =>
+        resolve({ code: error === null ? 0 : Number(error.code) || 1, stdout, stderr }),
+      );
+      child.stdin?.on('error', () => {}).end(input);
+    });
+  }
+
+  /** Returns the trimmed output of a line. Throws if it fails. */
+  async ok(line: string, input = ''): Promise<string> {
+    const { code, stdout, stderr } = await this.run(line, input);
+    if (code !== 0) throw new Error(`${this.name}$ ${line}: exit code ${code}\n${stdout}${stderr}`);
+    return stdout.trim();
+  }
+
+  /** Repeats a line until its output matches, and returns that. */
+  async until(line: string, expected: RegExp): Promise<string> {
+    for (const endMs = Date.now() + timeoutMs; ; await new Promise((resolve) => setTimeout(resolve, 700))) {
+      const { stdout, stderr } = await this.run(line);
+      if (expected.test(stdout)) return stdout.trim();
+      if (Date.now() > endMs)
+        throw new Error(`${this.name}$ ${line} never printed ${expected}, but ${stdout}${stderr}`);
+    }
+  }
+
+  #signalAll(signal: string): void {
+    execFileSync('nsenter', ['-t', String(this.#init), '-p', 'sh', '-c', `kill -${signal} -1`], { env });
+  }
+}
+
+export interface TestMachines<Name extends string> {
+  readonly machines: Readonly<Record<Name, TestMachine>>;
+  /** ends all machines, and deletes their folders */
+  readonly stop: () => Promise<void>;
+}
+
+export async function startMachines<Name extends string>(...names: readonly Name[]): Promise<TestMachines<Name>> {
+  execFileSync(process.execPath, [here('../../tools/build.mjs')]); // the machines' users cannot write there
+  const folder = mkdtempSync('/var/tmp/kuorum-machines.');
+  const hub = await started(['--net', 'sh', '-ec', 'ip link add switch up type bridge; echo; exec cat']);
+  const all = names.map((name, i) => new TestMachine(name, i + 1, join(folder, name), hub.pid!));
+  const stop = async (): Promise<void> => {
+    await Promise.all(all.map((machine) => machine.powerCut()));
+    hub.kill();
+    rmSync(folder, { recursive: true, force: true });
+  };
+  for (const machine of all) await machine.boot();
+  return { machines: Object.fromEntries(all.map((each) => [each.name, each])) as Record<Name, TestMachine>, stop };
+}
