@@ -232,7 +232,7 @@ const downTogether = (env: FaultEnv, members: readonly SimMember[], strength: nu
   all(
     members.map((member, i) => {
       const fates = ['lost', 'torn', 'scattered', 'kept'] as const;
-      return env.crash(member, powerLoss(fates[Math.floor(strength * 40 + i) % fates.length]!));
+      return env.crash(member, powerLoss(fates[Math.floor(strength * 40 + i) % fates.length]));
     }),
   );
 

@@ -30,8 +30,8 @@ for (const [name, before, wanted, after] of cases) {
     const status = applied(before, wanted);
     const conditions = typeof status === 'object' ? (status as PodStatus).conditions : undefined;
     const sorted = conditions
-      ?.map(({ lastProbeTime: _, ...condition }) => condition)
-      .toSorted((a, b) => (a.type < b.type ? -1 : 1));
+      ?.map((condition) => Object.fromEntries(Object.entries(condition).filter(([key]) => key !== 'lastProbeTime')))
+      .toSorted((a, b) => (String(a['type']) < String(b['type']) ? -1 : 1));
     t.strictSame(sorted ?? status, after);
   });
 }
