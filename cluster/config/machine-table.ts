@@ -44,6 +44,7 @@ export const tableFileOf = (dataDir: string): string => linkFileOf(dataDir, 'mac
 export class DamagedStateError extends UserError {}
 
 /** Returns undefined if the file does not exist. */
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what it has written
 export function readLinkFile<T>(path: string): T | undefined {
   if (!existsSync(path)) return undefined;
   try {

@@ -84,7 +84,7 @@ void t.test('messages arrive whole however the bytes are cut, and later bytes st
     for (let at = 0; at < bytes.length; await new Promise(setImmediate)) {
       socket.write(bytes.subarray(at, (at += 1 + random.below(round * 500 + 3))));
     }
-    t.strictSame([await reading, String(await socket.end().toArray().then(Buffer.concat))], [messages, 'rest']);
+    t.strictSame([await reading, (await socket.end().toArray()).join('')], [messages, 'rest']);
   }
   await t.rejects(readMessage(new PassThrough(), 1), /no answer in time/);
 });

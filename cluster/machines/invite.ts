@@ -132,7 +132,11 @@ async function labelNodes(layout: Layout): Promise<void> {
   );
   const patch = { metadata: { labels: { [machineLabel]: ownMachine(layout.config.machines!)?.name } } };
   const patches = layout.nodes.map(({ name }) => ifFound(client.resource(nodes).patch(name, 'merge', patch)));
-  await Promise.all(patches).finally(() => client.close());
+  try {
+    await Promise.all(patches);
+  } finally {
+    await client.close();
+  }
 }
 
 /** Opens the port for other machines, and returns a token for one of them. The caller holds the cluster's lock. */

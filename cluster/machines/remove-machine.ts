@@ -104,7 +104,11 @@ export async function leaveCluster(layout: Layout, say: Say): Promise<void> {
   const remover = removerOf(layout, own);
   const running = layout.nodes.map(({ name }) => name).filter((name) => stateOf(layout, name).state === 'running');
   const client = adminClient(layout, [layout.balancerUrl], 'kuorum-leave');
-  await drainNodes(client, running, { say }).finally(() => client.close());
+  try {
+    await drainNodes(client, running, { say });
+  } finally {
+    await client.close();
+  }
   try {
     await askLink(layout, remover, { service: 'remove', key: own.key }, removalMs);
   } catch (error) {

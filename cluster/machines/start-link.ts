@@ -55,7 +55,11 @@ export async function startLink(first: Layout, log: Log): Promise<Part[]> {
   await link.start();
   isReady = true;
   await follow();
-  const stop = (): Promise<void> => Promise.resolve(void ((isReady = false), link.stop(), mirror.stop(), pods.stop()));
+  const stop = (): Promise<void> => {
+    isReady = false;
+    for (const part of [link, mirror, pods]) part.stop();
+    return Promise.resolve();
+  };
   const duties = startDuties(host, log, {
     'open all ports': () => (mirror.isIncomplete ? follow() : undefined),
     'fetch images': () => images.follow(),

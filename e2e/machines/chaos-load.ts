@@ -3,6 +3,7 @@
  * input names a replica that starts again; the end of the input ends the run.
  */
 import { createInterface } from 'node:readline';
+import { print } from '../../base/print.ts';
 import { seededRandom } from '../../base/random.ts';
 import { checkRun } from '../../chaos/check/check-run.ts';
 import { checkMemberHistories, memberStates } from '../../chaos/check/member-histories.ts';
@@ -24,7 +25,7 @@ const load = await Load.start({
   periodMs: Number(periodMs),
   auth: false,
 });
-console.log('the load runs');
+print('the load runs');
 for await (const name of createInterface({ input: process.stdin })) starts.set(name, cluster.runOf(name) + 1);
 
 const endMs = load.activity.nowMs();
@@ -40,5 +41,5 @@ const all = [
   ...outages,
   ...[...histories, ...violations].map(({ checker, text }) => `${checker}: ${text}`),
 ];
-console.log(`checked ${JSON.stringify(checked)}\n${all.join('\n') || 'no violation'}`);
+print(`checked ${JSON.stringify(checked)}\n${all.join('\n') || 'no violation'}`);
 process.exit(all.length === 0 ? 0 : 1);

@@ -12,6 +12,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { print } from '../../base/print.ts';
 import { seededRandom } from '../../base/random.ts';
 import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
 import { type TestMachine, startMachines } from '../testing/test-machines.ts';
@@ -81,7 +82,7 @@ try {
   while (systemClock.monotonicMs() < endMs && load.exitCode === null) {
     const [name, fault] = Object.entries(faults)[random.below(Object.keys(faults).length)]!;
     const at = random.below(voters.length);
-    console.log(`${voters[at]!.name}: ${name}`);
+    print(`${voters[at]!.name}: ${name}`);
     await fault(voters[at]!, () => load.stdin.write(`replica-${at + 1}\n`));
     await d.until('kuorum status', /survives the loss of any/);
   }

@@ -1,0 +1,23 @@
+import t from 'tap';
+import { movedPortReason } from '../../api/extensions/moved-port.ts';
+import { planBalancerPorts } from './plan-balancer-ports.ts';
+
+void t.test('ports of local load balancers open as their status says', (t) => {
+  const service = (name: string, ip: string) => ({
+    metadata: { name, namespace: 'n' },
+    spec: { type: 'LoadBalancer', clusterIP: '10.96.0.5', ports: [{ port: 80 }, { port: 30_000, protocol: 'UDP' }] },
+    status: {
+      loadBalancer: { ingress: [{ ip, ports: [{ port: 80, protocol: 'TCP', error: movedPortReason(8080) }] }] },
+    },
+  });
+  const web = { port: 8080, to: { host: '10.96.0.5', port: 80 } };
+  const game = { port: 30_000, protocol: 'UDP', to: { host: '10.96.0.5', port: 30_000 } };
+  t.strictSame(
+    Object.fromEntries(planBalancerPorts([service('own', '127.25.43.51'), service('foreign', '192.0.2.1')])),
+    {
+      'n/own': [web, game].map((port) => ({ ...port, address: '127.25.43.51' })),
+      'n/own at localhost': [web],
+    },
+  );
+  t.end();
+});
