@@ -59,7 +59,8 @@ function helpOf(command: Command): string {
 void t.test('the help of every command has a description and examples', (t) => {
   const cluster = ['up', 'status', 'kill', 'pause', 'resume', 'stop', 'start', 'down', 'reset', 'doctor'];
   const habits = ['list', 'prune', 'version', 'completion'];
-  const look = ['kubeconfig', 'logs', 'url', 'chaos', 'image', 'dashboard', 'why', 'top'];
+  const growth = ['scale', 'upgrade', 'service', 'invite', 'join', 'leave', 'machine'];
+  const look = ['kubeconfig', 'logs', 'url', 'chaos', 'shake', 'bench', 'image', 'dashboard', 'why', 'top'];
   const data = ['backup', 'snapshot', 'restore', 'verify', 'member', 'replace', 'recover'];
   const alone = [
     'etcd',
@@ -82,7 +83,7 @@ void t.test('the help of every command has a description and examples', (t) => {
   const commands = shownBy(program);
   t.strictSame(
     commands.map((command) => command.name()).sort(),
-    [...cluster, ...habits, ...look, ...data, ...alone].sort(),
+    [...cluster, ...growth, ...habits, ...look, ...data, ...alone].sort(),
   );
   for (const command of [program, ...commands, ...commands.flatMap(shownBy)]) {
     // the example of envtest begins with a variable
