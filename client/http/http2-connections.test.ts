@@ -1,10 +1,12 @@
 import { createSecureServer, constants } from 'node:http2';
 import type { IncomingHttpHeaders, Http2SecureServer, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { createCa, issueCertificate } from '../../cluster/pki/certificate.ts';
 import { NotSentError } from './http-exchange.ts';
 import { Http2Connections } from './http2-connections.ts';
@@ -162,4 +164,19 @@ void t.test('a closed port means that nothing was sent', async (test) => {
   await test.rejects(connections.send(asking('/')), { name: 'NotSentError', message: /ECONNREFUSED/ });
   connections.close();
   await test.rejects(connections.send(asking('/')), { name: 'NotSentError', message: /closed/ });
+});
+
+void t.test('each late handshake gives the next one more time, up to a limit', async (t) => {
+  const silent = createServer((socket) => socket.resume().on('error', () => {}));
+  await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => silent.close());
+  const url = `https://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  const limitsMs: number[] = [];
+  const after: Clock['after'] = (ms, action) => {
+    limitsMs.push(ms);
+    return systemClock.after(10, action);
+  };
+  const connections = new Http2Connections(url, { servers: [url] }, createSecureContext, { after } as Clock);
+  for (let i = 0; i < 4; i++) await t.rejects(connections.send(asking('/')), { isLate: true });
+  t.strictSame(limitsMs, [3000, 6000, 9000, 9000]);
 });

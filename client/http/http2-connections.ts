@@ -8,6 +8,8 @@ import { RequestConnection } from './request-connection.ts';
 import type { ClientConfig } from '../types.ts';
 
 export const connectTimeoutMs = 3_000;
+/** Each late handshake adds `connectTimeoutMs` for the next one, up to this, so that a slow server can be reached at all. */
+const connectTimeoutMsMax = 9_000;
 /** the limit of refusals for one request, by servers that close or are overloaded */
 const refusalsMax = 3;
 
@@ -21,6 +23,7 @@ export class Http2Connections {
   readonly #open = new Map<RequestConnection, SecureContext>();
   #opening: Promise<void> | undefined;
   #socket: TLSSocket | undefined;
+  #timeoutMs = connectTimeoutMs;
   #isHttp1 = false;
   #isClosed = false;
 
@@ -84,9 +87,9 @@ export class Http2Connections {
     const socket = this.#dial(context);
     this.#socket = socket;
     let isLate = false;
-    const cancel = this.#clock.after(connectTimeoutMs, () => {
+    const cancel = this.#clock.after(this.#timeoutMs, () => {
       isLate = true;
-      socket.destroy(new Error(`no connection to ${this.#url.host} within ${connectTimeoutMs} ms`));
+      socket.destroy(new Error(`no connection to ${this.#url.host} within ${this.#timeoutMs} ms`));
     });
     try {
       await happened(socket, 'secureConnect');
@@ -99,6 +102,7 @@ export class Http2Connections {
       socket.destroy();
       throw new NotSentError(error, isLate);
     } finally {
+      this.#timeoutMs = isLate ? Math.min(this.#timeoutMs + connectTimeoutMs, connectTimeoutMsMax) : connectTimeoutMs;
       this.#socket = undefined;
       cancel();
     }
