@@ -177,6 +177,6 @@ void t.test('each late handshake gives the next one more time, up to a limit', a
     return systemClock.after(10, action);
   };
   const connections = new Http2Connections(url, { servers: [url] }, createSecureContext, { after } as Clock);
-  for (let i = 0; i < 4; i++) await t.rejects(connections.send(asking('/')), { isLate: true });
+  for (let i = 0; i < 4; i++) await t.rejects(connections.send(asking('/')), /no connection to/);
   t.strictSame(limitsMs, [3000, 6000, 9000, 9000]);
 });

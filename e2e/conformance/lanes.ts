@@ -23,7 +23,8 @@ async function runBatches(names: readonly string[], { count, run, isStopped }: L
 
 /** Runs tests in several lanes, and then in one lane those that must run alone. */
 export async function runInLanes(names: readonly string[], lanes: Lanes): Promise<void> {
-  const isAlone = (name: string): boolean => name.includes('[Serial]');
+  // the pods of one test of the autoscaler request most of a small cluster's CPU
+  const isAlone = (name: string): boolean => /\[(Serial|Feature:HPA)\]/.test(name);
   await runBatches(
     names.filter((name) => !isAlone(name)),
     lanes,

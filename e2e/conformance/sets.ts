@@ -26,6 +26,8 @@ const image = (what: string): string => `needs an image that is not built here: 
 
 const chosen = (what: string): string => `a chosen difference: ${what}`;
 
+const negativeScore = 'needs CAP_SYS_RESOURCE for a negative oom_score_adj';
+
 const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
   [/\[Driver: csi-hostpath\]|CSI Mock|MutableCSINode|Volume metrics/, image('hostpathplugin and the sidecars of CSI')],
   [/\[Driver: nfs3?\]|\bNFS/, image('an NFS server')],
@@ -37,7 +39,11 @@ const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
   [/\[Feature:SCTPConnectivity\]/, 'needs SCTP in the kernel'],
   [
     /PLR guaranteed qos.*\] (cpu & mem restart.* resizing (cpu|mem)|cpu restart resizing cpu|mem restart resizing (cpu & )?mem)/,
-    'needs CAP_SYS_RESOURCE for a negative oom_score_adj',
+    negativeScore,
+  ],
+  [
+    /PLR guaranteed qos.*\] (cpu & mem restart.* resizing only pod-level|(cpu|mem) restart resizing only pod-level \2)/,
+    negativeScore,
   ],
   [/should enable privileged commands/, 'needs dummy network devices in the kernel'],
   [/should propagate mounts within defined scopes/, chosen('no process has the name `kubelet`')],
