@@ -100,8 +100,7 @@ export async function measure<Subject extends { usage(): Promise<Usage> }>(
       generatorCpuUs: rounded((user + system) / count),
       isGeneratorLimit: fastest.busyShare > busyShareMax,
     };
-    if (isCold) return { ...measured, ...latencyOf(fastest) };
-    if (rate === undefined) return measured;
+    if (isCold || rate === undefined) return { ...measured, ...latencyOf(fastest) };
     const perSecond = rateFor(rate, fastest.calls / fastest.seconds);
     const steady = await generate(session.call, { perSecond }, limits(1));
     return { ...measured, latencyAtPerSecond: perSecond, ...latencyOf(steady) };

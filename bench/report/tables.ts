@@ -26,7 +26,7 @@ function figuresTable(title: string, measurements: readonly Measurement[]): Tabl
     numberText(one.cpuUs),
     numberText(one.p50Ms),
     numberText(one.p99Ms),
-    one.isCold && one.p50Ms !== undefined ? 'max' : numberText(one.latencyAtPerSecond),
+    one.latencyAtPerSecond === undefined && one.p50Ms !== undefined ? 'max' : numberText(one.latencyAtPerSecond),
   ]);
   return { title, head: ['', 'calls/s', 'CPU µs', 'p50 ms', 'p99 ms', 'at calls/s'], rows };
 }
@@ -74,7 +74,10 @@ export const failoverTitle = (failover: BenchResult['failovers'][number]): strin
 export function notesOf({ measurements, notes }: BenchResult): string[] {
   const isLimited = measurements.some(({ isGeneratorLimit }) => isGeneratorLimit === true);
   return [
-    'CPU: of all servers for one call. p50, p99: from the intended start of each call, at the rate in the last column.',
+    'CPU: of all servers for one call. p50, p99: from the intended start of each call, at the rate in the last column (max: the highest).',
+    ...(measurements.some(({ isCold }) => isCold)
+      ? ['cold: the first calls after a start, before Node.js has compiled the hot code.']
+      : []),
     ...(isLimited
       ? ['≥: the generator was the limit, because it was busy all the time. The servers may be faster.']
       : []),

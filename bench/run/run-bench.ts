@@ -71,7 +71,7 @@ export async function runBench(options: BenchOptions): Promise<BenchResult> {
     progress(
       `starting a temporary cluster: ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}, simulated containers`,
     );
-    await withTemporaryCluster(replicas, (started) =>
+    await withTemporaryCluster(replicas, options.signal, (started) =>
       measureApi(run, { ...started, image }, { api: 'kubernetes', target: 'kuorum', replicas }, apiWorkloads),
     );
   }

@@ -1,4 +1,4 @@
-import { setMaxListeners } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -63,6 +63,7 @@ export class ApiCaller {
 /** Runs `use` on a new cluster like that of `kuorum up` with simulated containers, and deletes the cluster. */
 export async function withTemporaryCluster<T>(
   replicas: number,
+  signal: AbortSignal | undefined,
   use: (cluster: Pick<ApiTarget, 'config' | 'usage'>) => Promise<T>,
 ): Promise<T> {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-bench-'));
@@ -73,7 +74,10 @@ export async function withTemporaryCluster<T>(
     const plan = await Cluster.plan({ config: await onReservedPorts(config) });
     const layout = layoutOf(plan.wanted.config);
     cluster = new Cluster(layout);
-    const faults = await cluster.run(plan);
+    const starting = cluster.run(plan, { signal });
+    // after an abort, the start fails because its components stop
+    const faults = await Promise.race([starting, ...(signal ? [once(signal, 'abort').then(() => [])] : [])]);
+    signal?.throwIfAborted();
     if (faults.length > 0) throw new UserError(faults.join('\n'));
     const pids = componentsOf(layout).flatMap((name) => cluster?.stateOf(name).pid ?? []);
     const usage = (): Promise<Usage> => Promise.resolve({ all: pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0) });

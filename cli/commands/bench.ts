@@ -131,7 +131,10 @@ export async function bench(flags: BenchFlags): Promise<void> {
   // output to a closed terminal fails, but the clusters must still stop
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.on(name, () => abort.abort(new UserError(`interrupted by ${name}`, interrupted)));
+    process.on(name, () => {
+      progress('removing what the run has created');
+      abort.abort(new UserError(`interrupted by ${name}`, interrupted));
+    });
   }
   const result = await runBench({ ...options, signal: abort.signal, progress }).catch((error: unknown) => {
     throw abort.signal.aborted ? abort.signal.reason : error;

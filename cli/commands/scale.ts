@@ -27,6 +27,10 @@ export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dr
     const wasStopped = runningComponents(layout).length === 0;
     if (wasStopped) print('The cluster is stopped. It runs for the change, and then stops again');
     const options = { progress: printProgress, say: print, drainTimeoutMs: drainTimeout && drainTimeout * 1000 };
+    process.once('SIGINT', () => {
+      print('Interrupted: the change may be incomplete. The same command completes it');
+      process.kill(process.pid, 'SIGINT');
+    });
     try {
       const faults = await new Cluster(layout).run(plan, options);
       if (faults.length > 0) throw new UserError(`some steps failed:\n  ${faults.join('\n  ')}`);

@@ -71,7 +71,9 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   if (file === undefined) return { config, origin: { given: last.given ?? {} }, notes: [] };
   const kept = keptFromFlags(config, now.given, options);
   const notes = [
-    ...(kept.length > 0 ? [`Earlier flags still override ${file}: ${kept.join(', ')}`] : []),
+    ...(kept.length > 0
+      ? [`Earlier flags still override ${file}: ${kept.join(', ')}. To change them, pass the flags again`]
+      : []),
     ...(place.file !== undefined && homePath(place.file) !== homePath(file)
       ? [`This cluster follows ${file}. To use ${place.file} instead, add -f ${place.file}`]
       : []),
