@@ -13,7 +13,7 @@ const write = (machine: TestMachine) =>
 const filesOf = (machine: TestMachine) =>
   machine.ok('find .kuorum .local/state/kuorum/clusters -mindepth 1 2>/dev/null || :');
 
-void t.test('a cluster of several machines', { skip: machinesLack(), timeout, bail: true }, async (t) => {
+void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, async (t) => {
   const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
   t.teardown(stop);
   const { a, b, c, d } = machines;

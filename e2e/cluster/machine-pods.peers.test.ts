@@ -40,7 +40,7 @@ const webhook = `require('https').createServer({ key: process.env.KEY, cert: pro
   response.end(JSON.stringify({ ...review, response: { uid: review.request.uid, allowed: false, status: { message: 'no, says the pod' } } }));
 }).listen(443)`;
 
-void t.test('pods on several machines', { skip: machinesLack(), timeout, bail: true }, async (t) => {
+void t.test('pods on several machines', { skip: machinesLack(), timeout }, async (t) => {
   const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
   t.teardown(stop);
   const { a, b, c, d } = machines;
