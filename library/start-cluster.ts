@@ -1,4 +1,4 @@
-import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
+import { closeSync, cpSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ClusterHost } from './cluster-host.ts';
@@ -121,8 +121,28 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
   }
 }
 
+/** Makes a message that refers to logs name files that outlast the cluster. */
+function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unknown {
+  const advice = /`kuorum logs ([\w-]+)`/g;
+  if (!(error instanceof Error) || !existsSync(logDir)) return error;
+  if (!error.message.includes(logDir) && !error.message.match(advice)) return error;
+  const kept = isTemporary ? mkdtempSync(join(tmpdir(), 'kuorum-logs-')) : logDir;
+  if (isTemporary) cpSync(logDir, kept, { recursive: true });
+  const message = error.message.replaceAll(logDir, () => kept).replace(advice, (_, name) => join(kept, `${name}.log`));
+  return new Error(message);
+}
+
 /** See types.ts. The cluster's code runs in another process, so that a test loads little and keeps its event loop. */
-export async function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {
+export function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {
+  return startClusterUnless(undefined, options);
+}
+
+/** If `signal` aborts the start, this rejects when the cluster's processes have ended. */
+export async function startClusterUnless(
+  signal: AbortSignal | undefined,
+  options: ClusterOptions,
+): Promise<ReplicatedCluster> {
+  signal?.throwIfAborted();
   checkOptions('startCluster', options, optionNames);
   checkOptions('startCluster', options.flags ?? {}, ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
   const isTemporary = options.dataDir === undefined;
@@ -138,6 +158,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Replic
     await host.end();
     if (isTemporary && !keep) rmSync(dataDir, { recursive: true, force: true });
   };
+  const giveUp = (): void => void host.end();
+  signal?.addEventListener('abort', giveUp);
   try {
     const place = await host.call('create', {
       ...options,
@@ -147,7 +169,10 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Replic
     });
     return new StartedCluster(place, dataDir, host, end);
   } catch (error) {
+    const failure: unknown = signal?.aborted ? signal.reason : withKeptLogs(error, logDir, isTemporary);
     await end(false);
-    throw error;
+    throw failure;
+  } finally {
+    signal?.removeEventListener('abort', giveUp);
   }
 }

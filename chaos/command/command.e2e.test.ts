@@ -25,6 +25,10 @@ void t.test('kuorum chaos runs a command while it kills the leader of a running 
   t.match(readFileSync(join(report, 'report.html'), 'utf8'), 'kubeconfig&gt;');
   t.ok(existsSync(join(report, 'recording.tgz')));
   t.equal((await cluster.status()).replicas[0]?.state, 'running');
+
+  const ended = await kuorum(['chaos', ...flags, '--', 'sh', '-c', 'kill $PPID; sleep 600'], 400_000);
+  t.match([ended.code, ended.stdout], [2, /Interrupted after/]);
+  t.hasStrict(JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')), { isInterrupted: true });
 });
 
 void t.test('kuorum chaos refuses a scenario that loses data, and flags of its own load, with a command', async (t) => {

@@ -7,18 +7,20 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { Cluster, adminClient } from '../../cluster/cluster.ts';
 import { componentsOf } from '../../cluster/files.ts';
-import { startCluster } from '../../library/start-cluster.ts';
+import { startClusterUnless } from '../../library/start-cluster.ts';
 import { saveRecording } from '../../library/testkit/save-recording.ts';
 import { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { descendantsOf, signalAll } from '../cluster/process-tree.ts';
 import { Sampler } from '../cluster/sampler.ts';
 import { FaultRunner } from '../faults/fault-runner.ts';
 import type { FaultRunnerOptions } from '../faults/fault-runner.ts';
+import { NotNowError } from '../faults/injector.ts';
 import { faultKindOf } from '../scenario/fault-kinds.ts';
 import { planFaults, possibleFaults } from '../scenario/fault-plan.ts';
 import type { PlannedFault } from '../scenario/fault-plan.ts';
 import { hitsNodes, scenarioOf } from '../scenario/scenarios.ts';
 import type { Scenario, ScenarioName } from '../scenario/scenarios.ts';
+import { checkCommand } from './check-command.ts';
 import type { CommandResult, Entry } from './command-report.ts';
 import { followReadiness } from './follow-readiness.ts';
 import { harmlessFaults } from './harmless-faults.ts';
@@ -38,13 +40,21 @@ export interface CommandOptions {
   readonly signal: AbortSignal;
 }
 
+const servingRoles = ['leader', 'follower'];
 const entriesMax = 100_000;
 const lineCharactersMax = 2000;
-/** After an interruption, the command has this time to clean up. */
+/** After an interruption, the command has this time to clean up, and then the cluster to heal. */
 const endWithinMs = 5000;
 /** Programs that the command leaves behind may keep its output open. */
 const outputWithinMs = 500;
 const recoveryMs = 60_000;
+const waitingNoteMs = 5000;
+
+/** Resolves with undefined if `work` still lasts `graceMs` after an interruption. */
+function unlessInterrupted<T>(work: Promise<T>, signal: AbortSignal, graceMs = 0): Promise<T | undefined> {
+  const interrupted = signal.aborted ? Promise.resolve() : once(signal, 'abort');
+  return Promise.race([work, interrupted.then(() => sleep(graceMs)).then(() => undefined)]);
+}
 
 /** Returns the scenario with only those faults that lose no data and fit the cluster. */
 function harmlessPart({ scenario: name, progress }: CommandOptions, replicas: number, nodes: number): Scenario {
@@ -111,6 +121,8 @@ class CommandRun {
   readonly #timeline: Entry[] = [];
   readonly #sampler: Sampler;
   readonly #watched: ChaosCluster;
+  /** the victims of faults that are not healed yet */
+  readonly #struck = new Set<string>();
   #beganMs = systemClock.monotonicMs();
 
   constructor(options: CommandOptions, cluster: Cluster, watched: ChaosCluster) {
@@ -131,24 +143,27 @@ class CommandRun {
   };
 
   readonly #inject: FaultRunnerOptions['inject'] = async ({ fault: name }, victims) => {
+    if (this.#options.signal.aborted) throw new NotNowError('interrupted');
     const fault = harmlessFaults[name]!;
     const all = (part: 'begin' | 'end') => Promise.all(victims.map((victim) => fault[part](this.#cluster, victim)));
     const named = victims.map((victim) => (victim === this.#sampler.leader ? `${victim} (leader)` : victim));
     const detail = `${fault.verb} ${named.join(', ')}`;
     this.#add('fault', detail);
+    for (const victim of victims) this.#struck.add(victim);
     await all('begin').catch(async (error: unknown) => {
       await all('end').catch(() => {});
       throw error;
     });
     const heal = async (): Promise<undefined> => {
       await all('end');
+      for (const victim of victims) this.#struck.delete(victim);
       this.#add('fault', `${victims.join(', ')} ${victims.length === 1 ? 'is' : 'are'} back`);
     };
     return { detail, heal };
   };
 
   async run(scenario: Scenario): Promise<CommandResult> {
-    const { command, seed, durationMs, signal, progress } = this.#options;
+    const { command, seed, durationMs, signal } = this.#options;
     const { layout } = this.#cluster;
     const client = adminClient(layout, [layout.balancerUrl], 'kuorum-chaos');
     const over = new AbortController();
@@ -156,7 +171,7 @@ class CommandRun {
     const parts = { cluster: this.#watched, sampler: this.#sampler, nowMs: this.#nowMs, inject: this.#inject };
     const runner = new FaultRunner({ ...parts, signal: over.signal, onFault: () => {}, onSkipped: () => {} });
     this.#sampler.start();
-    await this.#untilAllServe();
+    await unlessInterrupted(this.#untilAllServe(), signal);
     signal.throwIfAborted();
     this.#beganMs = systemClock.monotonicMs();
     const readiness = followReadiness(client, (text) => this.#add('workload', text));
@@ -165,22 +180,22 @@ class CommandRun {
       durationMs,
     );
     let exitCode: number | undefined;
-    let isWell: boolean;
+    let hasFailed = false;
+    let unhealed: string | undefined;
     try {
-      if (command.length === 0) await faults;
+      if (command.length === 0) await unlessInterrupted(faults, signal);
       else exitCode = await runCommand(this.#options, layout.kubeconfig, (line) => this.#add('command', line));
+      hasFailed = Boolean(exitCode) && !signal.aborted;
     } finally {
-      progress('healing the cluster');
       over.abort();
-      await faults;
-      isWell = await this.#untilAllServe();
-      await Promise.all([readiness.stop(), this.#sampler.stop()]);
-      await client.close();
+      unhealed = await this.#heal(faults);
+      // the result does not wait for connections to a cluster that may be unwell
+      void Promise.allSettled([readiness.stop().then(() => client.close()), this.#sampler.stop()]);
     }
     const problems = [
-      ...(exitCode && !signal.aborted ? [`${command[0]} ended with exit code ${exitCode}`] : []),
+      ...(hasFailed ? [`${command[0]} ended with exit code ${exitCode}`] : []),
       ...runner.records.flatMap(({ fault, problem }) => (problem ? [`${fault}: ${problem}`] : [])),
-      ...(isWell ? [] : ['the cluster has not recovered; `kuorum status` shows its state']),
+      ...(unhealed === undefined ? [] : [unhealed]),
     ];
     const run = { scenario: this.#options.scenario, seed, command: command.map(shellQuote).join(' ') };
     const outcome = { exitCode, isInterrupted: signal.aborted, problems };
@@ -193,12 +208,28 @@ class CommandRun {
     };
   }
 
+  /** Waits for the end of the faults, and says for what. Resolves with the problem, if the cluster is not well then. */
+  async #heal(faults: Promise<void>): Promise<string | undefined> {
+    const { progress, signal, place } = this.#options;
+    const awaited = (): string => {
+      const silent = this.#watched.names.filter((name) => !servingRoles.includes(this.#sampler.roleOf(name)));
+      return [...new Set([...this.#struck, ...silent])].join(', ') || 'the replicas';
+    };
+    progress('healing the cluster');
+    const notes = setInterval(() => progress(`waiting for ${awaited()} to work again`), waitingNoteMs);
+    const healed = faults.then(() => this.#untilAllServe());
+    const isWell = await unlessInterrupted(healed, signal, endWithinMs).finally(() => clearInterval(notes));
+    if (isWell) return undefined;
+    const advice = typeof place === 'string' ? `; see \`kuorum status --data-dir ${shellQuote(place)}\`` : '';
+    return `${awaited()} did not work again ${isWell === undefined ? 'before the end' : 'within a minute'}${advice}`;
+  }
+
   /** Resolves with false if a replica still has no leader after a minute. */
   async #untilAllServe(): Promise<boolean> {
     const [fromMs, { spans }] = [this.#nowMs(), this.#sampler];
     const serves = (name: string): boolean => {
       const last = spans.get(name)?.at(-1);
-      return last !== undefined && last.toMs >= fromMs && ['leader', 'follower'].includes(last.role);
+      return last !== undefined && last.toMs >= fromMs && servingRoles.includes(last.role);
     };
     while (!this.#watched.names.every(serves) && this.#nowMs() < fromMs + recoveryMs) await sleep(50);
     return this.#watched.names.every(serves);
@@ -220,15 +251,18 @@ async function runIn(dataDir: string, options: CommandOptions, known?: Scenario)
   const result = await new CommandRun(options, cluster, await ChaosCluster.of(layout, options.progress)).run(scenario);
   if (result.problems.length === 0 || result.isInterrupted) return result;
   const recording = options.recordingFile();
-  return saveRecording(dataDir, recording).then(
+  options.progress('saving a recording');
+  const saved = saveRecording(dataDir, recording).then(
     () => ({ ...result, recording }),
     (error: unknown) => ({ ...result, problems: [...result.problems, `no recording: ${messageOf(error)}`] }),
   );
+  return (await unlessInterrupted(saved, options.signal)) ?? result;
 }
 
 /** Injects faults that lose no data while a command runs, and heals them all. Throws a UserError if it cannot run. */
 export async function runWithCommand(options: CommandOptions): Promise<CommandResult> {
   const { place, progress, signal } = options;
+  checkCommand(options.command);
   if (typeof place === 'string') return runIn(place, options);
   const nodes = 2;
   const scenario = harmlessPart(options, place.replicas, nodes);
@@ -236,15 +270,11 @@ export async function runWithCommand(options: CommandOptions): Promise<CommandRe
   progress(
     `starting a new cluster${place.dataDir === undefined ? '' : ` in ${place.dataDir}`}, with the runtime ${runtime}`,
   );
-  // a cluster that still starts ends with this process
-  const interrupted = once(signal, 'abort').then(() => Promise.reject(signal.reason as Error));
-  const cluster = await Promise.race([
-    startCluster({ ...place, nodes, runtime, separateProcesses: true }),
-    interrupted,
-  ]);
+  const cluster = await startClusterUnless(signal, { ...place, nodes, runtime, separateProcesses: true });
   try {
     return await runIn(cluster.dataDir, options, scenario);
   } finally {
+    progress('stopping the cluster');
     await cluster.stop();
   }
 }

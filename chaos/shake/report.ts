@@ -22,10 +22,14 @@ export function summary({ findings, plans, durationMs }: ShakeResult): string {
   const times = plans.flatMap((plan) => plan.durationMs || []).sort((a, b) => a - b);
   const outcomes = (['passed', 'failed', 'not reached', 'not run'] as const).filter((one) => count(one) > 0);
   const median = `${((times[times.length >> 1] ?? 0) / 1000).toFixed(1)} s`;
+  const [left, all] = [count('not run'), counted(plans.length, 'plan')];
+  const rest = `${left} of ${all} did not run`;
+  const none = left === 0 ? 'No findings.' : `No findings so far, but ${rest}.`;
   return [
-    `${counted(plans.length, 'plan')} in ${Math.round(durationMs / 1000)} s, a median of ${median} each: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
-    findings.length === 0 ? 'No findings.' : `${counted(findings.length, 'finding')}:`,
+    `${all} in ${Math.round(durationMs / 1000)} s, a median of ${median} each: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
+    findings.length === 0 ? none : `${counted(findings.length, 'finding')}:`,
     ...findings.map(({ text, plans: ids }, index) => `  ${index + 1}. ${text} (${counted(ids.length, 'plan')})`),
+    ...(left > 0 && findings.length > 0 ? [`There may be more: ${rest}.`] : []),
   ].join('\n');
 }
 

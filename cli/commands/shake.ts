@@ -8,6 +8,7 @@ import { hasProc } from '../../base/process-table.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { yamlText } from '../../base/yaml-text.ts';
+import { checkCommand } from '../../chaos/command/check-command.ts';
 import { parseIgnored } from '../../chaos/shake/judge/ignored.ts';
 import { findingDetails, junitReport, summary } from '../../chaos/shake/report.ts';
 import { shake } from '../../chaos/shake/shake.ts';
@@ -103,6 +104,7 @@ async function settingsOf(
 /** Resolves with the exit code. */
 async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: AbortSignal): Promise<number> {
   const settings = await settingsOf(command, flags);
+  checkCommand(command);
   const { junit, json, recordings } = flags;
   for (const file of [junit, json]) if (file !== undefined) mkdirSync(dirname(file), { recursive: true });
   const folder = recordings === undefined ? mkdtempSync(join(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
