@@ -13,7 +13,7 @@ import { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { descendantsOf, signalAll } from '../cluster/process-tree.ts';
 import { Sampler } from '../cluster/sampler.ts';
 import { FaultRunner } from '../faults/fault-runner.ts';
-import type { FaultRunnerOptions } from '../faults/fault-runner.ts';
+import type { FaultRecord, FaultRunnerOptions } from '../faults/fault-runner.ts';
 import { NotNowError } from '../faults/injector.ts';
 import { faultKindOf } from '../scenario/fault-kinds.ts';
 import { planFaults, possibleFaults } from '../scenario/fault-plan.ts';
@@ -121,8 +121,8 @@ class CommandRun {
   readonly #timeline: Entry[] = [];
   readonly #sampler: Sampler;
   readonly #watched: ChaosCluster;
-  /** the victims of faults that are not healed yet */
-  readonly #struck = new Set<string>();
+  /** the faults that are not healed yet, by their number */
+  readonly #lasting = new Map<number, Omit<FaultRecord, 'toMs'>>();
   #beganMs = systemClock.monotonicMs();
 
   constructor(options: CommandOptions, cluster: Cluster, watched: ChaosCluster) {
@@ -142,21 +142,22 @@ class CommandRun {
     this.#options.onEntry(entry);
   };
 
-  readonly #inject: FaultRunnerOptions['inject'] = async ({ fault: name }, victims) => {
+  readonly #inject: FaultRunnerOptions['inject'] = async ({ fault: name, number }, victims) => {
     if (this.#options.signal.aborted) throw new NotNowError('interrupted');
     const fault = harmlessFaults[name]!;
     const all = (part: 'begin' | 'end') => Promise.all(victims.map((victim) => fault[part](this.#cluster, victim)));
     const named = victims.map((victim) => (victim === this.#sampler.leader ? `${victim} (leader)` : victim));
     const detail = `${fault.verb} ${named.join(', ')}`;
     this.#add('fault', detail);
-    for (const victim of victims) this.#struck.add(victim);
+    const leaderHit = victims.includes(this.#sampler.leader ?? '');
+    this.#lasting.set(number, { number, fault: name, victims, leaderHit, detail, fromMs: this.#nowMs() });
+    const end = () => all('end').finally(() => this.#lasting.delete(number));
     await all('begin').catch(async (error: unknown) => {
-      await all('end').catch(() => {});
+      await end().catch(() => {});
       throw error;
     });
     const heal = async (): Promise<undefined> => {
-      await all('end');
-      for (const victim of victims) this.#struck.delete(victim);
+      await end();
       this.#add('fault', `${victims.join(', ')} ${victims.length === 1 ? 'is' : 'are'} back`);
     };
     return { detail, heal };
@@ -203,7 +204,7 @@ class CommandRun {
       ...run,
       durationMs: Math.round(this.#nowMs()),
       ...outcome,
-      faults: runner.records,
+      faults: [...runner.records, ...[...this.#lasting.values()].map((fault) => ({ ...fault, toMs: this.#nowMs() }))],
       timeline: this.#timeline,
     };
   }
@@ -213,7 +214,8 @@ class CommandRun {
     const { progress, signal, place } = this.#options;
     const awaited = (): string => {
       const silent = this.#watched.names.filter((name) => !servingRoles.includes(this.#sampler.roleOf(name)));
-      return [...new Set([...this.#struck, ...silent])].join(', ') || 'the replicas';
+      const struck = [...this.#lasting.values()].flatMap(({ victims }) => victims);
+      return [...new Set([...struck, ...silent])].join(', ') || 'the replicas';
     };
     progress('healing the cluster');
     const notes = setInterval(() => progress(`waiting for ${awaited()} to work again`), waitingNoteMs);
@@ -221,7 +223,7 @@ class CommandRun {
     const isWell = await unlessInterrupted(healed, signal, endWithinMs).finally(() => clearInterval(notes));
     if (isWell) return undefined;
     const advice = typeof place === 'string' ? `; see \`kuorum status --data-dir ${shellQuote(place)}\`` : '';
-    return `${awaited()} did not work again ${isWell === undefined ? 'before the end' : 'within a minute'}${advice}`;
+    return `${isWell === undefined ? 'not back yet' : 'not back after a minute'}: ${awaited()}${advice}`;
   }
 
   /** Resolves with false if a replica still has no leader after a minute. */
