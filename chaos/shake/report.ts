@@ -23,7 +23,9 @@ export function summary({ findings, plans, durationMs }: ShakeResult): string {
   const outcomes = (['passed', 'failed', 'not reached', 'not run'] as const).filter((one) => count(one) > 0);
   const median = `${((times[times.length >> 1] ?? 0) / 1000).toFixed(1)} s`;
   const [left, all] = [count('not run'), counted(plans.length, 'plan')];
-  const rest = `${left} of ${all} did not run`;
+  const alarms = plans.filter((plan) => plan.outcome === 'not run' && plan.durationMs > 0).length;
+  const open = alarms === 0 ? '' : ` to the end; ${alarms} raised an alarm that is not confirmed`;
+  const rest = `${left} of ${all} did not run${open}`;
   const none = left === 0 ? 'No findings.' : `No findings so far, but ${rest}.`;
   return [
     `${all} in ${Math.round(durationMs / 1000)} s, a median of ${median} each: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
