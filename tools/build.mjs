@@ -21,7 +21,6 @@ const { nodeProgram, loopsProgram } = runBundle;
 const parts = {
   'boundary.cjs': 'cluster/components/router-main.ts',
   'apiserver-thread.cjs': 'apiserver/thread-program/thread-main.ts',
-  'io-thread.cjs': 'wire/grpc/threads/io-thread.ts',
   'log-export.cjs': 'cluster/log-export/thread.ts',
   'library.cjs': 'library/library.ts',
 };

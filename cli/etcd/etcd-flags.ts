@@ -33,11 +33,6 @@ const member: readonly TableFlag[] = [
   list('listen-client-http-urls', 'URLs for the JSON gateway, health and metrics; client URLs then serve only gRPC'),
   list('listen-metrics-urls', 'additional URLs for /metrics and /health'),
   choice('grpc-server', grpcServers, 'gRPC implementation of the client port (not a flag of etcd)'),
-  count(
-    'io-threads',
-    0,
-    'number of threads for TLS and HTTP/2 of clients, on machines with spare cores (not a flag of etcd)',
-  ),
 ];
 
 const clustering: readonly TableFlag[] = [

@@ -139,7 +139,6 @@ export function memberSettings(settings: Settings): Omit<EtcdMemberOptions, 'log
     enableGrpcGateway: values.boolean('enable-grpc-gateway'),
     listenMetricsUrls: listened(values, 'listen-metrics-urls'),
     grpcServer: values.text('grpc-server') as GrpcServerName,
-    ioThreads: values.number('io-threads'),
     quotaBackendBytes: values.number('quota-backend-bytes'),
     maxRequestBytes: values.number('max-request-bytes'),
     maxTxnOps: values.number('max-txn-ops'),

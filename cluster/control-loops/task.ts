@@ -1,6 +1,6 @@
 import type { ControllerSettings } from '../../controllers/manager/controller-context.ts';
 import type { SchedulerFile } from '../layout/scheduler-configuration.ts';
-import type { TlsPaths } from '../../wire/grpc/tls.ts';
+import type { TlsPaths } from '../../wire/grpc/tls-files.ts';
 
 /** The options of a control loop's thread. It uses only the API, as its own user. */
 export interface ControlLoopTask {

@@ -28,11 +28,7 @@ const outputBytesMax = 256 * 1024 * 1024;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: {
-    focus: { type: 'string', default: '' },
-    logs: { type: 'string' },
-    'io-threads': { type: 'string', default: '0' },
-  },
+  options: { focus: { type: 'string', default: '' }, logs: { type: 'string' } },
 });
 
 function refuse(text: string): never {
@@ -43,8 +39,7 @@ function refuse(text: string): never {
 /** Fills a folder with the programs that the suites call: `etcd` is Kuorum, and the clients are etcd's own. */
 function linkPrograms(bin: string, { memberEnv = '' }: Suite): void {
   const command = [process.execPath, kuorum, 'etcd'].map(shellQuote).join(' ');
-  const threads = `ETCD_IO_THREADS=${Number(values['io-threads'])}`;
-  const script = `#!/bin/sh\nKUORUM_NO_BUILD=1 ${threads} ${memberEnv} exec ${command} "$@"\n`;
+  const script = `#!/bin/sh\nKUORUM_NO_BUILD=1 ${memberEnv} exec ${command} "$@"\n`;
   writeFileSync(join(bin, 'etcd'), script, { mode: 0o755 });
   for (const name of ['etcdctl', 'etcdutl']) symlinkSync(findPeer(`${name}-3.7`)!, join(bin, name));
 }

@@ -1,6 +1,5 @@
 import * as grpc from '@grpc/grpc-js';
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +9,6 @@ import { serveGrpcJs } from './grpc-js-server.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { GrpcServer, GrpcServerOptions, Method, MessageCodec, ServerStream } from './server.ts';
-import { serveInThreads } from './threads/threaded-server.ts';
 import { createTestAuthority } from './testing/certificates.ts';
 
 type Test = typeof t;
@@ -24,9 +22,8 @@ const codecs = { request: text, response: text };
 const encode = (value: string): Buffer => Buffer.from(value);
 const decode = (bytes: Buffer): string => bytes.toString();
 
-/** All servers carry the same handlers; what is promised here holds for each. */
-const threaded = (options: GrpcServerOptions): Promise<GrpcServer> => serveInThreads(options, 1);
-const servers = { 'grpc-js': serveGrpcJs, lean: serveGrpc, threaded } as const;
+/** Both servers carry the same handlers; what is promised here holds for each. */
+const servers = { 'grpc-js': serveGrpcJs, lean: serveGrpc } as const;
 type Kind = keyof typeof servers;
 
 async function serve(
@@ -206,8 +203,6 @@ each(
       s.send('ready');
       for await (const request of s.requests) s.send(request);
       seen('requests ended');
-      // grpc-js ends the requests before it cancels
-      if (!s.signal.aborted) await once(s.signal, 'abort');
     });
     const server = await serve(t, kind, [watching]);
     const ways: Record<string, (client: grpc.Client, duplex: grpc.ClientDuplexStream<string, string>) => void> = {
@@ -310,11 +305,7 @@ each(
       });
       socket.once('error', reject);
     });
-    t.equal(
-      protocol,
-      kind === 'grpc-js' ? 'http/1.1' : 'h2',
-      'a client with both protocols gets the one that also serves plain HTTP',
-    );
+    t.equal(protocol, kind === 'lean' ? 'h2' : 'http/1.1', 'who can speak both gets what has plain HTTP too');
   },
 );
 

@@ -42,7 +42,6 @@ function requestOf(request: IncomingMessage, signal: AbortSignal): HttpRequest {
       const value = request.headers[name];
       return Array.isArray(value) ? value[0] : value;
     },
-    fields: Object.entries(request.headers).flatMap(([name, value = '']) => [name, [value].flat()[0] ?? '']),
     parts: request as AsyncIterable<Buffer>,
     signal,
     peer: `${socket.remoteAddress ?? 'unix'}:${socket.remotePort ?? 0}`,

@@ -48,9 +48,9 @@ export class PortMux {
   }
 
   /** Returns the ports in the order of the URLs. Rejects if it cannot listen on one; `close` then frees the others. */
-  async listen({ urls, tls, reusePort }: GrpcServerOptions): Promise<number[]> {
+  async listen({ urls, tls }: GrpcServerOptions): Promise<number[]> {
     const ports: number[] = [];
-    for (const url of urls) ports.push(await this.#bind(url, tls, reusePort));
+    for (const url of urls) ports.push(await this.#bind(url, tls));
     return ports;
   }
 
@@ -75,7 +75,7 @@ export class PortMux {
     return sum;
   }
 
-  async #bind(url: string, tls: GrpcServerOptions['tls'], reusePort = false): Promise<number> {
+  async #bind(url: string, tls: GrpcServerOptions['tls']): Promise<number> {
     const secure = needsTls(url);
     if (secure && tls === undefined) throw new Error(`${url} needs a certificate and a key`);
     const onSocket = (socket: Socket): void => this.#accept(socket);
@@ -86,7 +86,7 @@ export class PortMux {
       server.once('error', (error) => {
         reject(new Error(`cannot listen on ${url}: ${error.message}`, { cause: error }));
       });
-      server.listen(path === undefined ? { ...addressOf(url), ...(reusePort && { reusePort }) } : { path }, resolve);
+      server.listen(path === undefined ? addressOf(url) : { path }, resolve);
     });
     this.#servers.push(server);
     const address = server.address();

@@ -89,8 +89,6 @@ export interface HttpRequest {
   readonly path: string;
   /** lower-case names, first value */
   header(name: string): string | undefined;
-  /** all headers: names and values in turn */
-  readonly fields: readonly string[];
   /** the parts of the body as they arrive. The client can send more only when you read them */
   readonly parts: AsyncIterable<Uint8Array>;
   /** aborted when the client disconnects */
@@ -134,8 +132,6 @@ export interface GrpcServerOptions {
   readonly maxRequestBytes?: number;
   /** handles requests that are not gRPC; default: status 415 */
   readonly http?: HttpHandler;
-  /** lets other threads listen on the same ports */
-  readonly reusePort?: boolean;
 }
 
 export interface Traffic {

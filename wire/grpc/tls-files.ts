@@ -5,7 +5,22 @@ import { checkServerIdentity } from 'node:tls';
 import type { PeerCertificate } from 'node:tls';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import type { TlsAllowed, TlsPaths, TlsPem, TlsSettings } from './tls.ts';
+import type { TlsPem, TlsSettings } from './tls.ts';
+
+export interface TlsPaths {
+  readonly cert: string;
+  readonly key: string;
+  readonly ca?: string | undefined;
+  readonly client?: { readonly cert: string; readonly key: string } | undefined;
+  /** a list of revoked certificates */
+  readonly crl?: string | undefined;
+}
+
+/** Certificates must match one of these; empty lists allow all. */
+export interface TlsAllowed {
+  readonly commonNames?: readonly string[];
+  readonly hostnames?: readonly string[];
+}
 
 interface Loaded {
   readonly pem: TlsPem;
@@ -85,7 +100,6 @@ export async function tlsFromFiles(
   };
   return {
     ...loaded.pem,
-    files: { paths, allowed },
     current: () => refresh().pem,
     refuses(certificate) {
       const { revoked } = refresh();

@@ -13,28 +13,11 @@ export interface TlsPem {
   readonly client?: { readonly cert: string; readonly key: string } | undefined;
 }
 
-export interface TlsPaths {
-  readonly cert: string;
-  readonly key: string;
-  readonly ca?: string | undefined;
-  readonly client?: { readonly cert: string; readonly key: string } | undefined;
-  /** a list of revoked certificates */
-  readonly crl?: string | undefined;
-}
-
-/** Certificates must match one of these; empty lists allow all. */
-export interface TlsAllowed {
-  readonly commonNames?: readonly string[];
-  readonly hostnames?: readonly string[];
-}
-
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface TlsSettings extends TlsPem {
   /** returns the current texts for each new connection: the same object until something changes. Without it, the fields above are used */
   readonly current?: (() => TlsPem) | undefined;
-  /** the source of `current` and `refuses`, from which another thread can make its own */
-  readonly files?: { readonly paths: TlsPaths; readonly allowed: TlsAllowed } | undefined;
   readonly minVersion?: TlsVersion | undefined;
   readonly maxVersion?: TlsVersion | undefined;
   /** the ciphers of TLS 1.2 with OpenSSL's names, separated by `:` */

@@ -13,7 +13,6 @@ function ask(guarded: HttpHandler, headers: Record<string, string>, more: Partia
     parts: noParts(),
     signal: new AbortController().signal,
     peer: '127.0.0.1:1',
-    fields: [],
     encrypted: false,
     peerCommonName: undefined,
   };

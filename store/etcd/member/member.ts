@@ -17,8 +17,6 @@ export type { Survivor } from './survivor.ts';
 export type { MemberDescription } from '../services/describe.ts';
 export { etcdVersion } from '../options/version.ts';
 
-const ioThreadsMax = 64;
-
 /** Records our version after we have locked the directory, and before we write anything else. */
 async function openStamped(dataDir: string, openBackend: () => Promise<Backend>): Promise<Backend> {
   const backend = await openBackend();
@@ -46,25 +44,8 @@ export async function startEtcdMember(
     ...platform,
     openBackend: (dir) => openStamped(dataDir, () => platform.openBackend(dir, log)),
   };
-  const serve = await otherServer(options);
-  if (serve === undefined) return openMember(options, stamping);
+  if (options.grpcServer !== 'grpc-js') return openMember(options, stamping);
+  // loaded only on request
+  const { serveGrpcJs: serve } = await import('../../../wire/grpc/grpc-js-server.ts');
   return openMember(options, { ...stamping, serve, serveHttp: (http: GrpcServerOptions) => platform.serve(http) });
-}
-
-/** Loads the server of the client port if it is not the usual one. */
-async function otherServer({
-  grpcServer,
-  ioThreads = 0,
-}: EtcdMemberOptions): Promise<MemberPlatform['serve'] | undefined> {
-  if (grpcServer === 'grpc-js') {
-    if (ioThreads > 0) throw new Error('--io-threads does not work with --grpc-server=grpc-js');
-    return (await import('../../../wire/grpc/grpc-js-server.ts')).serveGrpcJs;
-  }
-  if (ioThreads === 0) return undefined;
-  const { canSharePorts, serveInThreads } = await import('../../../wire/grpc/threads/threaded-server.ts');
-  if (ioThreads > ioThreadsMax) throw new Error(`--io-threads must be at most ${ioThreadsMax}, not ${ioThreads}`);
-  if (ioThreads > 1 && !canSharePorts()) {
-    throw new Error(`--io-threads=${ioThreads} needs Linux and Node.js 22.12 or later; use --io-threads=1`);
-  }
-  return (options) => serveInThreads(options, ioThreads);
 }

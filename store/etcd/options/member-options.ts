@@ -67,8 +67,6 @@ export interface EtcdMemberOptions {
   readonly auth?: AuthOptions;
   /** the gRPC server of the client port: 'lean' (default) is our own */
   readonly grpcServer?: GrpcServerName;
-  /** the number of threads for the connections of clients; default 0: the main thread serves them */
-  readonly ioThreads?: number;
   /** without it, history stays until a client compacts */
   readonly autoCompaction?: AutoCompaction | undefined;
   /** comparisons of the members' data. With `initial`, a member compares before it serves clients. Default: all of them */

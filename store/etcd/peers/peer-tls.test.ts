@@ -6,7 +6,7 @@ import { silentLog } from '../../../base/log.ts';
 import { eventually } from '../../../client/testing/eventually.ts';
 import { type TestAuthority, createTestAuthority } from '../../../wire/grpc/testing/certificates.ts';
 import { tlsFromFiles } from '../../../wire/grpc/tls-files.ts';
-import type { TlsAllowed } from '../../../wire/grpc/tls.ts';
+import type { TlsAllowed } from '../../../wire/grpc/tls-files.ts';
 import { startEtcdMember, type EtcdMember, type EtcdMemberOptions } from '../member/member.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions } from '../testing/test-cluster.ts';

@@ -2,7 +2,7 @@ import type { HeaderFields } from '../../http2/hpack.ts';
 import { fieldOf } from '../../http2/request-head.ts';
 import { SendingStream } from '../../http2/sending-stream.ts';
 import { GrpcError, grpcCode } from '../server.ts';
-import type { CallContext, GrpcCode, Method, ServerStream } from '../server.ts';
+import type { GrpcCode, Method, ServerStream } from '../server.ts';
 import { MessageAssembler, PartsAssembler } from './message-assembler.ts';
 import type { RequestAssembler } from './message-assembler.ts';
 import { MessageQueue } from './message-queue.ts';
@@ -11,20 +11,19 @@ import { streamWindow } from './call-settings.ts';
 
 /** The connection's methods that a call needs. */
 export interface CallOutlet {
+  readonly peer: string;
+  readonly peerCommonName: string | undefined;
   send(call: Call, message: Uint8Array): void;
   /** the handler has read a message, so the client may send more */
   taken(call: Call): void;
   finish(call: Call, code: GrpcCode, message: string): void;
-  /** the handler wants to know if the client stops waiting */
-  usesSignal?(call: Call): void;
 }
 
 /** The start of a call. */
 export interface CallRequest {
   /** the path is '' for plain HTTP */
   readonly method: Method;
-  readonly caller: Pick<CallContext, 'peer' | 'peerCommonName'>;
-  readonly head: Pick<CallHead, 'contentLength' | 'encoding'>;
+  readonly head: CallHead;
   readonly headers: HeaderFields;
   /** a time of the monotonic clock */
   readonly deadlineMs: number;
@@ -54,7 +53,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   /** true if the trailers must follow the waiting answers */
   trailers = false;
   /** the request of a unary call, until the handler runs */
-  unaryRequest: Uint8Array | undefined;
+  unaryRequest: Buffer | undefined;
   readonly #outlet: CallOutlet;
   readonly #request: CallRequest;
   #assembler: RequestAssembler | undefined;
@@ -88,23 +87,18 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
     return fieldOf(this.#request.headers, name);
   }
 
-  get fields(): HeaderFields {
-    return this.#request.headers;
-  }
-
   get peer(): string {
-    return this.#request.caller.peer;
+    return this.#outlet.peer;
   }
 
   get peerCommonName(): string | undefined {
-    return this.#request.caller.peerCommonName;
+    return this.#outlet.peerCommonName;
   }
 
   get signal(): AbortSignal {
     if (this.#abort === undefined) {
       this.#abort = new AbortController();
       if (this.#cancelled) this.#abort.abort(cancelledError());
-      else this.#outlet.usesSignal?.(this);
     }
     return this.#abort.signal;
   }
@@ -193,7 +187,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
 const emptyMessage = Buffer.alloc(0);
 const cancelledError = (): GrpcError => new GrpcError(grpcCode.cancelled, 'context canceled');
 
-export function decoded(method: Method, bytes: Uint8Array): unknown {
+export function decoded(method: Method, bytes: Buffer): unknown {
   try {
     return method.request.decode(bytes);
   } catch (error) {

@@ -240,7 +240,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     const call = new Call(
       this,
       id,
-      { method, caller: this, head, headers, deadlineMs, maxRequestBytes },
+      { method, head, headers, deadlineMs, maxRequestBytes },
       this.#writer.windows.initial,
     );
     this.#calls.set(id, call);

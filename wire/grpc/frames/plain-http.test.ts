@@ -6,7 +6,6 @@ import t from 'tap';
 import { eventually } from '../../../client/testing/eventually.ts';
 import type { HttpHandler } from '../server.ts';
 import { wholeBody } from '../testing/whole-body.ts';
-import { serveInThreads } from '../threads/threaded-server.ts';
 import { serveGrpc } from './grpc-server.ts';
 
 type Test = Pick<typeof t, 'teardown'>;
@@ -50,9 +49,8 @@ const overHttp2: Protocol = (url) => {
   };
 };
 
-async function serveWith(threads: number, t: Test, http: HttpHandler): Promise<string> {
-  const options = { urls: ['http://127.0.0.1:0'], methods: [], http };
-  const server = await (threads === 0 ? serveGrpc(options) : serveInThreads(options, threads));
+async function serve(t: Test, http: HttpHandler): Promise<string> {
+  const server = await serveGrpc({ urls: ['http://127.0.0.1:0'], methods: [], http });
   t.teardown(() => server.close());
   return `http://127.0.0.1:${server.ports[0]}`;
 }
@@ -65,14 +63,7 @@ async function read(exchange: Exchange): Promise<string> {
 
 const part = (text: string): Uint8Array => Buffer.from(text);
 
-for (const [name, open, threads] of [
-  ['HTTP/1.1', overHttp1, 0],
-  ['HTTP/2', overHttp2, 0],
-  ['HTTP/1.1 in a thread', overHttp1, 1],
-  ['HTTP/2 in a thread', overHttp2, 1],
-] as const) {
-  const serve = (t: Test, http: HttpHandler): Promise<string> => serveWith(threads, t, http);
-
+for (const [name, open] of Object.entries({ 'HTTP/1.1': overHttp1, 'HTTP/2': overHttp2 })) {
   void t.test(`${name}: parts of an answer leave as they are made, while parts of the request come`, async (t) => {
     const url = await serve(t, ({ parts }) => ({
       status: 200,
@@ -171,7 +162,7 @@ for (const [name, open, threads] of [
 void t.test('an interrupted body does not count as complete', async (t) => {
   const outcomes: string[] = [];
   let started = 0;
-  const url = await serveWith(0, t, async (request) => {
+  const url = await serve(t, async (request) => {
     started++;
     const outcome = await wholeBody(request, 1000).then(String, () => 'broken off');
     outcomes.push(outcome);

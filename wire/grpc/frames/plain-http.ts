@@ -14,8 +14,8 @@ const asIs = { decode: (bytes: Uint8Array) => bytes, encode: (message: unknown) 
  */
 export const plainMethod = (
   { http, encrypted }: { http: HttpHandler; encrypted: boolean },
-  { method, path }: Pick<RequestHead, 'method' | 'path'>,
-  fields: HeaderFields,
+  { method, path }: RequestHead,
+  headers: HeaderFields,
 ): Method => ({
   kind: 'bidi-stream',
   path: '',
@@ -23,15 +23,15 @@ export const plainMethod = (
   response: asIs,
   handle: async (stream: ServerStream<Uint8Array, PlainHead | Uint8Array>): Promise<void> => {
     const { signal, peer, peerCommonName } = stream;
-    const header = (name: string): string | undefined => fieldOf(fields, name);
-    const request = { method, path, header, fields, parts: stream.requests, signal, peer, encrypted, peerCommonName };
-    const { status, headers, body } = await answerOf(http, request);
+    const header = (name: string): string | undefined => fieldOf(headers, name);
+    const request = { method, path, header, parts: stream.requests, signal, peer, encrypted, peerCommonName };
+    const { status, headers: fields, body } = await answerOf(http, request);
     if (body instanceof Uint8Array) {
-      stream.send({ status, headers: { ...headers, 'content-length': String(body.length) } });
+      stream.send({ status, headers: { ...fields, 'content-length': String(body.length) } });
       stream.send(body);
       return;
     }
-    stream.send({ status, headers });
+    stream.send({ status, headers: fields });
     for await (const part of body) {
       if (signal.aborted) return;
       if (!stream.send(part)) await stream.drained();
