@@ -105,6 +105,9 @@ void t.test('auto: containerd without CRI, as Docker sets it up', { skip: contai
 void t.test('auto: containerd without a network for pods', { skip: containerdMissing() ?? false }, async (t) => {
   const cni = `[plugins."io.containerd.grpc.v1.cri".cni]\n  conf_dir = "${dir}/no-cni"`;
   const socket = await containerd(t, 'plain', `${cni}\n`);
+  // containerd opens its socket before its CRI plugin answers
+  const note = async (): Promise<string> => (await chooseRuntime('auto', { socket })).note ?? '';
+  await eventually('containerd has started', async () => !(await note()).includes('not initialized yet'));
   t.match(await chooseRuntime('auto', { socket: socket }), {
     ...embedded,
     note: /has no pod network: .*\/etc\/cni\/net\.d/,
