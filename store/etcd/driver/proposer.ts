@@ -113,7 +113,7 @@ export class Proposer {
     if (this.#stopped) return Promise.reject(etcdError('stopped'));
     const bytes = commandCodec.encode(command);
     if (bytes.length > this.#options.maxRequestBytes) return Promise.reject(etcdError('request-too-large'));
-    const overtaken = this.#batch.commands.length === 0 && this.#sequence - this.#oldest() >= pendingEntriesMax;
+    const overtaken = this.#sequence - this.#oldest() >= pendingEntriesMax;
     const tooMany = this.#waiting >= pendingCommandsMax || this.#waitingBytes >= pendingBytesMax;
     if (tooMany || overtaken) return Promise.reject(etcdError('too-many-requests'));
     this.#waiting++;
@@ -138,11 +138,11 @@ export class Proposer {
     const entry = this.#pending.get(sequence);
     if (entry !== undefined) this.#remove(entry);
     // the callers of a missing entry have given up
-    entry?.waiters.forEach((waiter, i) => {
+    for (const [i, waiter] of (entry?.waiters ?? []).entries()) {
       const outcome = outcomes[i]!;
       if ('error' in outcome) waiter.reject(outcome.error);
       else waiter.resolve(outcome.result);
-    });
+    }
     this.#learn(proposal);
   }
 

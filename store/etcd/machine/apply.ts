@@ -112,11 +112,6 @@ const names = Object.keys(appliers) as (keyof Command)[];
 /** Applies a command. The result depends only on state, term and command. Throws the client's error without any change. */
 export function applyCommand(context: ApplyContext, command: SignedCommand): object {
   if (context.state.auth.enabled) checkAccess(context.state, command);
-  if (context.state.alarms.size === 0) {
-    // the usual commands, without the search below
-    if (command.put !== undefined) return context.state.mvcc.put(command.put);
-    if (command.txn !== undefined) return context.state.mvcc.txn(command.txn);
-  }
   for (const name of names) {
     const body = command[name];
     if (body === undefined) continue;
