@@ -2,7 +2,7 @@ import { cpus, totalmem } from 'node:os';
 import type { Measured } from '../load/measure.ts';
 import type { Failover } from '../workloads/kill-leader.ts';
 
-/** What was measured. */
+/** The target of a measurement. */
 export interface Side {
   readonly api: 'etcd' | 'kubernetes';
   /** `kuorum`, `etcd`, or the addresses of a cluster that somebody else runs */

@@ -10,7 +10,7 @@ import type { ClientTls } from '../../wire/grpc/tls.ts';
 import type { PutRequest, PutResponse, StatusResponse, TxnRequest, TxnResponse } from '../../wire/proto/etcd-types.ts';
 import type { Loose, ProtoMethod } from '../../wire/proto/load.ts';
 
-/** What a client needs to be let in. */
+/** A client's credentials. */
 export interface StoreAccess {
   readonly tls?: ClientPem | undefined;
   /** true to accept any certificate of a server */

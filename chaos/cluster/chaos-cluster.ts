@@ -292,5 +292,5 @@ export class ChaosCluster {
 
 const clockFile = (layout: Layout, name: string): string => join(layout.runDir, `${name}.clock`);
 
-/** What the clients and their checks need of a cluster. */
+/** The parts of a cluster that the clients and their checks use. */
 export type LoadedCluster = Pick<ChaosCluster, 'layout' | 'runOf'>;

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { latin1Of } from '../../base/latin1.ts';
 import { open } from 'node:fs/promises';
 import type { KeyValue } from '../../wire/proto/etcd-types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
@@ -41,7 +42,7 @@ export interface StoreCut {
 const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
 const batchEntries = 1000;
 
-const keyText = ({ key }: KeyValue): string => Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+const keyText = ({ key }: KeyValue): string => latin1Of(key);
 const revisionOf = (key: Uint8Array): string => Buffer.from(key).toString('hex');
 
 interface Kept {

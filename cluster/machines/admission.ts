@@ -36,7 +36,7 @@ export interface Admission {
   readonly pki: Readonly<Record<string, string>>;
 }
 
-/** What the services of a machine share. */
+/** The parts that the services of a machine share. */
 export interface Host {
   readonly link: Link;
   readonly identity: Identity;

@@ -7,7 +7,7 @@ import type { Ignored } from './ignored.ts';
 import { idOf, namedOf, namingOf, stateOf } from './state.ts';
 import type { Naming, State } from './state.ts';
 
-/** What the operator does without faults. */
+/** The operator's behaviour without faults. */
 export interface Reference {
   readonly naming: Naming;
   /** the kinds that the operator writes */

@@ -7,7 +7,7 @@ import type { Fields } from './fields.ts';
 /** The objects of a cluster by id. Objects with generated names share an id. */
 export type State = ReadonlyMap<string, readonly Fields[]>;
 
-/** What clean runs have shown about names that the operator makes up itself. */
+/** The names that the operator generates, as clean runs show them. */
 export interface Naming {
   /** names that all clean runs have */
   readonly stable: ReadonlySet<string>;

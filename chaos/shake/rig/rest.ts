@@ -7,7 +7,7 @@ import type { Traffic } from './traffic.ts';
 const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quietMs / 4));
 /** The quiet time that a repeated request stands for. */
 const requestMs = 25;
-/** A program that never stops computing must not hold a run up for ever, so busy time counts a little. */
+/** A program that never stops computing must not block a run, so busy time counts a little. */
 const busyShare = 1 / 20;
 /** After this quiet time the cluster has done its part, and only collects garbage and sends heartbeats. */
 const clusterRestsMs = 400;

@@ -42,7 +42,7 @@ function actOf({ before, after, paths }: Change, isOperators: boolean): Act['wha
   return kind === 'Secret' && paths.some(isKey) ? 'rekeyed' : undefined;
 }
 
-/** What the operator has asked and done in one run. */
+/** The operator's requests and writes in one run. */
 export class Traffic {
   step = 0;
   readonly writes: Write[] = [];
@@ -159,7 +159,7 @@ export class Traffic {
     return { answer, hasChanged: first !== undefined };
   }
 
-  /** True for events, reviews and leader election, which go on for ever. */
+  /** True for events, reviews and leader election, which never stop. */
   #isAside({ info, resource, body }: Request): boolean {
     if (sideResources.test(resource)) return true;
     if (!['leases', 'configmaps', 'endpoints'].includes(info.resource)) return false;

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { latin1Of } from '../../../base/latin1.ts';
 import { createReadStream, statSync } from 'node:fs';
 import type { KeyValue } from '../../../wire/proto/etcd-types.ts';
 import { crc32c } from '../../../base/crc32c.ts';
@@ -162,7 +163,7 @@ export class BackupFile {
         revision = record?.main ?? decodeRevision(entry.key)?.main ?? revision;
         if (record === undefined) continue;
         const { key } = record.kv;
-        const text = Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+        const text = latin1Of(key);
         if (record.tombstone) keys.delete(text);
         else keys.add(text);
       }
