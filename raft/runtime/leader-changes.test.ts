@@ -65,7 +65,7 @@ for (const { name, reason, own, happens } of cases) {
     );
     const tookMs = performance.now() - started;
     for (const node of others) {
-      const isExpected = (r: LeaderRecord): boolean => r.term > term && reason.test(r.reason);
+      const isExpected = (r: LeaderRecord): boolean => r.term > term && r.leader !== '' && reason.test(r.reason);
       const last = await eventually('the change is told', () => of(node).find(isExpected));
       const { leaderChangesByReason } = node.member.status();
       t.ok((leaderChangesByReason.get(kindOfReason(last.reason)) ?? 0) > 0, 'counted under its kind');
