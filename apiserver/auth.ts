@@ -1,7 +1,7 @@
 /** The public entry: creates authentication and authorization from a few options. */
 import type { Features } from '../api/schema/features.ts';
 import { silentLog, type Log } from '../base/log.ts';
-import { clientPemNow } from '../base/client-pem.ts';
+import { clientPemNow } from '../base/crypto/client-pem.ts';
 import type { AdmissionPlugin } from './objects/admission-plugin.ts';
 import { auditStage, failedAuthenticationAudit } from './audit/audit-stage.ts';
 import type { Authenticator } from './authentication/authenticator.ts';

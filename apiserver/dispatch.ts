@@ -13,7 +13,7 @@ import type { Stage } from './request/stage.ts';
 import type { MetricsApi } from './usage/metrics-api.ts';
 import type { ResourceEntry } from './registry/resource-entry.ts';
 import type { ResourceCatalog } from './registry/catalog.ts';
-import { SharedTurns } from '../base/slices.ts';
+import { SharedTurns } from '../base/time/slices.ts';
 import { unavailable } from './request/error-status.ts';
 
 export interface DispatchOptions {

@@ -1,7 +1,7 @@
 import type { ServedApi } from './registry/enablement.ts';
 import type { AdmissionServices, PluginChoice } from './admission/plugins.ts';
 import type { Log } from '../base/log.ts';
-import type { ClientPem } from '../base/client-pem.ts';
+import type { ClientPem } from '../base/crypto/client-pem.ts';
 import type { Transformers } from './storage/encryption/encryption-configuration.ts';
 import type { Egress } from './egress/egress.ts';
 import type { EtcdClient } from './storage/etcd-client.ts';

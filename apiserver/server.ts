@@ -34,7 +34,7 @@ import { nameConverter } from './custom/stored-form.ts';
 import { WebhookConverter } from './custom/webhook-converter.ts';
 import { customResourceDefinition } from '../api/kinds/apiextensions/custom-resource-definition.ts';
 import { ResourceCatalog } from './registry/catalog.ts';
-import { nextTurn } from '../base/slices.ts';
+import { nextTurn } from '../base/time/slices.ts';
 import { identityOf } from './storage-versions/identity-lease.ts';
 import { StorageReporter } from './storage-versions/storage-reporter.ts';
 import { storageReports } from './storage-versions/storage-reports.ts';

@@ -1,6 +1,6 @@
-import { Beat } from './beat.ts';
+import { Beat } from './time/beat.ts';
 
-export { rfc3339, rfc3339Micro } from './rfc3339.ts';
+export { rfc3339, rfc3339Micro } from './time/rfc3339.ts';
 
 /** The only access to the machine's clock. Parts get a Clock, so that a simulation can replace it. */
 export interface Clock {

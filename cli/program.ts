@@ -12,7 +12,7 @@ import { registerImageCommands } from './commands/image-commands.ts';
 import { registerMachineCommands } from './commands/machine-commands.ts';
 import { registerMembershipCommands } from './commands/membership-commands.ts';
 import { registerShakeCommand } from './commands/shake-command.ts';
-import { closest } from '../base/suggest.ts';
+import { closest } from '../base/text/suggest.ts';
 import { version } from '../base/version.ts';
 
 /** Suggests the right name for `--replcas=3`. commander does that only for `--replcas 3`. */

@@ -1,5 +1,5 @@
-import { DurationHistogram } from '../base/duration-histogram.ts';
-import { Counts, histograms, metric, Series } from '../base/metrics-text.ts';
+import { DurationHistogram } from '../base/metrics/duration-histogram.ts';
+import { Counts, histograms, metric, Series } from '../base/metrics/metrics-text.ts';
 
 /** Counts a program's requests to API servers, under the names of Kubernetes' client library. */
 export class ClientMetrics {

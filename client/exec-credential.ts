@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { isatty } from 'node:tty';
-import type { ClientPem } from '../base/client-pem.ts';
+import type { ClientPem } from '../base/crypto/client-pem.ts';
 import { machineTimeMs, systemClock } from '../base/clock.ts';
 import type { Clock } from '../base/clock.ts';
 import { messageOf } from '../base/message-of.ts';

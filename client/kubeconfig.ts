@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { parseYamlDocuments } from '../api/codec/yaml.ts';
-import { yamlText } from '../base/yaml-text.ts';
+import { yamlText } from '../base/text/yaml-text.ts';
 import { execCredential } from './exec-credential.ts';
 import type { ExecSpec } from './exec-credential.ts';
 import type { ClientConfig } from './types.ts';

@@ -1,4 +1,4 @@
-import { sharedContext } from '../base/client-pem.ts';
+import { sharedContext } from '../base/crypto/client-pem.ts';
 import type { Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
 import { seenHeader } from '../api/extensions/seen-header.ts';

@@ -1,7 +1,7 @@
 import type { ClientMetrics } from './client-metrics.ts';
 import type { CredentialSource } from './exec-credential.ts';
 import type { Impersonation } from './identity-headers.ts';
-import type { ClientPem } from '../base/client-pem.ts';
+import type { ClientPem } from '../base/crypto/client-pem.ts';
 import type { ListMeta, ObjectMeta, OwnerReference, Status } from '../api/types/meta-v1.ts';
 
 /** Any object of the API. */

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { advanceWallClock, sleep, systemClock } from '../base/clock.ts';
-import { goDurationMs, wholeOrDecimal } from '../base/go-duration.ts';
+import { goDurationMs, wholeOrDecimal } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
 import { UserError } from '../base/user-error.ts';
 import { ApiError } from '../client/types.ts';

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { isManifestName, objectsIn, objectsOf, type ManifestObject } from '../api/codec/manifest-objects.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
-import { yamlText } from '../base/yaml-text.ts';
+import { yamlText } from '../base/text/yaml-text.ts';
 import type { KubeObject } from '../client/types.ts';
 import type { Manifest } from './types.ts';
 

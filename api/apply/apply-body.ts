@@ -1,4 +1,4 @@
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { isObject } from '../meta/clone.ts';
 import { newBadRequest } from '../meta/status.ts';
 import { JsonSyntaxError } from '../codec/json-scanner.ts';

@@ -1,7 +1,7 @@
 /**
  * Decodes request bodies of all media types. Invalid bodies are a BadRequest with the real server's text.
  */
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
 import { isObject } from '../meta/clone.ts';
 import { invalid } from '../meta/field-error.ts';

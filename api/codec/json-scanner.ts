@@ -2,8 +2,8 @@
  * A JSON reader that keeps what JSON.parse loses and Kubernetes reports: duplicate keys, and the exact text of
  * numbers. Errors have the texts of Go's encoding/json.
  */
-import { JsonCursor, stringEnd } from '../../base/json-cursor.ts';
-import { JsonSyntaxError, refuseJson } from '../../base/json-splitter.ts';
+import { JsonCursor, stringEnd } from '../../base/text/json-cursor.ts';
+import { JsonSyntaxError, refuseJson } from '../../base/text/json-splitter.ts';
 import { setOwn } from '../meta/clone.ts';
 import { integerValue } from '../meta/large-integer.ts';
 

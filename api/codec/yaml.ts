@@ -5,7 +5,7 @@
 import { Composer, Lexer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, stringify } from 'yaml';
 import { largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
 import type { CST, Document, Pair, ParsedNode, Scalar, ScalarTag, ToStringOptions } from 'yaml';
-import { withLineFeeds } from '../../base/yaml-text.ts';
+import { withLineFeeds } from '../../base/text/yaml-text.ts';
 import { setOwn } from '../meta/clone.ts';
 import { JsonSyntaxError, nestingMax, plain, scanJson } from './json-scanner.ts';
 import { plainScalar } from './yaml-scalar.ts';

@@ -1,5 +1,5 @@
 /** Parses cron expressions: `minute hour day-of-month month day-of-week`, `@daily`, `@every 1h30m`. Errors have robfig/cron's texts. */
-import { anyDecimal, goDurationMs } from '../../base/go-duration.ts';
+import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
 
 /** A parsed schedule in the zone's local time. */
 export interface CronSchedule {

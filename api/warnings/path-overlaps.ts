@@ -1,5 +1,5 @@
 /** Finds paths in a volume that overlap. */
-import { withoutTrailingSlashes } from '../../base/trailing-slashes.ts';
+import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, Volume, VolumeProjection } from '../types/core-v1.ts';
 
 /** The limit of warnings about pairs, of which there can be millions. A reply does not send more (apiserver/transport/http-reply.ts). */

@@ -11,7 +11,7 @@ import type { APIServiceCondition } from '../../api/types/apiregistration-v1.ts'
 import { encodeForStore } from '../storage/stored-json.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
-import { dialUpgrade } from '../../base/upgrade-tunnel.ts';
+import { dialUpgrade } from '../../base/http/upgrade-tunnel.ts';
 import { TestCa } from '../testing/certificates.ts';
 import { startTestServer, type TestServer } from '../testing/test-server.ts';
 

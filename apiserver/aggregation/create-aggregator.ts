@@ -10,7 +10,7 @@ import type { ResourceCatalog } from '../registry/catalog.ts';
 import { endpointSlice } from '../../api/kinds/discovery/endpoint-slice.ts';
 import type { Storages } from '../objects/storages.ts';
 import { Aggregator } from './aggregator.ts';
-import type { ClientPem } from '../../base/client-pem.ts';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
 
 export interface AggregationParts {
   readonly storages: Storages;

@@ -1,10 +1,10 @@
 import type { Dispatcher } from 'undici';
-import type { UpgradeRequest } from '../../base/upgrade-tunnel.ts';
-import { clientPemNow } from '../../base/client-pem.ts';
-import type { ClientPem } from '../../base/client-pem.ts';
+import type { UpgradeRequest } from '../../base/http/upgrade-tunnel.ts';
+import { clientPemNow } from '../../base/crypto/client-pem.ts';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { User } from '../../api/meta/user.ts';
-import { headerBytes } from '../../base/header-bytes.ts';
+import { headerBytes } from '../../base/http/header-bytes.ts';
 import { HttpAgent } from '../egress/http-agent.ts';
 import type { RemoteService } from './remote-services.ts';
 

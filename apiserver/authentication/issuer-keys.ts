@@ -7,7 +7,7 @@ import {
   type JWTVerifyGetKey,
   type JWTVerifyOptions,
 } from 'jose';
-import { timeoutSignal } from '../../base/timeout.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { Destination } from '../egress/egress-selector.ts';
 import { HttpAgent } from '../egress/http-agent.ts';

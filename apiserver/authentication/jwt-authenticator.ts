@@ -1,6 +1,6 @@
 import type { JWTPayload } from 'jose';
 import type { User } from '../../api/meta/user.ts';
-import { unverifiedClaims } from '../../base/json-web-token.ts';
+import { unverifiedClaims } from '../../base/crypto/json-web-token.ts';
 import type { TokenAuthenticator } from './bearer-authenticator.ts';
 import type { CelExpression } from './cel-conditions.ts';
 import type { IssuerKeys, IssuerPlace } from './issuer-keys.ts';

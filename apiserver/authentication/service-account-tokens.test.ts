@@ -1,7 +1,7 @@
 import { createHmac, createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import t from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { signToken } from '../../base/json-web-token.ts';
+import { signToken } from '../../base/crypto/json-web-token.ts';
 import { FakeStore } from '../testing/fake-context.ts';
 import { ServiceAccountTokens } from './service-account-tokens.ts';
 

@@ -10,7 +10,7 @@ import {
   verifiedClaims,
   type VerifyingKey,
   verifyingKey,
-} from '../../base/json-web-token.ts';
+} from '../../base/crypto/json-web-token.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { User } from '../../api/meta/user.ts';

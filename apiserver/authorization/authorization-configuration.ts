@@ -1,6 +1,6 @@
 /** Reads an AuthorizationConfiguration (apiserver.config.k8s.io): the authorizers in order. */
 import { fieldsOf, listOf, textOf } from '../../api/meta/configuration-fields.ts';
-import { anyDecimal, goDurationMs } from '../../base/go-duration.ts';
+import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
 import type { WebhookTarget } from '../egress/webhook-client.ts';
 import { authorizationModes, type AuthorizationMode, type AuthorizerSetting } from './authorizers.ts';
 import { CelConditions } from '../authentication/cel-conditions.ts';

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Features } from '../../api/schema/features.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { PostStartHook } from '../bootstrap/post-start-hook.ts';
-import { OneATurn } from '../../base/slices.ts';
+import { OneATurn } from '../../base/time/slices.ts';
 import { bootstrapData } from './bootstrap-objects.generated.ts';
 import { completedDefault } from './complete-defaults.ts';
 import { withFeaturePolicy } from './feature-policy.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { rfc3339, systemClock } from '../../base/clock.ts';
-import { familyItems } from '../../base/ip-block.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { PostStartHook } from './post-start-hook.ts';

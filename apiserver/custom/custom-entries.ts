@@ -16,7 +16,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceColumn, ResourceInfo } from '../../api/schema/resources.ts';
 import type { CustomEntries } from '../registry/catalog.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
-import { contentHash } from '../../base/content-hash.ts';
+import { contentHash } from '../../base/crypto/content-hash.ts';
 import { StoredForm, type VersionConverter } from './stored-form.ts';
 import { customTypeName } from '../openapi/custom-openapi.ts';
 import { scaleAccessOf } from './custom-scale.ts';

@@ -8,7 +8,7 @@ import type { CustomEntries, CustomSource } from '../registry/catalog.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import { convertLarge } from './convert-large.ts';
-import { contentHash } from '../../base/content-hash.ts';
+import { contentHash } from '../../base/crypto/content-hash.ts';
 import { customEntries } from './custom-entries.ts';
 import type { VersionConverter } from './stored-form.ts';
 

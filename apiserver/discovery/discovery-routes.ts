@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { withoutTrailingSlashes } from '../../base/trailing-slashes.ts';
+import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import { builtInGroups } from '../../api/kinds/lookup.ts';
 import { newMethodNotAllowed, newNotAcceptable, newPathNotFound } from '../../api/meta/status.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';

@@ -1,4 +1,4 @@
-import { familyItems } from '../../base/ip-block.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
 import { formatIp, parseIp, type IpAddress } from '../../api/meta/ip.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';

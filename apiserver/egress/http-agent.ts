@@ -1,5 +1,5 @@
 import type { Agent, buildConnector, Dispatcher, RequestInit, Response } from 'undici';
-import { allowPartialTrustChain } from '../../base/trusted-certificates.ts';
+import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
 import type { Egress } from './egress.ts';
 import type { ConnectProxy, Destination } from './egress-selector.ts';
 import type { RequestOptions, UndiciAgent } from './undici-agent.ts';

@@ -2,9 +2,9 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { isIPv6, type Socket } from 'node:net';
 import { messageOf } from '../../base/message-of.ts';
-import { limitTime } from '../../base/timeout.ts';
-import { allowPartialTrustChain } from '../../base/trusted-certificates.ts';
-import { connectUnix } from '../../base/unix-socket.ts';
+import { limitTime } from '../../base/time/timeout.ts';
+import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
+import { connectUnix } from '../../base/net/unix-socket.ts';
 import type { ConnectProxy } from './egress-selector.ts';
 
 export interface TunnelTarget {

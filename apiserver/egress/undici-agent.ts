@@ -1,7 +1,7 @@
 import { callbackify } from 'node:util';
 import { Agent, buildConnector, fetch, request } from 'undici';
 import type { Dispatcher, RequestInit, Response } from 'undici';
-import { headerBytesMax } from '../../base/http-limits.ts';
+import { headerBytesMax } from '../../base/http/http-limits.ts';
 import type { ConnectProxy } from './egress-selector.ts';
 import { unbracketed } from './egress.ts';
 import { openTunnel } from './tunnel.ts';

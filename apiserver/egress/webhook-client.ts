@@ -1,4 +1,4 @@
-import { readAtMost } from '../../base/read-at-most.ts';
+import { readAtMost } from '../../base/http/read-at-most.ts';
 import { exactJson, withMarkedIntegers } from '../../api/meta/large-integer.ts';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
@@ -6,8 +6,8 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { linkedAbort } from '../../base/linked-abort.ts';
-import { startTimeout } from '../../base/timeout.ts';
-import { allowPartialTrustChain } from '../../base/trusted-certificates.ts';
+import { startTimeout } from '../../base/time/timeout.ts';
+import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
 import { unbracketed, type Egress } from './egress.ts';
 import type { HostPort } from './service-endpoints.ts';
 import { connectionErrorText, notTrusted, refusalText, WebhookCallFailure } from './webhook-failure.ts';

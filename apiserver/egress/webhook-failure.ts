@@ -1,5 +1,5 @@
 /** Why a webhook did not answer, in the words of Go's HTTP client and client-go. */
-import { hostPort } from '../../base/host-port.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 
 export class WebhookCallFailure extends Error {
   override readonly name = 'WebhookCallFailure';

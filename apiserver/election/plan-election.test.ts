@@ -1,5 +1,5 @@
 import t from 'tap';
-import { rfc3339Micro } from '../../base/rfc3339.ts';
+import { rfc3339Micro } from '../../base/time/rfc3339.ts';
 import type { LeaseSpec } from '../../api/types/coordination-v1.ts';
 import type { LeaseCandidateSpec } from '../../api/types/coordination-v1beta1.ts';
 import { planElection, type Candidate } from './plan-election.ts';

@@ -1,5 +1,5 @@
 /** Coordinated leader election: decides which candidate should hold a Lease, as kube-apiserver does. */
-import { rfc3339Micro } from '../../base/rfc3339.ts';
+import { rfc3339Micro } from '../../base/time/rfc3339.ts';
 import { compareSemver, semverOf, type Semver } from '../../api/meta/semver.ts';
 import type { Lease } from '../../api/types/coordination-v1.ts';
 import type { LeaseCandidate, LeaseCandidateSpec } from '../../api/types/coordination-v1beta1.ts';

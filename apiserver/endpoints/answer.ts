@@ -3,7 +3,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Printer, TableOptions } from '../printers/printer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
-import { ownTurn } from '../../base/slices.ts';
+import { ownTurn } from '../../base/time/slices.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import { largeBytes } from '../storage/large-bytes.ts';
 import { encodeLarge } from './large-bodies.ts';

@@ -1,5 +1,5 @@
 /** Shows the state of priority and fairness: /debug/api_priority_and_fairness/…, and metrics. */
-import { metric } from '../../base/metrics-text.ts';
+import { metric } from '../../base/metrics/metrics-text.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { FlowController } from './flow-controller.ts';
 

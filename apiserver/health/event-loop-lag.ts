@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks';
 import { inBackground, systemClock } from '../../base/clock.ts';
-import { DurationHistogram } from '../../base/duration-histogram.ts';
-import { histogram, metric } from '../../base/metrics-text.ts';
+import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
+import { histogram, metric } from '../../base/metrics/metrics-text.ts';
 import { mainThreadCpu } from './thread-cpu.ts';
 
 /** How often a busy process measures. Node.js' own monitor measures every 10 ms, even in an idle process. */

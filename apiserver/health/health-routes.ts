@@ -2,7 +2,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
-import { Counts, metric, metricsContentType, Series } from '../../base/metrics-text.ts';
+import { Counts, metric, metricsContentType, Series } from '../../base/metrics/metrics-text.ts';
 import type { HealthCheck } from './health-check.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';

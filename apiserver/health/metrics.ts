@@ -1,7 +1,7 @@
 /** The metrics at /metrics, under kube-apiserver's names. */
 import { collectDefaultMetrics, Registry } from 'prom-client';
-import { DurationHistogram, Histogram } from '../../base/duration-histogram.ts';
-import { Counts, histograms, metric, metricsContentType } from '../../base/metrics-text.ts';
+import { DurationHistogram, Histogram } from '../../base/metrics/duration-histogram.ts';
+import { Counts, histograms, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { eventLoopMetrics, lagPrefix } from './event-loop-lag.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';

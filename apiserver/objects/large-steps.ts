@@ -2,7 +2,7 @@
 import type { Features } from '../../api/schema/features.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
-import { ownTurn } from '../../base/slices.ts';
+import { ownTurn } from '../../base/time/slices.ts';
 import { largeBytes } from '../storage/large-bytes.ts';
 import { refusalOf, runStepOnThread, type StepOutput } from '../thread/object-thread.ts';
 import type { Prepared } from './object-preparation.ts';

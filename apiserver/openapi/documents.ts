@@ -1,7 +1,7 @@
 /** Describes the served resources in OpenAPI documents. */
 import { createHash } from 'node:crypto';
 import { type GroupVersionKind, typeOf } from '../../api/schema/schema.ts';
-import { contentHash } from '../../base/content-hash.ts';
+import { contentHash } from '../../base/crypto/content-hash.ts';
 import { serverVersion } from '../discovery/version.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import { grouped } from '../../base/grouped.ts';

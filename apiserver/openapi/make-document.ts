@@ -1,4 +1,4 @@
-import { contentHash, contentLength } from '../../base/content-hash.ts';
+import { contentHash, contentLength } from '../../base/crypto/content-hash.ts';
 import { exactJson } from '../../api/meta/large-integer.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { DescribedResource, DocumentForm, DocumentInput, DocumentOutput } from './document-maker.ts';

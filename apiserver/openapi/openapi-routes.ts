@@ -1,4 +1,4 @@
-import { withoutTrailingSlashes } from '../../base/trailing-slashes.ts';
+import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import { newNotAcceptable } from '../../api/meta/status.ts';
 import { parseAccept, takes } from '../request/accept.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';

@@ -1,12 +1,12 @@
 /** Handles pods/exec, attach and portforward: it authorizes them and then connects the client with the kubelet. */
 import { createWebSocketStream } from 'ws';
 import { newBadRequest, newInternalError } from '../../api/meta/status.ts';
-import { joinStreams, type UpgradeRequest, type Upgraded } from '../../base/upgrade-tunnel.ts';
+import { joinStreams, type UpgradeRequest, type Upgraded } from '../../base/http/upgrade-tunnel.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Egress } from '../egress/egress.ts';
 import { admitConnect } from '../endpoints/admit-connect.ts';
 import type { ResourceRequest, VerbHandler } from '../endpoints/resource-request.ts';
-import { channel, ChannelSocket } from '../../base/channel-socket.ts';
+import { channel, ChannelSocket } from '../../base/http/channel-socket.ts';
 import { ExecTranslator } from '../streams/exec-translator.ts';
 import { passUpgrade } from '../streams/pass-upgrade.ts';
 import { kubeletQuery, streamOptionsOf, type StreamOptions } from '../streams/stream-options.ts';

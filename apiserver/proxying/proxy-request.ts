@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { newMethodNotAllowed, newServiceUnavailable } from '../../api/meta/status.ts';
 import { usageSelection } from '../../api/pods/usage-ranges.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { splitUri } from '../../base/split-uri.ts';
+import { splitUri } from '../../base/http/split-uri.ts';
 import { passAnswer, requestHeaders } from '../aggregation/proxy.ts';
 import { admitConnect } from '../endpoints/admit-connect.ts';
 import type { ResourceRequest, VerbHandler } from '../endpoints/resource-request.ts';

@@ -1,5 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
-import { anyDecimal, goDurationMs } from '../../base/go-duration.ts';
+import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
 import { newBadRequest, newTimeout } from '../../api/meta/status.ts';
 import type { Stage } from './stage.ts';
 import { isLongRunning } from './long-running.ts';

@@ -1,6 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { rfc3339Micro } from '../../base/rfc3339.ts';
+import { rfc3339Micro } from '../../base/time/rfc3339.ts';
 import { identityLabel, identityValue } from '../../api/storageversion/server-identity.ts';
 import type { Lease } from '../../api/types/coordination-v1.ts';
 

@@ -1,4 +1,4 @@
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/time/slices.ts';
 import { CachedObject, textOf } from './cached-object.ts';
 import type { KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';

@@ -1,5 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
-import { startTimeout } from '../../base/timeout.ts';
+import { startTimeout } from '../../base/time/timeout.ts';
 import { etcdCoreProto } from '../../wire/proto/etcd.ts';
 import { loadProto } from '../../wire/proto/load.ts';
 import type { EtcdStream, EtcdTransport, StreamListener } from './etcd-transport.ts';

@@ -3,7 +3,7 @@ import type { Log } from '../../base/log.ts';
 import { silentLog } from '../../base/log.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';
-import type { ClientPem } from '../../base/client-pem.ts';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import {
   EtcdError,
   type EtcdClient,

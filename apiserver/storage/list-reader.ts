@@ -1,6 +1,6 @@
 import { newExpired, newServiceUnavailable, newTooLargeResourceVersion, StatusError } from '../../api/meta/status.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/time/slices.ts';
 import { CachedObject } from './cached-object.ts';
 import { decodeContinue, encodeContinue } from './continue-token.ts';
 import { EtcdError, prefixEnd, type EtcdClient, type KeyValue } from './etcd-client.ts';

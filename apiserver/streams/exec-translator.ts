@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { ChannelSocket, channel } from '../../base/channel-socket.ts';
+import { ChannelSocket, channel } from '../../base/http/channel-socket.ts';
 import { SpdyClient, type SpdyStream } from './spdy-client.ts';
 import type { StreamOptions } from './stream-options.ts';
 import type { WebSocket } from 'ws';

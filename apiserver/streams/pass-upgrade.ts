@@ -1,6 +1,6 @@
 import { newBadRequest, newInternalError } from '../../api/meta/status.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { joinStreams, upgradeHead, upgradeHeaders, type UpgradeRequest } from '../../base/upgrade-tunnel.ts';
+import { joinStreams, upgradeHead, upgradeHeaders, type UpgradeRequest } from '../../base/http/upgrade-tunnel.ts';
 import type { Egress } from '../egress/egress.ts';
 import { headerText } from '../request/warning-headers.ts';
 import type { RequestContext } from '../request/request-context.ts';

@@ -18,7 +18,7 @@ import {
   headerBlock,
   type SpdyFrame,
   SpdyFrameReader,
-} from '../../base/spdy-frames.ts';
+} from '../../base/http/spdy-frames.ts';
 
 export interface SpdyStream {
   /** returns false if the connection is full; the client calls `drained` when there is room again */

@@ -1,6 +1,6 @@
 import type { WebSocket } from 'ws';
 import { newBadRequest } from '../../api/meta/status.ts';
-import { offeredWebSocketProtocols, webSocketOf } from '../../base/web-socket-server.ts';
+import { offeredWebSocketProtocols, webSocketOf } from '../../base/http/web-socket-server.ts';
 import type { RequestContext } from '../request/request-context.ts';
 
 export const remoteCommandProtocol = 'v5.channel.k8s.io';

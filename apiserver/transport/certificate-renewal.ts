@@ -1,7 +1,7 @@
 import type { Server } from 'node:tls';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { setTrustingContext, trustingContext } from '../../base/trusted-certificates.ts';
+import { setTrustingContext, trustingContext } from '../../base/crypto/trusted-certificates.ts';
 import { namesOf, secureContext, type NamedCertificate, type ServingTls } from './serving-tls.ts';
 
 const lookPeriodMs = 10_000;

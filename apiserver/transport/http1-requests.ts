@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
 import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { systemClock } from '../../base/clock.ts';
-import { headerBytesMax } from '../../base/http-limits.ts';
+import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { parseHead } from './parsed-head.ts';
 import { maxRequestBytes, type Arrival, type Intake } from './intake.ts';

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { systemClock } from '../../base/clock.ts';
-import { headerBytesMax } from '../../base/http-limits.ts';
+import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { systemRandom } from '../../base/random.ts';
 import { Connection, type StreamTable } from '../../wire/http2/connection.ts';
 import { errorCode, StreamError } from '../../wire/http2/frame.ts';

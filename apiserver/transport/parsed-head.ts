@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { newBadRequest } from '../../api/meta/status.ts';
-import { splitUri } from '../../base/split-uri.ts';
+import { splitUri } from '../../base/http/split-uri.ts';
 import { parseRequestInfo, type RequestInfo } from '../request/request-info.ts';
 
 const gzipWanted = /(^|,)\s*gzip\s*(,|;(?!\s*q=0(\.0*)?\s*(,|$))|$)/;

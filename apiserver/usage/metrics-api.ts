@@ -6,7 +6,7 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
-import { goDurationText } from '../../base/go-duration.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
 import { partialOf, sendAny, tableOf } from '../endpoints/answer.ts';
 import { formOf } from '../endpoints/negotiation.ts';
 import { selectorOf } from '../endpoints/request-options.ts';

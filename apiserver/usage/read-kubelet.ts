@@ -1,6 +1,6 @@
-import { readAtMost } from '../../base/read-at-most.ts';
+import { readAtMost } from '../../base/http/read-at-most.ts';
 import type { Clock } from '../../base/clock.ts';
-import { timeoutSignal } from '../../base/timeout.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { KubeletConnections } from '../kubelet/kubelet-connections.ts';
 import { kubeletReading } from './kubelet-reading.ts';
 import type { KubeletReading } from './kubelet-reading.ts';

@@ -5,7 +5,7 @@ import type { UsageSelection } from '../../api/pods/usage-ranges.ts';
 import type { Container, Node, Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/time/slices.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { WorkloadLoads } from './workload-loads.ts';
 import type { Share } from './workload-loads.ts';

@@ -2,7 +2,7 @@ import { simulatedUse } from '../../api/pods/simulated-use.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/time/slices.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { containerKey } from './kubelet-reading.ts';
 import type { NodeReadings } from './node-readings.ts';

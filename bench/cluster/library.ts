@@ -9,7 +9,7 @@
 import { createRequire } from 'node:module';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
-import { childrenOf } from '../../base/process-table.ts';
+import { childrenOf } from '../../base/system/process-table.ts';
 import type * as library from '../../library/types.ts';
 import { cpuSeconds } from '../load/process-usage.ts';
 import { scheduling, summaryOf } from '../report/summary.ts';

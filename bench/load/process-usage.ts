@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasProc } from '../../base/process-table.ts';
+import { hasProc } from '../../base/system/process-table.ts';
 
 /** The unit of times in /proc/<pid>/stat (USER_HZ), which is 100 on every common Linux. */
 const ticksPerSecond = 100;

@@ -6,7 +6,7 @@
  */
 import { parseArgs } from 'node:util';
 import { sleep } from '../../base/clock.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { joinBy } from '../../e2e/testing/machine-session.ts';
 import { startMachines } from '../../e2e/testing/test-machines.ts';

@@ -1,4 +1,4 @@
-import { escapeText } from '../../base/html-page.ts';
+import { escapeText } from '../../base/text/html-page.ts';
 import { higherIsBetter } from './goals.ts';
 import type { Row } from './comparison.ts';
 

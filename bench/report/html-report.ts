@@ -1,5 +1,5 @@
 import { grouped } from '../../base/grouped.ts';
-import { escapeText, htmlPage, table } from '../../base/html-page.ts';
+import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
 import type { BenchResult, Measurement } from './bench-result.ts';
 import { numberText, sideName, workloadName } from './bench-result.ts';
 import { apiName, failoverText, failoverTitle, notesOf, tablesOf } from './tables.ts';

@@ -2,7 +2,7 @@ import { once, setMaxListeners } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sharedContext } from '../../base/client-pem.ts';
+import { sharedContext } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ServerConnection } from '../../client/http/server-connection.ts';

@@ -1,4 +1,4 @@
-import type { ClientPem } from '../../base/client-pem.ts';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
 import { etcd } from '../../store/etcd/machine/command.ts';
 import { callBlock } from '../../wire/grpc/frames/call-head.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ClientPem } from '../../base/client-pem.ts';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { onReservedPorts } from '../../cluster/cluster.ts';

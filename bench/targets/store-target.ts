@@ -1,8 +1,8 @@
 import { get as getHttp } from 'node:http';
 import { get as getHttps } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { sharedContext } from '../../base/client-pem.ts';
-import { timeoutSignal } from '../../base/timeout.ts';
+import { sharedContext } from '../../base/crypto/client-pem.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { Usage } from '../load/measure.ts';
 import { cpuSeconds, threadSeconds } from '../load/process-usage.ts';
 import { StoreClient } from './store-client.ts';

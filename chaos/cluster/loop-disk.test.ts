@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { messageOf } from '../../base/message-of.ts';
-import { writeWhole, writeWholeSync } from '../../base/write-whole.ts';
+import { writeWhole, writeWholeSync } from '../../base/files/write-whole.ts';
 import { selfSigned } from '../../cli/etcd/self-signed.ts';
 import { LoopDisk } from './loop-disk.ts';
 

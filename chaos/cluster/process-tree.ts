@@ -1,5 +1,5 @@
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
-import { hasProc } from '../../base/process-table.ts';
+import { hasProc } from '../../base/system/process-table.ts';
 
 /** A process may end at any time. Without /proc, nothing is known. */
 function orNothing<T>(read: () => T[]): T[] {

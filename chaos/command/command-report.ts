@@ -1,5 +1,5 @@
-import { counted } from '../../base/counted.ts';
-import { escapeText, htmlPage, table } from '../../base/html-page.ts';
+import { counted } from '../../base/text/counted.ts';
+import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
 import type { FaultRecord } from '../faults/fault-runner.ts';
 
 export interface Entry {

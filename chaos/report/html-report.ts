@@ -1,4 +1,4 @@
-import { escapeText, htmlPage, table } from '../../base/html-page.ts';
+import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
 import type { RunResult } from './run-result.ts';
 import { textReport } from './text-report.ts';
 import { timelineSvg } from './timeline-svg.ts';

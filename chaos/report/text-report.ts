@@ -1,5 +1,5 @@
 import type { RunResult } from './run-result.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 
 const seconds = (ms: number): string => (ms < 10_000 ? `${(ms / 1000).toFixed(2)} s` : `${(ms / 1000).toFixed(0)} s`);
 const percent = (share: number): string => `${(share * 100).toFixed(share > 0.995 ? 2 : 1)} %`;

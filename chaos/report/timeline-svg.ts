@@ -1,4 +1,4 @@
-import { escapeText } from '../../base/html-page.ts';
+import { escapeText } from '../../base/text/html-page.ts';
 import type { Role, Span } from '../cluster/sampler.ts';
 import type { Throughput } from './availability.ts';
 import type { RunResult } from './run-result.ts';

@@ -1,6 +1,6 @@
-import { counted } from '../../base/counted.ts';
-import { escapeText } from '../../base/html-page.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { counted } from '../../base/text/counted.ts';
+import { escapeText } from '../../base/text/html-page.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { ShakeFinding, ShakePlan, ShakeResult } from '../../library/shake-types.ts';
 
 const differencesMax = 8;

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { systemClock } from '../../base/clock.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ShakeFinding, ShakePlan, ShakeResult } from '../../library/shake-types.ts';
 import type { Ignored } from './judge/ignored.ts';

@@ -12,7 +12,7 @@ import { chosenPlugins, pluginEntries, type PluginChoice } from '../../apiserver
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
 import { isManifestName } from '../../api/codec/manifest-objects.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';

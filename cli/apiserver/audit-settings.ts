@@ -9,7 +9,7 @@ import type { Egress } from '../../apiserver/egress/egress.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { WebhookClient } from '../../apiserver/egress/webhook-client.ts';
 import type { Log } from '../../base/log.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { readEgressConfiguration } from '../../apiserver/egress/egress-configuration.ts';
 import { Egress } from '../../apiserver/egress/egress.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 

@@ -1,5 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
-import { didYouMean } from '../../base/suggest.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 import { FlagValues } from '../flags/flags.ts';
 import type { Flag, FlagValue } from '../flags/flags.ts';
 import type { TableFlag } from '../flags/flag-table.ts';

@@ -1,4 +1,4 @@
-import { stampOf } from '../../base/file-stamp.ts';
+import { stampOf } from '../../base/files/file-stamp.ts';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';

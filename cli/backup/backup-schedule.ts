@@ -1,4 +1,4 @@
-import { makeFolderSync } from '../../base/make-folder.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';

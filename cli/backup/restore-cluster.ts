@@ -4,7 +4,7 @@ import { print } from '../../base/print.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { type Restored, restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { UserError } from '../../base/user-error.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import {
   doWork,
   finishWork,

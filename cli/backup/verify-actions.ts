@@ -7,7 +7,7 @@ import { faultText } from '../../store/etcd/verify/fault.ts';
 import type { Fault } from '../../store/etcd/verify/fault.ts';
 import type { StoreState } from '../../store/etcd/machine/store-state.ts';
 import { UserError } from '../../base/user-error.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import { colors as pc } from '../colors.ts';
 import { replicaRoles } from '../../cluster/cluster.ts';
 import { betterPlace, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';

@@ -1,8 +1,8 @@
 import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { print } from '../../base/print.ts';
-import { programPaths } from '../../base/programs.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { programPaths } from '../../base/system/programs.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { htmlReport } from '../../bench/report/html-report.ts';
 import { textReport } from '../../bench/report/text-report.ts';

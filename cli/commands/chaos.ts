@@ -16,7 +16,7 @@ import { scenarioNames } from '../../chaos/scenario/scenarios.ts';
 import type { ScenarioName } from '../../chaos/scenario/scenarios.ts';
 import { hasCluster } from '../../cluster/files.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { colors as pc } from '../colors.ts';
 import { couldNotRun, refuse, timeOf, wholeNumber } from './fault-flags.ts';
 

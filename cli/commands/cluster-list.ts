@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { forgetGoneClusters, knownClusters, runningComponents } from '../../cluster/cluster.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { print } from '../../base/print.ts';
-import type { IpFamily } from '../../base/ip-block.ts';
+import type { IpFamily } from '../../base/net/ip-block.ts';
 import { resolve } from 'node:path';
 import { etcdVersion } from '../../store/etcd/options/version.ts';
 import { apiserverHelp } from '../apiserver/help.ts';

@@ -4,7 +4,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { exportSettingsOf, nodeNotes, runtimeNoteOf, serviceUrlOf, awaitedMachines } from '../../cluster/cluster.ts';
 import { type Layout, hasOwnStore } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 
 /** Returns how a user calls this command. A checkout or a package from npx is not in the shell's PATH. */
 export function commandName(program = process.argv[1] ?? ''): string {

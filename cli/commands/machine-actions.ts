@@ -1,7 +1,7 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import { goDurationMs, wholeOrDecimal } from '../../base/go-duration.ts';
+import { goDurationMs, wholeOrDecimal } from '../../base/time/go-duration.ts';
 import { print } from '../../base/print.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,

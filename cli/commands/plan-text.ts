@@ -1,4 +1,4 @@
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
 import { stepText } from '../../cluster/cluster.ts';
 import type { Plan } from '../../cluster/cluster.ts';

@@ -1,7 +1,7 @@
 import { rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { print } from '../../base/print.ts';
-import { isSameFile } from '../../base/same-file.ts';
+import { isSameFile } from '../../base/files/same-file.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,

@@ -2,7 +2,7 @@ import { lstatSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../base/user-error.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import { loadState } from '../../cluster/files.ts';

@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFile
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
-import { hasProc } from '../../base/process-table.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { hasProc } from '../../base/system/process-table.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { checkCommand } from '../../chaos/command/check-command.ts';
 import { parseIgnored } from '../../chaos/shake/judge/ignored.ts';
 import { findingDetails, junitReport, summary } from '../../chaos/shake/report.ts';

@@ -11,7 +11,7 @@ import { namesPortOf, serviceUrls, silenceOf } from '../../cluster/services.ts';
 import { loadState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { nodesOf } from '../../cluster/balancer/sockets/cluster-socket.ts';
-import { closest } from '../../base/suggest.ts';
+import { closest } from '../../base/text/suggest.ts';
 
 const askTimeoutMs = 10_000;
 

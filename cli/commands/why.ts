@@ -1,7 +1,7 @@
 import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
-import { counted } from '../../base/counted.ts';
-import { didYouMean } from '../../base/suggest.ts';
+import { counted } from '../../base/text/counted.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient } from '../../client/types.ts';

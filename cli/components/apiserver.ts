@@ -1,4 +1,4 @@
-import { growHeapSlowly } from '../../base/grow-heap-slowly.ts';
+import { growHeapSlowly } from '../../base/system/grow-heap-slowly.ts';
 import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { startApiServer } from '../../apiserver/server.ts';

@@ -1,12 +1,12 @@
 import { createServer } from 'node:http';
 import { isIP } from 'node:net';
-import { metricsContentType } from '../../base/metrics-text.ts';
+import { metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { inClusterConfig } from '../../client/in-cluster-config.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { dnsPort, startDnsServer } from '../../node/dns/dns-server.ts';
-import { parseTarget, targetText } from '../../base/connect-target.ts';
-import type { Target } from '../../base/connect-target.ts';
+import { parseTarget, targetText } from '../../base/net/connect-target.ts';
+import type { Target } from '../../base/net/connect-target.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { DnsMetrics } from '../../node/dns/dns-metrics.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { ImageStore } from '../../node/images/image-store.ts';
 import { startOciRuntime } from '../../node/runtime/server.ts';
-import { DataDirLockedError, lockDataDir } from '../../raft/runtime/data-dir-lock.ts';
+import { DataDirLockedError, lockDataDir } from '../../raft/runtime/disk/data-dir-lock.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { hostPort } from '../../base/host-port.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { pods } from '../../client/resources.ts';

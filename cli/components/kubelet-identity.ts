@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { systemRandom } from '../../base/random.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import type { ClientPem } from '../../base/client-pem.ts';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { KubeconfigError, loadKubeconfig } from '../../client/kubeconfig.ts';
 import type { ClientConfig, KubeClient } from '../../client/types.ts';
@@ -12,7 +12,7 @@ import type { CertificatePair } from '../../node/kubelet/certificates/request-ce
 import { RotatingCertificate } from '../../node/kubelet/certificates/rotating-certificate.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { UserError } from '../../base/user-error.ts';
-import { writeWhole } from '../../base/write-whole.ts';
+import { writeWhole } from '../../base/files/write-whole.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import type { Part } from '../../cluster/process.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import type { Log } from '../../base/log.ts';
 import { ConfigurationError } from '../../node/kubelet/configuration/field-kinds.ts';
 import { defaultSettings } from '../../node/kubelet/configuration/fields.ts';

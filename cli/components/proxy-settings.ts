@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { parseCidr } from '../../api/meta/ip.ts';
 import { isObject } from '../../api/meta/clone.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { ProxyMode } from '../../node/proxy/choose-backend.ts';
 import type { FlagValues } from '../flags/flags.ts';

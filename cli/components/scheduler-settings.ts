@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { readSchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { SchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { SchedulerOptions } from '../../controllers/scheduler/scheduler.ts';

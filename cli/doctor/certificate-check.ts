@@ -3,8 +3,8 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { fault, ok, warning } from '../../base/finding.ts';
-import type { Finding } from '../../base/finding.ts';
+import { fault, ok, warning } from '../../base/system/finding.ts';
+import type { Finding } from '../../base/system/finding.ts';
 
 const clockLeewayMs = 60_000;
 

@@ -10,7 +10,7 @@ import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
 import { ensurePki } from '../../cluster/pki/cluster-pki.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
 import { examine } from './doctor.ts';
-import type { Finding } from '../../base/finding.ts';
+import type { Finding } from '../../base/system/finding.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-doctor-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

@@ -17,10 +17,10 @@ import type { UpOptions } from '../../cluster/cluster.ts';
 import { componentsOf, findState, layoutOf } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
-import { faultOf, ok } from '../../base/finding.ts';
-import type { Finding } from '../../base/finding.ts';
+import { faultOf, ok } from '../../base/system/finding.ts';
+import type { Finding } from '../../base/system/finding.ts';
 import { checkFolder } from './folder-check.ts';
 import * as machine from './machine-checks.ts';
 

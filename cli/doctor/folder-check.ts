@@ -3,8 +3,8 @@ import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
-import { fault, faultOf, ok, warning } from '../../base/finding.ts';
-import type { Finding } from '../../base/finding.ts';
+import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
+import type { Finding } from '../../base/system/finding.ts';
 
 const mebibyte = 1024 * 1024;
 const freeMin = 16 * mebibyte;

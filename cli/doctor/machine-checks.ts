@@ -5,8 +5,8 @@ import { promisify } from 'node:util';
 import { serverVersion } from '../../apiserver/discovery/version.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
-import { fault, faultOf, ok, warning } from '../../base/finding.ts';
-import type { Finding } from '../../base/finding.ts';
+import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
+import type { Finding } from '../../base/system/finding.ts';
 
 /** The oldest version that the HTTP client library supports. */
 const oldestNode = [20, 18, 1] as const;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { readYamlFile } from '../../api/codec/yaml.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { GivenFlag } from './go-flags.ts';
 

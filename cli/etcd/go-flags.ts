@@ -1,5 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
-import { didYouMean } from '../../base/suggest.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 
 /** One flag of the command line. */
 export interface GivenFlag {

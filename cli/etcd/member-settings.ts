@@ -1,4 +1,4 @@
-import { addressOf } from '../../base/host-port.ts';
+import { addressOf } from '../../base/net/host-port.ts';
 import type { GrpcServerName } from '../../store/etcd/options/grpc-server-choice.ts';
 import { isIP } from 'node:net';
 import type { EtcdMemberOptions } from '../../store/etcd/member/member.ts';

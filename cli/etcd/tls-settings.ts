@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { addressOf } from '../../base/host-port.ts';
+import { addressOf } from '../../base/net/host-port.ts';
 import type { Log } from '../../base/log.ts';
 import { tlsFromFiles } from '../../wire/grpc/tls-files.ts';
 import type { TlsAllowed, TlsPaths } from '../../wire/grpc/tls-files.ts';

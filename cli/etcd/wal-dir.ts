@@ -1,4 +1,4 @@
-import { makeFolderSync } from '../../base/make-folder.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { existsSync, lstatSync, mkdirSync, readlinkSync, realpathSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { UserError } from '../../base/user-error.ts';

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { goDurationMs, wholeOrDecimal } from '../../base/go-duration.ts';
+import { goDurationMs, wholeOrDecimal } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 import { goBoolean, goInteger } from './go-values.ts';
 

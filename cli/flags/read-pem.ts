@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 
 /** Reads a PEM file. Throws a UserError that names the flag. */

@@ -9,7 +9,7 @@ import { nameOf as fullNameOf, parseReference } from '../../node/images/referenc
 import { sizeText } from '../../node/images/size-text.ts';
 import { UserError } from '../../base/user-error.ts';
 import { alignColumns } from '../status/status-text.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import { linkedClusters } from '../../cluster/files.ts';
 import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';

@@ -6,7 +6,7 @@ import { execute, kuorumProgram } from '../../e2e/testing/local-cluster.ts';
 import type { Outcome } from '../../e2e/testing/local-cluster.ts';
 import { saveState } from '../../cluster/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -1,4 +1,4 @@
-import { anyDecimal, goDurationMs } from '../../base/go-duration.ts';
+import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
 import { messageOf, UserError } from '../../base/user-error.ts';
 
 export interface LineFilter {

@@ -1,4 +1,4 @@
-import { didYouMean } from '../../base/suggest.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ownComponents } from '../../cluster/processes/own-components.ts';
 import { dataDirOf, loadState } from '../../cluster/files.ts';

@@ -1,6 +1,6 @@
 import { isReady } from '../../api/meta/conditions.ts';
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.ts';
-import { timeoutSignal } from '../../base/timeout.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';

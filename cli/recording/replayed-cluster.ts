@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Egress } from '../../apiserver/egress/egress.ts';
 import { createLog } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
-import { socketIn } from '../../base/unix-socket.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
 import { customResourceDefinitions } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { adminClient, ensurePki, onReservedPorts } from '../../cluster/cluster.ts';

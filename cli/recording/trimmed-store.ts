@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { latin1Of } from '../../base/latin1.ts';
+import { latin1Of } from '../../base/text/latin1.ts';
 import { open } from 'node:fs/promises';
 import type { KeyValue } from '../../wire/proto/etcd-types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';

@@ -1,6 +1,6 @@
 import type { TLSSocket } from 'node:tls';
 import { systemClock } from '../../base/clock.ts';
-import { headerBytes } from '../../base/header-bytes.ts';
+import { headerBytes } from '../../base/http/header-bytes.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Connection, streamIdMax } from '../../wire/http2/connection.ts';
 import type { ServedStream, StreamTable } from '../../wire/http2/connection.ts';

@@ -1,6 +1,6 @@
 import type { SecureContext } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
-import { withoutTrailingSlashes } from '../../base/trailing-slashes.ts';
+import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import type { Http1Connections } from './http1-connections.ts';
 import { Http2Connections } from './http2-connections.ts';
 import type { HttpAnswer, HttpRequest } from './http-exchange.ts';

@@ -13,9 +13,9 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { connectUnix } from '../../base/unix-socket.ts';
+import { connectUnix } from '../../base/net/unix-socket.ts';
 import { eventually } from '../../client/testing/eventually.ts';
-import { processStateOf } from '../../base/process-table.ts';
+import { processStateOf } from '../../base/system/process-table.ts';
 import { createCa, issueCertificate } from '../pki/certificate.ts';
 import { startBalancer } from './balancer.ts';
 

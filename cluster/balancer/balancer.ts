@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { listenUnix } from '../../base/unix-socket.ts';
+import { listenUnix } from '../../base/net/unix-socket.ts';
 import { newBackend } from './backend.ts';
 import type { Backend, BackendPlace } from './backend.ts';
 import { chooseBackend } from './choose-backend.ts';

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeFolderSync } from '../../base/make-folder.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { copyAsRoot, removeAsRoot } from '../../node/namespaces/container-files.ts';
 import { refuseOnMachines } from '../config/machine-table.ts';
 import { namesIn } from '../folders/folder-content.ts';

@@ -1,7 +1,7 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import { DataDirLockedError, lockDataDir } from '../../raft/runtime/data-dir-lock.ts';
-import type { DataDirLock } from '../../raft/runtime/data-dir-lock.ts';
-import { DiskError } from '../../raft/runtime/disk-error.ts';
+import { DataDirLockedError, lockDataDir } from '../../raft/runtime/disk/data-dir-lock.ts';
+import type { DataDirLock } from '../../raft/runtime/disk/data-dir-lock.ts';
+import { DiskError } from '../../raft/runtime/disk/disk-error.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Layout } from '../layout/layout.ts';
 import { loadState } from '../layout/state.ts';

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { syncToDisk, writeWholeSync } from '../../base/write-whole.ts';
+import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { Say } from '../membership/set-aside.ts';
 

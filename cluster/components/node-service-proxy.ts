@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/types/core-v1.ts';
-import { familyItems } from '../../base/ip-block.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeletOptions } from '../../node/kubelet/kubelet-options.ts';
 import type { ServiceProxy } from '../../node/proxy/service-proxy.ts';

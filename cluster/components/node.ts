@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';
-import { socketIn } from '../../base/unix-socket.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { shutdownMs } from '../../node/kubelet/shutdown/plan-shutdown.ts';
 import { withoutDelays } from '../../node/simulator/without-delays.ts';

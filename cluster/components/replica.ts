@@ -7,7 +7,7 @@ import { readRuntimeConfig } from '../../apiserver/registry/runtime-config.ts';
 import { Egress } from '../../apiserver/egress/egress.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { socketIn } from '../../base/unix-socket.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
 import { InProcessPort } from '../../wire/grpc/in-process.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { type EtcdMember, startEtcdMember } from '../../store/etcd/member/member.ts';

@@ -1,8 +1,8 @@
-import { hostPort } from '../../base/host-port.ts';
-import { familyItems } from '../../base/ip-block.ts';
+import { hostPort } from '../../base/net/host-port.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
 import { createLog } from '../../base/log.ts';
-import { isInstalled } from '../../base/programs.ts';
-import { socketIn } from '../../base/unix-socket.ts';
+import { isInstalled } from '../../base/system/programs.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { startClusterRouter } from '../../node/router/cluster-router.ts';

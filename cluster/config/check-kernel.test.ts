@@ -1,5 +1,5 @@
 import t from 'tap';
-import { hasProc } from '../../base/process-table.ts';
+import { hasProc } from '../../base/system/process-table.ts';
 import { checkIpv6 } from './check-kernel.ts';
 
 void t.test('checkIpv6 names the cause if the kernel has no IPv6', { skip: !hasProc && 'needs Linux' }, (t) => {

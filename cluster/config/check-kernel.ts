@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { hasProc } from '../../base/process-table.ts';
+import { hasProc } from '../../base/system/process-table.ts';
 import { UserError } from '../../base/user-error.ts';
 import { familiesOf } from './network-ranges.ts';
 import type { NetworkRanges } from './network-ranges.ts';

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { gatePattern } from '../../api/schema/features.ts';
-import { IpBlock } from '../../base/ip-block.ts';
-import { goDurationMs, wholeOrDecimal } from '../../base/go-duration.ts';
+import { IpBlock } from '../../base/net/ip-block.ts';
+import { goDurationMs, wholeOrDecimal } from '../../base/time/go-duration.ts';
 import { flagMap } from './component-flags.ts';
 import type { Machines } from './machine-table.ts';
 import { nodeGroups } from './node-groups.ts';

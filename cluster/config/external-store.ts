@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { ClientPem } from '../../base/client-pem.ts';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { ClusterConfig } from './config-schema.ts';
 

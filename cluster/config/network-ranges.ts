@@ -1,5 +1,5 @@
-import { familyItems, IpBlock } from '../../base/ip-block.ts';
-import type { IpFamily } from '../../base/ip-block.ts';
+import { familyItems, IpBlock } from '../../base/net/ip-block.ts';
+import type { IpFamily } from '../../base/net/ip-block.ts';
 import type { ClusterConfig } from './config-schema.ts';
 
 /** The prefix length of a node's range for pods. */

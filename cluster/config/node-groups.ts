@@ -1,6 +1,6 @@
 import { isLabelValue, isQualifiedName } from '../../api/meta/names.ts';
 import type { Taint } from '../../api/types/core-v1.ts';
-import { didYouMean } from '../../base/suggest.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 import { isTexts, isWrittenMap } from './rule.ts';
 import type { TreeRule, Written } from './rule.ts';
 

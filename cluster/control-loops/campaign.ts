@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { familyItems } from '../../base/ip-block.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { startLeaderElection } from '../../client/leader-election.ts';
 import type { LeaderElectionOptions } from '../../client/leader-election.ts';
 import type { LeaseWitness } from '../../client/lease-witness.ts';
 import type { EtcdMember } from '../../store/etcd/member/member.ts';
-import { socketIn } from '../../base/unix-socket.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
 import { familiesOf, nodeBits } from '../config/network-ranges.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';

@@ -1,6 +1,6 @@
 import type { Worker } from 'node:worker_threads';
 import type { Clock } from '../../base/clock.ts';
-import { metric } from '../../base/metrics-text.ts';
+import { metric } from '../../base/metrics/metrics-text.ts';
 import type { ThreadMessage, ThreadMetrics } from './task.ts';
 
 /** A thread that computes for longer has no metrics for this scrape. */

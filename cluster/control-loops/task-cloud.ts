@@ -1,4 +1,4 @@
-import { familyItems } from '../../base/ip-block.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { startCloud } from '../../controllers/cloud/cloud-controllers.ts';

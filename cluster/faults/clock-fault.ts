@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { shiftWallClock } from '../../base/wall-clock-shift.ts';
+import { shiftWallClock } from '../../base/time/wall-clock-shift.ts';
 
 /** For tests: the path of a file with the milliseconds by which to shift this process' wall clock. */
 const shiftFile = process.env['KUORUM_CLOCK_SHIFT_FILE'] ?? '';

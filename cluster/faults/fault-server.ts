@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FastifyInstance } from 'fastify';
-import { withoutBrackets } from '../../base/host-port.ts';
+import { withoutBrackets } from '../../base/net/host-port.ts';
 import type { Log } from '../../base/log.ts';
 import { type MemberPlatform, systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { openRaftNode, type RaftNodeHooks } from '../../raft/runtime/node.ts';

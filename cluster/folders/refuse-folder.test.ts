@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
 import { checkBackupFile, clusterFolderFault, logFolderFault, memberFolderFault, unusedData } from './refuse-folder.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'kuorum-folders-'));
 t.teardown(() => rmSync(root, { recursive: true, force: true }));

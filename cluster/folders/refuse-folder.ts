@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { type BootstrapOptions, memberDefaults } from '../../store/etcd/options/member-options.ts';
 import { UserError } from '../../base/user-error.ts';
 import { contentOf, etcdFolderOf, holderAbove, holdersBelow, isOurLog, namesIn } from './folder-content.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 
 const namesShown = 3;
 

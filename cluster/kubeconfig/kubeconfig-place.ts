@@ -1,10 +1,10 @@
-import { makeFolderSync } from '../../base/make-folder.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { chownSync, closeSync, existsSync, openSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError } from '../../base/user-error.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 
 /** Returns the files that kubectl reads, in its order: those in $KUBECONFIG, or ~/.kube/config. */
 export function kubeconfigPaths(environment: NodeJS.ProcessEnv = process.env): string[] {

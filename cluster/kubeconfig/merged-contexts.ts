@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { isSameFile } from '../../base/same-file.ts';
+import { isSameFile } from '../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
 import { homePath } from '../config/home-path.ts';
 import { kubeconfigFor, writeKubeconfig } from '../pki/kubeconfig-file.ts';

@@ -1,14 +1,14 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { readYamlFile } from '../../api/codec/yaml.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import { localSettings } from '../../node/kubelet/configuration/fields.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { readConfiguration } from '../../node/kubelet/configuration/read-configuration.ts';
 import { thresholdsOf } from '../../node/kubelet/eviction/thresholds.ts';
 import { shutdownMs } from '../../node/kubelet/shutdown/plan-shutdown.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { fieldsOfFlags } from './kubelet-flags.ts';
 import type { Layout, NodePlace } from './layout.ts';

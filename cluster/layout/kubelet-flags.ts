@@ -1,4 +1,4 @@
-import { didYouMean } from '../../base/suggest.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 import { fields } from '../../node/kubelet/configuration/fields.ts';
 import type { FlagMap } from '../config/component-flags.ts';
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { familyItems, IpBlock } from '../../base/ip-block.ts';
+import { familyItems, IpBlock } from '../../base/net/ip-block.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 import { linkName, otherMachines, ownMachine } from '../config/machine-table.ts';

@@ -1,5 +1,5 @@
 import type { Layout, ReplicaPlace } from './layout.ts';
-import { socketIn } from '../../base/unix-socket.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
 
 /** The ports of a replica's address in the nodes' network. They are those of a control plane that kubeadm made. */
 export const monitoredPorts = {

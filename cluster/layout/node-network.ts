@@ -1,4 +1,4 @@
-import { hasProc } from '../../base/process-table.ts';
+import { hasProc } from '../../base/system/process-table.ts';
 import type { Layout } from './layout.ts';
 import { autoRuntimeOf } from './state.ts';
 

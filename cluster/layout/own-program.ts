@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { stampOf } from '../../base/file-stamp.ts';
+import { stampOf } from '../../base/files/file-stamp.ts';
 
 /** The folder of this installation. A bundle lies in `dist` and has no `import.meta.url`. */
 const root =

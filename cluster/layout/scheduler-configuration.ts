@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { yamlText } from '../../base/yaml-text.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { readSchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { Layout } from './layout.ts';
 

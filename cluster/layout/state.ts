@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { stampOf } from '../../base/file-stamp.ts';
+import { stampOf } from '../../base/files/file-stamp.ts';
 import { UserError } from '../../base/user-error.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { freeNodeCidr } from '../config/network-ranges.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';

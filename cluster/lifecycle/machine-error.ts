@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
-import { DiskError } from '../../raft/runtime/disk-error.ts';
+import { DiskError } from '../../raft/runtime/disk/disk-error.ts';
 import { UserError } from '../../base/user-error.ts';
 
 /** Explanations of the operating system's error codes for files and folders, with the next step for the user. */

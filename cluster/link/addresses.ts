@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
 import { readLinkFile } from '../config/machine-table.ts';
 import type { Place } from './port.ts';

@@ -4,7 +4,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { connect, createServer } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { hostPort } from '../../base/host-port.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { keyOfPeer } from './identity.ts';
 import type { Identity } from './identity.ts';

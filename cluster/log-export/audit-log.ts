@@ -6,7 +6,7 @@ import { FileSink } from '../../apiserver/audit/file-sink.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf, UserError } from '../../base/user-error.ts';
-import { yamlText } from '../../base/yaml-text.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
 import type { Layout } from '../layout/layout.ts';
 import { logFileOf } from '../processes/processes.ts';
 import { auditLogOf } from './log-names.ts';

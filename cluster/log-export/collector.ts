@@ -7,7 +7,7 @@ import { sleep } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Random } from '../../base/random.ts';
-import { timeoutSignal } from '../../base/timeout.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import { Backoff } from '../../client/backoff.ts';
 import { encodeLogs, mediaTypes, rejectedIn } from './encode-logs.ts';
 import type { ExportSettings } from './export-settings.ts';

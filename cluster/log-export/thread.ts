@@ -5,7 +5,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { systemClock } from '../../base/clock.ts';
 import { createLog } from '../../base/log.ts';
 import { systemRandom } from '../../base/random.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { loadState } from '../layout/state.ts';
 import { adminClient } from '../pki/admin-client.ts';
 import { Collector } from './collector.ts';

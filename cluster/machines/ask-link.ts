@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { connectUnix, socketIn } from '../../base/unix-socket.ts';
+import { connectUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { UserError } from '../../base/user-error.ts';
 import { linkName } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';

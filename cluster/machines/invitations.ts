@@ -1,7 +1,7 @@
 /** The inviter's records of its tokens: a file for each, named by the hash of the secret. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { linkFileOf, readLinkFile } from '../config/machine-table.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { hashOf } from '../link/identity.ts';

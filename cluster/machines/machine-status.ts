@@ -1,6 +1,6 @@
 import { isVoting, linkName, ownMachine, removedText } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';
-import { hostPort } from '../../base/host-port.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readAddressFile } from '../link/addresses.ts';
 import { addressFileOf } from '../link/link.ts';

@@ -9,7 +9,7 @@ import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { connectUnix, listenUnix, socketIn } from '../../base/unix-socket.ts';
+import { connectUnix, listenUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { otherMachines, ownMachine } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';
 import { everyPlace } from '../layout/layout.ts';

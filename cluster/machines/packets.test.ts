@@ -1,5 +1,5 @@
 import t from 'tap';
-import { parseIp } from '../../base/ip-address.ts';
+import { parseIp } from '../../base/net/ip-address.ts';
 import { seededRandom } from '../../base/random.ts';
 import { PacketRoutes, PacketSplitter, framed, rangesOf } from './packets.ts';
 

@@ -2,7 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:dgram';
 import { readlinkSync } from 'node:fs';
-import { searchPath } from '../../base/programs.ts';
+import { searchPath } from '../../base/system/programs.ts';
 import { linkedMtu } from '../config/machine-table.ts';
 
 const device = 'kuorum-link';

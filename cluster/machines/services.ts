@@ -1,7 +1,7 @@
 /** What a machine serves: to the machines in its table, to its own commands, and to strangers. */
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
-import { listenUnix, socketIn } from '../../base/unix-socket.ts';
+import { listenUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { UserError } from '../../base/user-error.ts';
 import { serveConnect } from '../../node/router/connect-server.ts';
 import { DialError, dial } from '../../node/router/dial.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { CorruptFileError, DiskError, WrongDataDirError } from '../../raft/runtime/disk-error.ts';
+import { CorruptFileError, DiskError, WrongDataDirError } from '../../raft/runtime/disk/disk-error.ts';
 import { BackendError } from '../../store/backend/backend.ts';
 import { damageIn } from './damage.ts';
 

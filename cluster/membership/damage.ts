@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 import { type Layout, allReplicas } from '../layout/layout.ts';
 import { notedDamageOf } from '../processes/processes.ts';

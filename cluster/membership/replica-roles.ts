@@ -1,6 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { syncToDisk, writeWholeSync } from '../../base/write-whole.ts';
+import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
 import { isVoting, otherMachines, ownMachine } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
-import { syncToDisk } from '../../base/write-whole.ts';
+import { syncToDisk } from '../../base/files/write-whole.ts';
 
 /** Tells the user about the current step. */
 export type Say = (line: string) => void;

@@ -6,7 +6,7 @@ import { systemClock } from '../../base/clock.ts';
 import { persistentVolumes } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { copyAsRoot, removeAsRoot } from '../../node/namespaces/container-files.ts';
-import { makeFolderSync } from '../../base/make-folder.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import type { Layout } from '../layout/layout.ts';
 
 /**

@@ -3,8 +3,8 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { machineTimeMs, systemClock } from '../../base/clock.ts';
-import { makeFolderSync } from '../../base/make-folder.ts';
-import { writeWhole, writeWholeSync } from '../../base/write-whole.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
+import { writeWhole, writeWholeSync } from '../../base/files/write-whole.ts';
 import { type Layout, fleetName } from '../layout/layout.ts';
 import type { KeyPair, Subject } from './certificate.ts';
 

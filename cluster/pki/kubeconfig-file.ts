@@ -2,7 +2,7 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeYaml } from '../../api/codec/yaml.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readPair } from './cluster-pki.ts';
 

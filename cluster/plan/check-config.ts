@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { counted } from '../../base/counted.ts';
-import { refuseFault } from '../../base/finding.ts';
+import { counted } from '../../base/text/counted.ts';
+import { refuseFault } from '../../base/system/finding.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
 import { checkIpv6 } from '../config/check-kernel.ts';

@@ -1,4 +1,4 @@
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import type { Work } from '../changes/unfinished-work.ts';
 import { routerName } from '../layout/layout.ts';
 import { nodesText } from '../objects/drain-nodes.ts';

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { fleetName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { stateOf } from './processes.ts';

@@ -1,7 +1,7 @@
 /** What this machine's link knows of the others, for processes and commands that decide by it. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { isMajority, isVoting, linkName, otherMachines } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';

@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 import { type Layout, type ReplicaPlace, allReplicas } from '../layout/layout.ts';
 import { linkName } from '../config/machine-table.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { portOwner } from './port-owner.ts';
 import type { PortOwner } from './port-owner.ts';
 import { stateOf } from './processes.ts';

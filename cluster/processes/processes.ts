@@ -1,4 +1,4 @@
-import { makeFolderSync } from '../../base/make-folder.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -7,8 +7,8 @@ import { UserError } from '../../base/user-error.ts';
 import { exitMessage } from './exit-message.ts';
 import { routerName, componentsOf, fleetName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
-import { childrenOf, processStartOf, processStateOf } from '../../base/process-table.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { childrenOf, processStartOf, processStateOf } from '../../base/system/process-table.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedAuthorities } from './component-environment.ts';
 import { ownBuild, ownProgram } from '../layout/own-program.ts';
 

@@ -1,8 +1,8 @@
 import { closeSync, existsSync, rmSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
-import { searchPath } from '../../base/programs.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { searchPath } from '../../base/system/programs.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { halvesOf } from '../../node/cri/pod-addresses.ts';
 import { ClusterNamespaces } from '../../node/namespaces/cluster-namespaces.ts';
 import { hasServiceRules, refusedVariable } from '../../node/proxy/nftables/nft.ts';

@@ -7,8 +7,8 @@
  */
 import { existsSync, lstatSync, readFileSync, readlinkSync, rmSync, rmdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeFolderSync } from '../../base/make-folder.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { isOfCluster } from '../layout/layout.ts';
 import { hasLostProject, originOf } from './origin.ts';

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isSameFile } from '../../base/same-file.ts';
+import { isSameFile } from '../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { KeyValues } from '../config/config-keys.ts';
 import { dataBehind } from '../folders/linked-folder.ts';
 

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import { makeFolderSync } from '../../base/make-folder.ts';
-import { isSameFile } from '../../base/same-file.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
+import { isSameFile } from '../../base/files/same-file.ts';
 import { homePath } from '../config/home-path.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { hasCluster } from '../folders/linked-folder.ts';

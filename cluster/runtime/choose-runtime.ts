@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RuntimeEndpoint } from '../../node/kubelet/runtime/runtime-connection.ts';
 import { UserError } from '../../base/user-error.ts';
-import { writeWholeSync } from '../../base/write-whole.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { familiesOf } from '../config/network-ranges.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
 import { machineAddresses } from '../layout/machine-addresses.ts';

@@ -1,7 +1,7 @@
 /** Causes and fixes for what a trial found. Kuorum never changes the machine itself, and no advice removes or weakens anything if there is another way. */
 import { existsSync, readFileSync } from 'node:fs';
-import { installCommand } from '../../base/install-command.ts';
-import { isInstalled } from '../../base/programs.ts';
+import { installCommand } from '../../base/system/install-command.ts';
+import { isInstalled } from '../../base/system/programs.ts';
 import type { TrialReport } from './node-trial.ts';
 
 export interface Lack {

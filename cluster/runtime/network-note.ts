@@ -1,5 +1,5 @@
-import { isInstalled } from '../../base/programs.ts';
-import { installCommand } from '../../base/install-command.ts';
+import { isInstalled } from '../../base/system/programs.ts';
+import { installCommand } from '../../base/system/install-command.ts';
 import type { Lack } from './machine-advice.ts';
 
 /** Returns the features that real pods lack if this machine has neither nft nor iptables. Running nodes notice an installation within seconds. */

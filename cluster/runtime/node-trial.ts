@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { IpFamily } from '../../base/ip-block.ts';
+import type { IpFamily } from '../../base/net/ip-block.ts';
 import { silentLog } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { trialVariable } from '../../node/namespaces/try-in-node.ts';

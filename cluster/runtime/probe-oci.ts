@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
-import type { IpFamily } from '../../base/ip-block.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import type { IpFamily } from '../../base/net/ip-block.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { tryInNode } from '../../node/namespaces/try-in-node.ts';
 import { ownProgram, programFolders } from '../layout/own-program.ts';

@@ -1,5 +1,5 @@
 import { createConnection } from 'node:net';
-import { startTimeout } from '../../base/timeout.ts';
+import { startTimeout } from '../../base/time/timeout.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { messageOf } from '../../base/user-error.ts';
 

@@ -1,8 +1,8 @@
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { messageOf } from '../../base/user-error.ts';
-import { fault, ok } from '../../base/finding.ts';
-import type { Finding } from '../../base/finding.ts';
+import { fault, ok } from '../../base/system/finding.ts';
+import type { Finding } from '../../base/system/finding.ts';
 
 /** Checks the loopback interface, which is down in a new network namespace. */
 export async function checkLoopback(): Promise<Finding> {

@@ -14,8 +14,8 @@ import { networkLack } from '../runtime/network-note.ts';
 import { probeOci } from '../runtime/probe-oci.ts';
 import { runtimeProblem } from '../runtime/probe-runtime.ts';
 import { containerdSocket } from '../runtime/choose-runtime.ts';
-import { fault, faultOf, ok, warning } from '../../base/finding.ts';
-import type { Finding } from '../../base/finding.ts';
+import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
+import type { Finding } from '../../base/system/finding.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 
 export async function checkPorts(layout: Layout, hasData: boolean): Promise<Finding> {

@@ -1,5 +1,5 @@
-import { DurationHistogram } from '../../base/duration-histogram.ts';
-import { histograms, metric } from '../../base/metrics-text.ts';
+import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
+import { histograms, metric } from '../../base/metrics/metrics-text.ts';
 import type { WorkQueueMetrics } from '../../client/work-queue.ts';
 
 interface Queue {

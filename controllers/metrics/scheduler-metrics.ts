@@ -1,5 +1,5 @@
-import { DurationHistogram } from '../../base/duration-histogram.ts';
-import { histogram, histograms, metric } from '../../base/metrics-text.ts';
+import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
+import { histogram, histograms, metric } from '../../base/metrics/metrics-text.ts';
 
 export type AttemptResult = 'scheduled' | 'unschedulable' | 'error';
 

@@ -1,10 +1,10 @@
-import { readAtMost } from '../../base/read-at-most.ts';
+import { readAtMost } from '../../base/http/read-at-most.ts';
 import { once } from 'node:events';
 import { Agent as HttpAgent, request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
-import { timeoutSignal } from '../../base/timeout.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { ExtenderSettings } from './configuration/extender-settings.ts';
 import type { NodeInfo, PodInfo } from './framework.ts';
 

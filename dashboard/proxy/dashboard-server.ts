@@ -4,7 +4,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { offeredWebSocketProtocols, webSocketOf } from '../../base/web-socket-server.ts';
+import { offeredWebSocketProtocols, webSocketOf } from '../../base/http/web-socket-server.ts';
 import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName } from '../model/messages.ts';
 import type { Welcome } from '../model/messages.ts';
 import { Admission, fileRefusal, originOf, socketRefusal } from './admission.ts';

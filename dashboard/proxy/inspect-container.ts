@@ -1,5 +1,5 @@
 import type { ConfigMap, Pod } from '../../api/types/core-v1.ts';
-import { timeoutSignal } from '../../base/timeout.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import { configMaps, resourcePath, secrets } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { Cause } from '../model/causes/cause.ts';

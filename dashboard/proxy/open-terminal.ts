@@ -1,5 +1,5 @@
 import { WebSocket } from 'ws';
-import { clientPemNow } from '../../base/client-pem.ts';
+import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
 import { identityHeaders } from '../../client/identity-headers.ts';
 import type { ClientConfig } from '../../client/types.ts';

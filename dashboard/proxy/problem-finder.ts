@@ -1,4 +1,4 @@
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/time/slices.ts';
 import { brokenSince, causeOf } from '../model/causes/object-causes.ts';
 import { isInNamespace } from '../model/object.ts';
 import { problemsOf } from '../model/problems.ts';

@@ -1,7 +1,7 @@
 import { parseQuantity } from '../../api/meta/quantity.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/time/slices.ts';
 import { isForbidden, isNotFound } from '../../client/api-errors.ts';
 import { ApiError } from '../../client/types.ts';
 import { sumOf, usageHistory } from '../../client/usage/usage-history.ts';

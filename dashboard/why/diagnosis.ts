@@ -1,7 +1,7 @@
 import pLimit from 'p-limit';
 import { matcherOfSet } from '../../api/meta/labels.ts';
 import type { Pod, Service } from '../../api/types/core-v1.ts';
-import { timeoutSignal } from '../../base/timeout.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
 import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { unknownId } from '../model/causes/cause.ts';

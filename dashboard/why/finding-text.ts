@@ -1,4 +1,4 @@
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/text/counted.ts';
 import { printable } from '../../base/readable-log.ts';
 import { ageText } from '../model/age.ts';
 import type { EventNote } from '../model/causes/cause.ts';

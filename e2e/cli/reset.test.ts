@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { saveState } from '../../cluster/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { execute, kuorum, kuorumProgram } from '../testing/local-cluster.ts';
 import type { Outcome } from '../testing/local-cluster.ts';
 import { lacking } from '../testing/peers.ts';

@@ -4,7 +4,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { parse } from 'yaml';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
-import { processStateOf } from '../../base/process-table.ts';
+import { processStateOf } from '../../base/system/process-table.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import { Foreground } from '../testing/foreground.ts';
 import { kuorum, pause, placeCluster } from '../testing/local-cluster.ts';

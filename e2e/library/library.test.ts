@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import type { Test } from 'tap';
-import { processStateOf } from '../../base/process-table.ts';
+import { processStateOf } from '../../base/system/process-table.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps, deployments, leases } from '../../client/resources.ts';

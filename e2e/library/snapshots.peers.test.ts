@@ -7,7 +7,7 @@ import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import type { APIResourceList } from '../../api/types/meta-v1.ts';
 import { sleep } from '../../base/clock.ts';
-import { childrenOf } from '../../base/process-table.ts';
+import { childrenOf } from '../../base/system/process-table.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import { createKubeClient } from '../../client/kube-client.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { isInstalled } from '../../base/programs.ts';
+import { isInstalled } from '../../base/system/programs.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import type { Node, Pod, PodSpec, Service } from '../../api/types/core-v1.ts';
-import { hostPort } from '../../base/host-port.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';

@@ -9,7 +9,7 @@ import { TestCa, type KeyPair } from '../../apiserver/testing/certificates.ts';
 import { startTestServer, TestClient } from '../../apiserver/testing/test-server.ts';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { setTrustingContext } from '../../base/trusted-certificates.ts';
+import { setTrustingContext } from '../../base/crypto/trusted-certificates.ts';
 import { StoreConnection } from '../../cli/backup/store-connection.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient } from '../../client/types.ts';

@@ -1,4 +1,4 @@
-import { processStateOf } from '../../base/process-table.ts';
+import { processStateOf } from '../../base/system/process-table.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import { pause } from './local-cluster.ts';

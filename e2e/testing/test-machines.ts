@@ -9,8 +9,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { childrenOf } from '../../base/process-table.ts';
-import { searchPath } from '../../base/programs.ts';
+import { childrenOf } from '../../base/system/process-table.ts';
+import { searchPath } from '../../base/system/programs.ts';
 import { otherMachineLacks } from '../machines/other-machine.ts';
 import type { Outcome } from './local-cluster.ts';
 

@@ -1,4 +1,4 @@
-import { didYouMean } from '../../base/suggest.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 
 /** Prints a warning of Node.js in the test's process, where `process.on('warning')` receives it too. */
 export const warn = (text: string): void => process.emitWarning(text, 'KuorumWarning');

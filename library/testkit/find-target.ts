@@ -2,7 +2,7 @@ import { UserError } from '../../base/user-error.ts';
 import { discoverResources } from '../../client/discovery.ts';
 import type { DiscoveredResource } from '../../client/discovery.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
-import { closest } from '../../base/suggest.ts';
+import { closest } from '../../base/text/suggest.ts';
 import { findResource } from '../apply-objects.ts';
 import type { Target } from './types.ts';
 

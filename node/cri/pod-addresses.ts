@@ -1,4 +1,4 @@
-import { familyItems, IpBlock } from '../../base/ip-block.ts';
+import { familyItems, IpBlock } from '../../base/net/ip-block.ts';
 
 const prefixBitsMin = 8;
 /** Enough for the range's own address, the gateway and one pod. */

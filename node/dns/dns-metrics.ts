@@ -1,7 +1,7 @@
 /** Counts queries and their answers, under CoreDNS' names. */
 import { systemClock } from '../../base/clock.ts';
-import { DurationHistogram } from '../../base/duration-histogram.ts';
-import { Counts, histogram, metric } from '../../base/metrics-text.ts';
+import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
+import { Counts, histogram, metric } from '../../base/metrics/metrics-text.ts';
 import type { AnswerQuery } from './dns-server.ts';
 
 const codes: Readonly<Record<number, string>> = {

@@ -4,8 +4,8 @@ import type { Socket } from 'node:net';
 import { messageOf } from '../../base/message-of.ts';
 import { framed, isQuery, messageReader } from './dns-message.ts';
 import { fitted } from './dns-records.ts';
-import { targetText } from '../../base/connect-target.ts';
-import type { Target } from '../../base/connect-target.ts';
+import { targetText } from '../../base/net/connect-target.ts';
+import type { Target } from '../../base/net/connect-target.ts';
 
 /** Answers a query, synchronously if it can. Never rejects. */
 export type AnswerQuery = (query: Buffer) => Buffer | Promise<Buffer>;

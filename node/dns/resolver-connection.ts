@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
-import { connectUnix } from '../../base/unix-socket.ts';
+import { connectUnix } from '../../base/net/unix-socket.ts';
 import { failureOf, framed, idOf, messageReader, withId } from './dns-message.ts';
 
 /** Clients repeat their query after 5 s. */

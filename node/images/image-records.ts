@@ -1,7 +1,7 @@
 import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
-import { writeWhole } from '../../base/write-whole.ts';
+import { writeWhole } from '../../base/files/write-whole.ts';
 import { digestOf, hexOf } from './digest.ts';
 
 /** Refers to an image by a name or a container. */

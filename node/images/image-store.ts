@@ -1,7 +1,7 @@
 import { access, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { writeWhole } from '../../base/write-whole.ts';
+import { writeWhole } from '../../base/files/write-whole.ts';
 import { openArchive } from './archive-files.ts';
 import { imagesIn } from './archive-images.ts';
 import { digestOf, hexOf, isDigest } from './digest.ts';

@@ -4,7 +4,7 @@ import { chmod, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { syncDirectory } from '../../base/sync-directory.ts';
+import { syncDirectory } from '../../base/files/sync-directory.ts';
 import type { AsRoot } from '../namespaces/as-root-of-user.ts';
 import { hexOf } from './digest.ts';
 import { ImageError, asImageError } from './image-error.ts';

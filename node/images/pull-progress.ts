@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
-import { writeWhole } from '../../base/write-whole.ts';
+import { writeWhole } from '../../base/files/write-whole.ts';
 
 /** The progress of a pull, in bytes of compressed layers. */
 export interface PullProgress {

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { Clock } from '../../base/clock.ts';
-import { metric } from '../../base/metrics-text.ts';
+import { metric } from '../../base/metrics/metrics-text.ts';
 import type { ClientMetrics } from '../../client/client-metrics.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { KubeletSettings } from './configuration/fields.ts';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { amountsOf } from '../../api/pods/pod-resources.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { sharedVolumesLabel } from '../../api/volumes/local-volumes.ts';
-import { familyItems } from '../../base/ip-block.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
 import { messageOf } from '../../client/api-errors.ts';
 import { createEventRecorder } from '../../client/events.ts';
 import type { EventRecorder } from '../../client/events.ts';

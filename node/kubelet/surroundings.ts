@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { makeFolder } from '../../base/make-folder.ts';
+import { makeFolder } from '../../base/files/make-folder.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ociRuntimePaths } from '../../base/programs.ts';
+import { ociRuntimePaths } from '../../base/system/programs.ts';
 import { containerOfMachine } from './container-of-machine.ts';
 import { machineEntries } from './launchers.ts';
 import { idMap, ownIds } from './subordinate-ids.ts';

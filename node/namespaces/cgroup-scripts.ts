@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { agentsCgroup } from '../../base/cgroup-mounts.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { agentsCgroup } from '../../base/system/cgroup-mounts.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 
 /** The start of the name of a container around all nodes. runc puts it in a cgroup of that name beside its own. */
 export const nodesContainer = 'kuorum-nodes';

@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { shellQuote } from '../../base/shell-quote.ts';
-import { processStateOf } from '../../base/process-table.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
+import { processStateOf } from '../../base/system/process-table.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import type { InitProcess } from './init-process.ts';
 import { ClusterNamespaces } from './cluster-namespaces.ts';

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { makeFolderSync } from '../../base/make-folder.ts';
-import { searchFolders } from '../../base/programs.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
+import { searchFolders } from '../../base/system/programs.ts';
 import { removeCgroups } from './cgroup-scripts.ts';
 import { InitProcess } from './init-process.ts';
 import { clusterCgroup } from './left-cgroups.ts';

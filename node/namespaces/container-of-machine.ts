@@ -1,4 +1,4 @@
-import { searchPath } from '../../base/programs.ts';
+import { searchPath } from '../../base/system/programs.ts';
 import { idMap } from './subordinate-ids.ts';
 import type { OwnIds } from './subordinate-ids.ts';
 

@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, constants, existsSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
-import { makeFolderSync } from '../../base/make-folder.ts';
-import { processStartOf, processStateOf } from '../../base/process-table.ts';
-import { mountEnvironment, searchPath } from '../../base/programs.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
+import { processStartOf, processStateOf } from '../../base/system/process-table.ts';
+import { mountEnvironment, searchPath } from '../../base/system/programs.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { Launched } from './launchers.ts';
 import { childOf } from './process-numbers.ts';
 

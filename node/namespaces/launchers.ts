@@ -12,10 +12,10 @@ import {
 } from 'node:fs';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { enterAgentsCgroup } from '../../base/cgroup-mounts.ts';
+import { enterAgentsCgroup } from '../../base/system/cgroup-mounts.ts';
 import { sleep } from '../../base/clock.ts';
-import { processStateOf } from '../../base/process-table.ts';
-import { ociRuntimePaths } from '../../base/programs.ts';
+import { processStateOf } from '../../base/system/process-table.ts';
+import { ociRuntimePaths } from '../../base/system/programs.ts';
 import { nodesContainer } from './cgroup-scripts.ts';
 import { containerOfMachine } from './container-of-machine.ts';
 import type { MachineEntry } from './container-of-machine.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
-import { childrenOf } from '../../base/process-table.ts';
+import { childrenOf } from '../../base/system/process-table.ts';
 import { clusterCgroup, removeLeftCgroups } from './left-cgroups.ts';
 
 const root = '/sys/fs/cgroup';

@@ -1,5 +1,5 @@
-import { familyItems } from '../../base/ip-block.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { ownCgroups } from './cgroup-scripts.ts';
 import { serve } from './init-process.ts';
 import { single, turnOnIpv6 } from './ipv6.ts';

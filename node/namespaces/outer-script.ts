@@ -1,4 +1,4 @@
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { removeCgroups } from './cgroup-scripts.ts';
 import { begin, serve } from './init-process.ts';
 import { single, turnOnIpv6 } from './ipv6.ts';

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { promisify } from 'node:util';
-import { isInstalled } from '../../base/programs.ts';
+import { isInstalled } from '../../base/system/programs.ts';
 import { subordinateLines } from './subordinate-lines.ts';
 import type { SubordinateLine } from './subordinate-lines.ts';
 

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { ClusterNamespaces } from './cluster-namespaces.ts';
 
 /** Tells commands that they run in a node for a trial, which they may damage. */

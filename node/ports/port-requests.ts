@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { connectUnix } from '../../base/unix-socket.ts';
+import { connectUnix } from '../../base/net/unix-socket.ts';
 import { parseJsonLines } from '../../client/json-lines.ts';
 import type { HostPort, RefusedPorts } from './plan-host-ports.ts';
 

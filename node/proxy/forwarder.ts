@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer, isIPv6, type Socket } from 'node:net';
-import { joinSockets } from '../../base/join-sockets.ts';
+import { joinSockets } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
-import { searchPath } from '../../base/programs.ts';
+import { searchPath } from '../../base/system/programs.ts';
 import { systemRandom } from '../../base/random.ts';
 import { hashOf } from './flow-slots.ts';
 import { forwardedPorts, type ForwardedPort, type Target } from './forwarded-ports.ts';

@@ -2,8 +2,8 @@
 import { createServer } from 'node:http';
 import { triggerAnnotation } from '../../api/meta/annotations.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
-import { DurationHistogram } from '../../base/duration-histogram.ts';
-import { histogram, metric, metricsContentType } from '../../base/metrics-text.ts';
+import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
+import { histogram, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { listenAt } from './health-servers.ts';
 
 /** A burst of changes has one time each, and more say nothing new. */

@@ -1,7 +1,7 @@
-import type { IpFamily } from '../../base/ip-block.ts';
+import type { IpFamily } from '../../base/net/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { socketIn } from '../../base/unix-socket.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
 import { serveConnect } from './connect-server.ts';
 import { dial } from './dial.ts';
 import { dnsPort, startDnsServer } from '../dns/dns-server.ts';

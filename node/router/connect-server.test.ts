@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
-import { connectUnix } from '../../base/unix-socket.ts';
+import { connectUnix } from '../../base/net/unix-socket.ts';
 import { serveConnect } from './connect-server.ts';
 import { dial, DialError, dialThrough } from './dial.ts';
-import { parseTarget } from '../../base/connect-target.ts';
+import { parseTarget } from '../../base/net/connect-target.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-connect-'));
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));

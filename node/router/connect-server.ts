@@ -1,13 +1,13 @@
 import { createServer } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { abort, joinSockets } from '../../base/join-sockets.ts';
+import { abort, joinSockets } from '../../base/net/join-sockets.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { listenUnix } from '../../base/unix-socket.ts';
+import { listenUnix } from '../../base/net/unix-socket.ts';
 import { passDatagrams } from './datagrams.ts';
 import { DialError, protocolHeader } from './dial.ts';
-import { parseTarget } from '../../base/connect-target.ts';
-import type { Target } from '../../base/connect-target.ts';
+import { parseTarget } from '../../base/net/connect-target.ts';
+import type { Target } from '../../base/net/connect-target.ts';
 
 export interface ConnectServerOptions {
   /** path of the unix socket to listen on */

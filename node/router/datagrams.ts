@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
 import { framed, messageReader } from '../dns/dns-message.ts';
-import type { Target } from '../../base/connect-target.ts';
+import type { Target } from '../../base/net/connect-target.ts';
 
 /** The most unread bytes. Further datagrams are lost, as in any network. */
 const unreadBytesMax = 1024 * 1024;

@@ -3,9 +3,9 @@ import { connect } from 'node:net';
 import type { LookupFunction, Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { connectUnix } from '../../base/unix-socket.ts';
-import { targetText } from '../../base/connect-target.ts';
-import type { Target } from '../../base/connect-target.ts';
+import { connectUnix } from '../../base/net/unix-socket.ts';
+import { targetText } from '../../base/net/connect-target.ts';
+import type { Target } from '../../base/net/connect-target.ts';
 
 /** The reason for a failed connection, as an answer to CONNECT. */
 export class DialError extends Error {

@@ -1,4 +1,4 @@
-import { socketIn } from '../../base/unix-socket.ts';
+import { socketIn } from '../../base/net/unix-socket.ts';
 import { serveConnect } from './connect-server.ts';
 import { dial } from './dial.ts';
 import { startRelay } from './relay.ts';

@@ -10,8 +10,8 @@
  * With IPv6, the false client address is 2001:db8::1.
  */
 import { isIPv6 } from 'node:net';
-import type { IpFamily } from '../../base/ip-block.ts';
-import type { Target } from '../../base/connect-target.ts';
+import type { IpFamily } from '../../base/net/ip-block.ts';
+import type { Target } from '../../base/net/connect-target.ts';
 
 /** Above the ports of clients on Linux and those of NodePorts. */
 export const firstListener = 61_440;

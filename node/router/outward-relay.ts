@@ -1,10 +1,10 @@
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import type { IpFamily } from '../../base/ip-block.ts';
-import { abort, joinSockets } from '../../base/join-sockets.ts';
+import type { IpFamily } from '../../base/net/ip-block.ts';
+import { abort, joinSockets } from '../../base/net/join-sockets.ts';
 import { dialThrough } from './dial.ts';
 import { firstListener, listenerCount, wantedTarget } from './outward-encoding.ts';
-import type { Target } from '../../base/connect-target.ts';
+import type { Target } from '../../base/net/connect-target.ts';
 
 export interface OutwardRelay {
   stop(): Promise<void>;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import t from 'tap';
 import type { Test } from 'tap';
-import { listenUnix } from '../../base/unix-socket.ts';
+import { listenUnix } from '../../base/net/unix-socket.ts';
 import { startRelay } from './relay.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-relay-'));

@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
-import { hostPort } from '../../base/host-port.ts';
-import { joinSockets } from '../../base/join-sockets.ts';
-import { connectUnix } from '../../base/unix-socket.ts';
+import { hostPort } from '../../base/net/host-port.ts';
+import { joinSockets } from '../../base/net/join-sockets.ts';
+import { connectUnix } from '../../base/net/unix-socket.ts';
 
 export interface RelayOptions {
   /** the addresses for clients inside the node */

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { mountEnvironment, searchPath } from '../../base/programs.ts';
-import { shellQuote } from '../../base/shell-quote.ts';
+import { mountEnvironment, searchPath } from '../../base/system/programs.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 
 export interface ProgramOptions {
   readonly cwd?: string;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { socketPathFor } from '../../base/socket-path.ts';
+import { socketPathFor } from '../../base/net/socket-path.ts';
 import { serveGrpc } from '../../wire/grpc/frames/grpc-server.ts';
 import { criServices } from './cri-services.ts';
 import { EmbeddedRuntime } from './embedded-runtime.ts';

@@ -1,7 +1,7 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
-import { writeWhole } from '../../base/write-whole.ts';
+import { writeWhole } from '../../base/files/write-whole.ts';
 
 const writeDelayMs = 50;
 

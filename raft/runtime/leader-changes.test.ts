@@ -3,7 +3,7 @@ import { sleep } from '../../base/clock.ts';
 import type { LeaderRecord } from './types.ts';
 import { eventually, startGroup } from './testing/toy-group.ts';
 import type { ToyGroup, ToyNode } from './testing/toy-group.ts';
-import { kindOfReason } from './leader-history.ts';
+import { kindOfReason } from './leadership/leader-history.ts';
 
 const electionMs = 500;
 

@@ -1,6 +1,6 @@
 import { decodeConfChange } from '../core/conf-change-codec.ts';
 import type { LogIndex, Message, RawNodeApi } from '../core/types.ts';
-import type { LogWindow } from './log-window.ts';
+import type { LogWindow } from './log/log-window.ts';
 import type { StateMachine } from './types.ts';
 
 /** the limit of unapplied entries in memory */

@@ -1,5 +1,5 @@
 import type { LogIndex, RaftStatus } from '../core/types.ts';
-import type { LeaderHistory } from './leader-history.ts';
+import type { LeaderHistory } from './leadership/leader-history.ts';
 import type { NodeStatus } from './types.ts';
 import type { Wal } from './wal/wal.ts';
 

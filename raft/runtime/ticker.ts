@@ -8,7 +8,7 @@ export const ticksPerHeartbeat = 4;
  */
 const restShareMax = 1 / 2;
 
-/** Periodic work of the whole machine meets at the multiples of this: see base/beat.ts. */
+/** Periodic work of the whole machine meets at the multiples of this: see base/time/beat.ts. */
 const sharedMs = 500;
 
 /** From one heartbeat to the next of a group at rest, at shared instants; undefined: election timeouts are too short for them. */

@@ -1,4 +1,4 @@
-import type { DurationHistogram } from '../../base/duration-histogram.ts';
+import type { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import type { Log } from '../../base/log.ts';
 import type { Method } from '../../wire/grpc/server.ts';
 import type { TlsSettings } from '../../wire/grpc/tls.ts';

@@ -63,7 +63,7 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'a restarted member forgets its vote of the current term',
     edits: [
       {
-        file: 'raft/runtime/log-window.ts',
+        file: 'raft/runtime/log/log-window.ts',
         find: 'this.#storage.setHardState(hardState);',
         replace: "this.#storage.setHardState({ ...hardState, vote: '' });",
       },
@@ -120,7 +120,7 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'a member deletes log entries that are applied but not yet durable in the state',
     edits: [
       {
-        file: 'raft/runtime/log-cutter.ts',
+        file: 'raft/runtime/log/log-cutter.ts',
         find: 'const index = Math.min(durable, this.#applier.applied);',
         replace: 'const index = Math.max(durable, this.#applier.applied);',
       },
@@ -132,7 +132,7 @@ export const runtimeBugs: readonly Bug[] = [
     etcd: 'PR 11888',
     edits: [
       {
-        file: 'raft/runtime/snapshot-store.ts',
+        file: 'raft/runtime/log/snapshot-store.ts',
         find: "if (this.#fsync) await inDiskWords('fsync', temporary, () => handle!.sync());",
         replace: '',
       },
@@ -143,7 +143,7 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'a member does not sync the name of a received snapshot file, so a crash removes the file',
     edits: [
       {
-        file: 'raft/runtime/snapshot-store.ts',
+        file: 'raft/runtime/log/snapshot-store.ts',
         find: 'if (this.#fsync) await syncDir(this.#disk, this.#dir);',
         replace: '',
       },
@@ -155,7 +155,7 @@ export const runtimeBugs: readonly Bug[] = [
     etcd: 'PR 11888',
     edits: [
       {
-        file: 'raft/runtime/persister.ts',
+        file: 'raft/runtime/log/persister.ts',
         find: "const mark = snapshot && logStart && { kind: 'reset' as const, ...snapshot, logStart };",
         replace: 'const mark = snapshot && logStart && undefined;',
       },
@@ -212,7 +212,7 @@ export const runtimeBugs: readonly Bug[] = [
     etcd: '14685',
     edits: [
       {
-        file: 'raft/runtime/recover.ts',
+        file: 'raft/runtime/log/recover.ts',
         find: 'if (durable >= mark.index) return durable;',
         replace: 'if (durable >= mark.index) return mark.index;',
       },
@@ -254,7 +254,7 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'a shortened log records the wrong term for the entry before its start',
     edits: [
       {
-        file: 'raft/runtime/log-cutter.ts',
+        file: 'raft/runtime/log/log-cutter.ts',
         find: 'const logStart = { index: start, term: window.term(start) };',
         replace: 'const logStart = { index: start, term: window.term(index) };',
       },
@@ -298,7 +298,7 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'a member cuts the log at its old state while it installs a received snapshot',
     edits: [
       {
-        file: 'raft/runtime/log-cutter.ts',
+        file: 'raft/runtime/log/log-cutter.ts',
         find: 'this.#cutting || this.#pauses > 0 || !due',
         replace: 'this.#cutting || !due',
       },
@@ -312,7 +312,7 @@ export const runtimeBugs: readonly Bug[] = [
     what: 'a member starts to restore a second snapshot before the first one is complete',
     edits: [
       {
-        file: 'raft/runtime/persister.ts',
+        file: 'raft/runtime/log/persister.ts',
         find: '      await before;\n',
         replace: '',
       },

@@ -1,4 +1,4 @@
-import { CorruptFileError } from '../../raft/runtime/disk-error.ts';
+import { CorruptFileError } from '../../raft/runtime/disk/disk-error.ts';
 import { MemberRemovedError } from '../../store/etcd/driver/membership.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { CrashOptions, Endpoint, LinkFaults, Place, SimClient, SimMember, Simulator } from '../simulator/types.ts';

@@ -1,4 +1,4 @@
-import type { DiskFile } from '../../raft/runtime/disk.ts';
+import type { DiskFile } from '../../raft/runtime/disk/disk.ts';
 import type { Life } from './event-queue.ts';
 import type { SimDisk } from './sim-disk.ts';
 import { systemError } from './system-error.ts';

@@ -2,7 +2,7 @@ import t from 'tap';
 import { holdToConformance } from '../../store/backend/testing/conformance.ts';
 import { b, dump, put } from '../../store/backend/testing/conformance.ts';
 import type { Backend } from '../../store/backend/backend.ts';
-import type { Disk } from '../../raft/runtime/disk.ts';
+import type { Disk } from '../../raft/runtime/disk/disk.ts';
 import { EventQueue, Life } from './event-queue.ts';
 import { BackendStore } from './sim-backend.ts';
 import { SimDisk } from './sim-disk.ts';

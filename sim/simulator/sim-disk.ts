@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { Random } from '../../base/random.ts';
-import { DataDirLockedError } from '../../raft/runtime/data-dir-lock.ts';
-import type { Disk } from '../../raft/runtime/disk.ts';
+import { DataDirLockedError } from '../../raft/runtime/disk/data-dir-lock.ts';
+import type { Disk } from '../../raft/runtime/disk/disk.ts';
 import type { EventQueue, Life } from './event-queue.ts';
 import { OpenFile } from './open-file.ts';
 import { chance, randomStream, tailed } from './sim-random.ts';

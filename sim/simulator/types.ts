@@ -16,7 +16,7 @@
  */
 import type { Log } from '../../base/log.ts';
 import type { Random } from '../../base/random.ts';
-import type { Disk } from '../../raft/runtime/disk.ts';
+import type { Disk } from '../../raft/runtime/disk/disk.ts';
 import type { Inspection } from '../../raft/core/inspection.ts';
 import type { Message, NodeId } from '../../raft/core/types.ts';
 import type { NodeStatus } from '../../raft/runtime/types.ts';

@@ -1,4 +1,4 @@
-import { makeFolder } from '../../base/make-folder.ts';
+import { makeFolder } from '../../base/files/make-folder.ts';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { open, readdir, readFile, rm, stat } from 'node:fs/promises';
@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
-import { syncDirectory } from '../../base/sync-directory.ts';
-import { writeWhole } from '../../base/write-whole.ts';
+import { syncDirectory } from '../../base/files/sync-directory.ts';
+import { writeWhole } from '../../base/files/write-whole.ts';
 import { BackendError } from './backend.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, WriteOp } from './backend.ts';
 import { cutAtGap } from './level-check/cut-at-gap.ts';

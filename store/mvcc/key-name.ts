@@ -1,4 +1,4 @@
-import { latin1Of } from '../../base/latin1.ts';
+import { latin1Of } from '../../base/text/latin1.ts';
 
 /**
  * Keys are bytes. The index has them as strings with one character per byte (latin-1), which sort

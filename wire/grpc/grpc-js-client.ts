@@ -1,7 +1,7 @@
 import type { StatusObject } from '@grpc/grpc-js';
 import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
-import { addressOf, hostPort } from '../../base/host-port.ts';
+import { addressOf, hostPort } from '../../base/net/host-port.ts';
 import { systemClock } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { GrpcCode } from './server.ts';

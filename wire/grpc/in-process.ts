@@ -1,5 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
-import { ownTurn } from '../../base/slices.ts';
+import { ownTurn } from '../../base/time/slices.ts';
 import { MessageQueue } from './frames/message-queue.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { CallContext, GrpcServer, GrpcServerOptions, Method, ServerStream } from './server.ts';

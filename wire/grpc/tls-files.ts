@@ -1,4 +1,4 @@
-import { stampOf } from '../../base/file-stamp.ts';
+import { stampOf } from '../../base/files/file-stamp.ts';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity } from 'node:tls';

@@ -1,7 +1,7 @@
 import type { PeerCertificate, SecureContext, SecureContextOptions } from 'node:tls';
-import { sharedContext } from '../../base/client-pem.ts';
-import type { ClientPem } from '../../base/client-pem.ts';
-import { trustingContext } from '../../base/trusted-certificates.ts';
+import { sharedContext } from '../../base/crypto/client-pem.ts';
+import type { ClientPem } from '../../base/crypto/client-pem.ts';
+import { trustingContext } from '../../base/crypto/trusted-certificates.ts';
 
 /** PEM texts of one side of a connection. */
 export interface TlsPem {

@@ -1,4 +1,4 @@
-import { latin1Of } from '../../base/latin1.ts';
+import { latin1Of } from '../../base/text/latin1.ts';
 import { ConnectionError, errorCode } from './frame.ts';
 import { decodeHuffman } from './huffman.ts';
 

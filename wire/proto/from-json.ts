@@ -4,7 +4,7 @@
  * are ignored. Errors have the texts of Go's protojson, which clients of etcd's gateway know.
  */
 import protobuf from 'protobufjs';
-import { JsonCursor } from '../../base/json-cursor.ts';
+import { JsonCursor } from '../../base/text/json-cursor.ts';
 
 export class FromJsonError extends Error {
   override name = 'FromJsonError';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { JsonSplitter, JsonSyntaxError, JsonTooLongError } from '../../base/json-splitter.ts';
+import { JsonSplitter, JsonSyntaxError, JsonTooLongError } from '../../base/text/json-splitter.ts';
 import { seededRandom } from '../../base/random.ts';
 import { etcdProto } from './etcd.ts';
 import { messageFromJson, FromJsonError } from './from-json.ts';

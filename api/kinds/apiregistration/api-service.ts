@@ -1,4 +1,4 @@
-import { rfc3339 } from '../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { base64Length } from '../../meta/base64.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';

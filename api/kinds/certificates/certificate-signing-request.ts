@@ -1,4 +1,4 @@
-import { rfc3339 } from '../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { humanDuration } from '../../columns/human-duration.ts';
 import { invalid } from '../../meta/field-error.ts';

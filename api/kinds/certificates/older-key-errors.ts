@@ -1,5 +1,5 @@
 /** Checks the older form of keys in PodCertificateRequests: the key itself, and the pod's UID signed with it. */
-import { hasSigned, readPublicKey } from '../../../base/public-key.ts';
+import { hasSigned, readPublicKey } from '../../../base/crypto/public-key.ts';
 import { base64Length, base64ToBytes } from '../../meta/base64.ts';
 import { invalid, omitValue, tooLong, type FieldError } from '../../meta/field-error.ts';
 import type { PodCertificateRequestSpec } from '../../types/certificates-v1beta1.ts';

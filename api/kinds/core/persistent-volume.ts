@@ -1,4 +1,4 @@
-import { rfc3339 } from '../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { accessModesText, age, nameOf, unset } from '../../columns/cell-text.ts';
 import { oldClassAnnotation, phaseOf } from '../../columns/volume-text.ts';
 import type { PersistentVolume } from '../../types/core-v1.ts';

@@ -1,4 +1,4 @@
-import { rfc3339 } from '../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { deepEqual } from '../../meta/deep-equal.ts';
 import { fieldAt, fieldOr, fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import { isDns1123Label } from '../../meta/names.ts';

@@ -1,4 +1,4 @@
-import { rfc3339 } from '../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { since } from '../../columns/human-duration.ts';
 import { tooMany, type FieldError } from '../../meta/field-error.ts';

@@ -1,4 +1,4 @@
-import { rfc3339 } from '../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { fieldPaths } from '../../meta/fields.ts';
 import { goQuote } from '../../meta/go-text.ts';

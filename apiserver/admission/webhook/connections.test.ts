@@ -4,7 +4,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import t from 'tap';
-import { dialUpgrade } from '../../../base/upgrade-tunnel.ts';
+import { dialUpgrade } from '../../../base/http/upgrade-tunnel.ts';
 import { eventually } from '../../../client/testing/eventually.ts';
 import { install, patch, removeAll, setUp } from '../testing/webhook-server.ts';
 

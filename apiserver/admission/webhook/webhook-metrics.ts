@@ -1,6 +1,6 @@
 /** Metrics of webhook calls with kube-apiserver's names. */
-import { DurationHistogram } from '../../../base/duration-histogram.ts';
-import { Counts, histograms, metric, Series } from '../../../base/metrics-text.ts';
+import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
+import { Counts, histograms, metric, Series } from '../../../base/metrics/metrics-text.ts';
 
 const durationBounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
 

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { joinStreams } from '../../../base/upgrade-tunnel.ts';
+import { joinStreams } from '../../../base/http/upgrade-tunnel.ts';
 
 export interface TestProxy {
   readonly port: number;

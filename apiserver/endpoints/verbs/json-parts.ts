@@ -1,4 +1,4 @@
-import { Slices } from '../../../base/slices.ts';
+import { Slices } from '../../../base/time/slices.ts';
 
 /** the approximate size of a part */
 export const partBytes = 256 * 1024;

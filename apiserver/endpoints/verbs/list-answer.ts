@@ -6,7 +6,7 @@ import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { Printer } from '../../printers/printer.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
-import { Slices } from '../../../base/slices.ts';
+import { Slices } from '../../../base/time/slices.ts';
 import type { CachedObject } from '../../storage/cached-object.ts';
 import type { ListResult } from '../../storage/list-reader.ts';
 import { largeBytes } from '../../storage/large-bytes.ts';

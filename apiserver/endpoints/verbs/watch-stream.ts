@@ -1,4 +1,4 @@
-import { ownTurn } from '../../../base/slices.ts';
+import { ownTurn } from '../../../base/time/slices.ts';
 import type { ReplyStream } from '../../request/reply.ts';
 import { largeBytes } from '../../storage/large-bytes.ts';
 

@@ -8,7 +8,7 @@ import {
   nodePortTaken,
 } from '../../../api/kinds/core/service-allocation-errors.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import type { IpFamily } from '../../../base/ip-block.ts';
+import type { IpFamily } from '../../../base/net/ip-block.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
 import type { EtcdClient, Guard, Operation } from '../../storage/etcd-client.ts';
 import type { ReservedKeys } from '../../storage/resource-store.ts';

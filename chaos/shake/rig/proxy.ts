@@ -6,7 +6,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { encodeWatchEvent, frame, protobufMediaType } from '../../../api/codec/protobuf.ts';
 import { parseRequestInfo } from '../../../apiserver/request/request-info.ts';
 import type { RequestInfo } from '../../../apiserver/request/request-info.ts';
-import { readAtMost } from '../../../base/read-at-most.ts';
+import { readAtMost } from '../../../base/http/read-at-most.ts';
 import { Tunnels } from './tunnels.ts';
 
 type Headers = Record<string, string | string[] | number | undefined>;

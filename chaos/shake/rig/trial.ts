@@ -1,6 +1,6 @@
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { grouped } from '../../../base/grouped.ts';
-import { processStateOf } from '../../../base/process-table.ts';
+import { processStateOf } from '../../../base/system/process-table.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { differencesOf } from '../judge/reference.ts';
 import type { Reference } from '../judge/reference.ts';

@@ -4,9 +4,9 @@ import type { Server } from 'node:http';
 import { join } from 'node:path';
 import { createServer as createTcpServer } from 'node:net';
 import type { Socket, Server as TcpServer } from 'node:net';
-import { headerBytesMax } from '../../../base/http-limits.ts';
+import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import type { Log } from '../../../base/log.ts';
-import { writeWholeSync } from '../../../base/write-whole.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Layout } from '../../layout/layout.ts';
 import type { NamedServices } from './serve-names.ts';
 

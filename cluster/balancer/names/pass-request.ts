@@ -2,7 +2,7 @@ import { request as startRequest } from 'node:http';
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { headerBytesMax } from '../../../base/http-limits.ts';
+import { headerBytesMax } from '../../../base/http/http-limits.ts';
 
 /** Headers that belong to one connection, not to the message. */
 const ofConnection = new Set([

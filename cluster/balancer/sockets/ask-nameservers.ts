@@ -3,8 +3,8 @@ import { createSocket } from 'node:dgram';
 import { readFileSync } from 'node:fs';
 import { connect, isIPv6 } from 'node:net';
 import { systemClock } from '../../../base/clock.ts';
-import { stampOf } from '../../../base/file-stamp.ts';
-import { limitTime } from '../../../base/timeout.ts';
+import { stampOf } from '../../../base/files/file-stamp.ts';
+import { limitTime } from '../../../base/time/timeout.ts';
 import { failureOf, framed, idOf, isTruncated, messageReader, withId } from '../../../node/dns/dns-message.ts';
 import { parseResolvConf } from '../../../node/kubelet/containers/dns-config.ts';
 

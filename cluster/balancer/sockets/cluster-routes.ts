@@ -1,5 +1,5 @@
 import { BlockList, isIPv6 } from 'node:net';
-import { familyItems } from '../../../base/ip-block.ts';
+import { familyItems } from '../../../base/net/ip-block.ts';
 
 /** A `real` node has its own network. An `external` one uses a runtime of this machine, which reaches its pods directly. */
 export type NodeKind = 'real' | 'simulated' | 'external';

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { socketIn } from '../../../base/unix-socket.ts';
+import { socketIn } from '../../../base/net/unix-socket.ts';
 import { DialError, dialThrough } from '../../../node/router/dial.ts';
 import { addressFor } from '../../../node/ports/plan-host-ports.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';

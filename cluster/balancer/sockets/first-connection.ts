@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { systemClock } from '../../../base/clock.ts';
-import { abort } from '../../../base/join-sockets.ts';
+import { abort } from '../../../base/net/join-sockets.ts';
 
 /** One of several ways to a target, each through another node. */
 export interface Way {

@@ -1,5 +1,5 @@
 import { isIP, isIPv6 } from 'node:net';
-import { socketIn } from '../../../base/unix-socket.ts';
+import { socketIn } from '../../../base/net/unix-socket.ts';
 import { serveConnect } from '../../../node/router/connect-server.ts';
 import type { ConnectServer } from '../../../node/router/connect-server.ts';
 import { dial, DialError } from '../../../node/router/dial.ts';

@@ -6,7 +6,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { join } from 'node:path';
 import t from 'tap';
 import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
-import { socketIn } from '../../../base/unix-socket.ts';
+import { socketIn } from '../../../base/net/unix-socket.ts';
 import { eventually } from '../../../client/testing/eventually.ts';
 import { freePorts } from '../../../e2e/testing/ports.ts';
 import { serveConnect } from '../../../node/router/connect-server.ts';

@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { abort, joinSockets } from '../../../base/join-sockets.ts';
+import { abort, joinSockets } from '../../../base/net/join-sockets.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { listenUnix, socketIn } from '../../../base/unix-socket.ts';
+import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import { parseJsonLines } from '../../../client/json-lines.ts';
 import { portId, tooManyPorts } from '../../../node/ports/plan-host-ports.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';

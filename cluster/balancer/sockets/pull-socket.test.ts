@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { socketIn } from '../../../base/unix-socket.ts';
+import { socketIn } from '../../../base/net/unix-socket.ts';
 import { digestOf } from '../../../node/images/digest.ts';
 import { ImageStore } from '../../../node/images/image-store.ts';
 import { makeImage } from '../../../node/images/testing/images.ts';

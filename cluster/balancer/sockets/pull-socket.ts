@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
-import { listenUnix, socketIn } from '../../../base/unix-socket.ts';
+import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import type { Layout } from '../../layout/layout.ts';
 import { ownProgram } from '../../layout/own-program.ts';
 

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
-import { listenUnix, socketIn } from '../../../base/unix-socket.ts';
+import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import { failureOf } from '../../../node/dns/dns-message.ts';
 import { serveQueries } from '../../../node/dns/dns-server.ts';
 import type { Layout } from '../../layout/layout.ts';

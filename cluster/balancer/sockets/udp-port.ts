@@ -4,7 +4,7 @@ import { isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
 import { systemClock } from '../../../base/clock.ts';
 import { onDatagram, writeDatagram } from '../../../node/router/datagrams.ts';
-import type { Target } from '../../../base/connect-target.ts';
+import type { Target } from '../../../base/net/connect-target.ts';
 
 const flowsMax = 1000;
 /** Linux also forgets a flow with answers after this time. */

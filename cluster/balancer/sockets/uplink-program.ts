@@ -1,6 +1,6 @@
-import { familyItems } from '../../../base/ip-block.ts';
-import { installCommand } from '../../../base/install-command.ts';
-import { isInstalled } from '../../../base/programs.ts';
+import { familyItems } from '../../../base/net/ip-block.ts';
+import { installCommand } from '../../../base/system/install-command.ts';
+import { isInstalled } from '../../../base/system/programs.ts';
 import type { ClusterRanges } from './cluster-routes.ts';
 import { neverForPods, closedV6 } from './outward-socket.ts';
 

@@ -4,7 +4,7 @@ import { millisOf, parseQuantity } from '../../../api/meta/quantity.ts';
 import { parseTime } from '../../../api/meta/time.ts';
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { MetricIdentifier, MetricSpec, ObjectMetricSource } from '../../../api/types/autoscaling-v2.ts';
-import { anyDecimal, goDurationMs } from '../../../base/go-duration.ts';
+import { anyDecimal, goDurationMs } from '../../../base/time/go-duration.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { ApiError } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';

@@ -8,7 +8,7 @@ import type {
   MetricStatus,
   HPAScalingRules,
 } from '../../../api/types/autoscaling-v2.ts';
-import { rfc3339 } from '../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import type { EventType } from '../../../client/events.ts';
 import { withCondition } from './conditions.ts';
 import type { FetchedMetrics } from './fetched-metric.ts';

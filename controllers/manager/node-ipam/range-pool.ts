@@ -5,7 +5,7 @@
  *
  * Parts of deleted nodes are reused last, because other programs may still remember their addresses.
  */
-import { IpBlock } from '../../../base/ip-block.ts';
+import { IpBlock } from '../../../base/net/ip-block.ts';
 
 /** at most 65,536 parts, as in Kubernetes */
 const partBitsMax = 16;

@@ -1,6 +1,6 @@
 import type { IPAddress, ServiceCIDR } from '../../../api/types/networking-v1.ts';
 import type { Condition } from '../../../api/types/meta-v1.ts';
-import { IpBlock } from '../../../base/ip-block.ts';
+import { IpBlock } from '../../../base/net/ip-block.ts';
 
 export const finalizer = 'networking.k8s.io/service-cidr-finalizer';
 /** API servers may allocate from a deleted range for so long, until they have seen its deletion. */

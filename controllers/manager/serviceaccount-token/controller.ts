@@ -1,6 +1,6 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import type { Secret, ServiceAccount } from '../../../api/types/core-v1.ts';
-import { signToken } from '../../../base/json-web-token.ts';
+import { signToken } from '../../../base/crypto/json-web-token.ts';
 import { ifFound, isConflict, isNotFound } from '../../../client/api-errors.ts';
 import { secrets, serviceAccounts } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';

@@ -1,4 +1,4 @@
-import { anyDecimal, goDurationMs } from '../../../base/go-duration.ts';
+import { anyDecimal, goDurationMs } from '../../../base/time/go-duration.ts';
 import { isObject } from '../../../api/meta/clone.ts';
 
 /** A wrong field of a KubeSchedulerConfiguration. */

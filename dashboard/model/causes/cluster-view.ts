@@ -1,7 +1,7 @@
 import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
-import { closest } from '../../../base/suggest.ts';
+import { closest } from '../../../base/text/suggest.ts';
 import type { AnyObject, ObjectLink } from '../object.ts';
 import { bad } from './cause.ts';
 import type { Cause, EventNote } from './cause.ts';

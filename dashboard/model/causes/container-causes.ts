@@ -1,6 +1,6 @@
 import { restartPolicyOf } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
-import { counted } from '../../../base/counted.ts';
+import { counted } from '../../../base/text/counted.ts';
 import { ageText } from '../age.ts';
 import { bad, causeByRules, lastEvent, warning } from './cause.ts';
 import type { Cause, EventNote, Rule } from './cause.ts';

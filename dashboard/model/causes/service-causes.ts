@@ -4,7 +4,7 @@ import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { CronJob } from '../../../api/types/batch-v1.ts';
 import type { Pod, Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
-import { closest } from '../../../base/suggest.ts';
+import { closest } from '../../../base/text/suggest.ts';
 import { briefOf } from '../brief.ts';
 import type { AnyObject } from '../object.ts';
 import { bad, lastEvent, warning } from './cause.ts';

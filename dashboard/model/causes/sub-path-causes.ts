@@ -1,5 +1,5 @@
 import type { ConfigMap, PodSpec, VolumeMount } from '../../../api/types/core-v1.ts';
-import { closest } from '../../../base/suggest.ts';
+import { closest } from '../../../base/text/suggest.ts';
 import { warning } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause, kindIds, someOf } from './cluster-view.ts';

@@ -1,4 +1,4 @@
-import { closest } from '../../../base/suggest.ts';
+import { closest } from '../../../base/text/suggest.ts';
 import { containersIn } from '../causes/spec-references.ts';
 import { subPathCause } from '../causes/sub-path-causes.ts';
 import { mountedFilesOf, mountsOf, originOf, says, wordsOf } from './suspect.ts';

@@ -1,5 +1,5 @@
 import type { Service } from '../../../api/types/core-v1.ts';
-import { closest } from '../../../base/suggest.ts';
+import { closest } from '../../../base/text/suggest.ts';
 import { kindIds, namespaceOf } from '../causes/cluster-view.ts';
 import { mountedFilesOf, originOf, says, variablesOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';

@@ -6,7 +6,7 @@ import type {
   MetricTarget,
 } from '../../../api/types/autoscaling-v2.ts';
 import type { Random } from '../../../base/random.ts';
-import { rfc3339 } from '../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../base/time/rfc3339.ts';
 import type { PodState } from '../../../controllers/manager/horizontal-pod-autoscaling/testing/target.ts';
 import type { PreparedAnswers } from '../peers/metrics-adapter.ts';
 

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { timeoutSignal } from '../../../base/timeout.ts';
+import { timeoutSignal } from '../../../base/time/timeout.ts';
 import type { PullAuth } from './settings.ts';
 
 interface StoredLogin {

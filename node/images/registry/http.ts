@@ -1,9 +1,9 @@
-import { readAtMost } from '../../../base/read-at-most.ts';
+import { readAtMost } from '../../../base/http/read-at-most.ts';
 import type { SecureContext } from 'node:tls';
 import { Agent, EnvHttpProxyAgent, request } from 'undici';
 import type { Dispatcher } from 'undici';
 import { messageOf } from '../../../base/message-of.ts';
-import { trustingContext } from '../../../base/trusted-certificates.ts';
+import { trustingContext } from '../../../base/crypto/trusted-certificates.ts';
 import { ImageError } from '../image-error.ts';
 import { trustedAuthorities } from './authorities.ts';
 import { proxyFor } from './proxy-settings.ts';

@@ -1,4 +1,4 @@
-import { connectUnix } from '../../../base/unix-socket.ts';
+import { connectUnix } from '../../../base/net/unix-socket.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { ImageError } from '../image-error.ts';
 import type { ImageErrorCode } from '../image-error.ts';

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncDirectory } from '../../../base/sync-directory.ts';
-import { writeWhole } from '../../../base/write-whole.ts';
+import { syncDirectory } from '../../../base/files/sync-directory.ts';
+import { writeWhole } from '../../../base/files/write-whole.ts';
 import type { CertificatePair } from './request-certificate.ts';
 
 const pemBlocks = /-----BEGIN [^-]+-----[\s\S]+?-----END [^-]+-----\n?/g;

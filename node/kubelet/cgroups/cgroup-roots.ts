@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cgroupMountsIn, cgroupPlace, ownCgroupIn } from '../../../base/cgroup-mounts.ts';
+import { cgroupMountsIn, cgroupPlace, ownCgroupIn } from '../../../base/system/cgroup-mounts.ts';
 import type { CgroupRoots } from './pod-cgroups.ts';
 
 const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');

@@ -1,4 +1,4 @@
-import { goDurationText } from '../../../base/go-duration.ts';
+import { goDurationText } from '../../../base/time/go-duration.ts';
 import { ConfigurationError } from './field-kinds.ts';
 import type { KubeletSettings } from './fields.ts';
 

@@ -1,5 +1,5 @@
 import { QuantityError, parseQuantity, unitsOf } from '../../../api/meta/quantity.ts';
-import { goDurationText, anyDecimal, goDurationMs } from '../../../base/go-duration.ts';
+import { goDurationText, anyDecimal, goDurationMs } from '../../../base/time/go-duration.ts';
 
 /** An unusable value in the file. The message names the field. */
 export class ConfigurationError extends Error {

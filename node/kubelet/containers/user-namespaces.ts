@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeWholeSync } from '../../../base/write-whole.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { IdMapping, UserNamespace } from '../../cri/types.ts';
 import { namespaceMode } from '../../cri/types.ts';

@@ -5,7 +5,7 @@ import type { UsageRange, UsageSelection } from '../../../api/pods/usage-ranges.
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { writeWhole } from '../../../base/write-whole.ts';
+import { writeWhole } from '../../../base/files/write-whole.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { UsageRing } from './usage-ring.ts';
 

@@ -1,7 +1,7 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { histogram, histograms, metric } from '../../../base/metrics-text.ts';
-import { processMetrics } from '../../../base/process-metrics.ts';
+import { histogram, histograms, metric } from '../../../base/metrics/metrics-text.ts';
+import { processMetrics } from '../../../base/metrics/process-metrics.ts';
 import { kubeletVersion } from '../node/node-object.ts';
 import type { Summary, VolumeStats } from '../stats/summary-types.ts';
 import type { KubeletActivity } from './activity.ts';

@@ -8,7 +8,7 @@ import type {
   Taint,
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
-import { familyItems } from '../../../base/ip-block.ts';
+import { familyItems } from '../../../base/net/ip-block.ts';
 import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
 import {
   blockVolumesAnnotation,

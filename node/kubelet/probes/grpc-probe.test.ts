@@ -1,7 +1,7 @@
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { ServerUnaryCall, sendUnaryData } from '@grpc/grpc-js';
 import t from 'tap';
-import { hostPort } from '../../../base/host-port.ts';
+import { hostPort } from '../../../base/net/host-port.ts';
 import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { realProbeRunner } from './probe-runner.ts';

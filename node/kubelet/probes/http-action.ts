@@ -4,7 +4,7 @@ import { get as httpsGet } from 'node:https';
 import { isIP } from 'node:net';
 import type { Container, HTTPGetAction } from '../../../api/types/core-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
-import { hostPort } from '../../../base/host-port.ts';
+import { hostPort } from '../../../base/net/host-port.ts';
 import { messageOf } from '../../../base/message-of.ts';
 
 export class UnknownPortError extends Error {}

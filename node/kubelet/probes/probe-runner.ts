@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import type { Container, HTTPGetAction, Pod, Probe } from '../../../api/types/core-v1.ts';
-import { hostPort } from '../../../base/host-port.ts';
-import { limitTime, startTimeout } from '../../../base/timeout.ts';
+import { hostPort } from '../../../base/net/host-port.ts';
+import { limitTime, startTimeout } from '../../../base/time/timeout.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';

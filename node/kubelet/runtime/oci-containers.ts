@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { socketPathFor } from '../../../base/socket-path.ts';
+import { socketPathFor } from '../../../base/net/socket-path.ts';
 import { ImageStore } from '../../images/image-store.ts';
 import type { ImageStoreOptions } from '../../images/image-store.ts';
 import { imagesFolder } from '../../images/images-folder.ts';

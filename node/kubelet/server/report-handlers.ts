@@ -1,5 +1,5 @@
 import { usageSelection } from '../../../api/pods/usage-ranges.ts';
-import { metricsContentType } from '../../../base/metrics-text.ts';
+import { metricsContentType } from '../../../base/metrics/metrics-text.ts';
 import type { KubeletReports } from '../kubelet-reports.ts';
 import { answerJson, answerText, type KubeletRequest } from './kubelet-request.ts';
 

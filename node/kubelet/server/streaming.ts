@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
-import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/upgrade-tunnel.ts';
+import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/http/upgrade-tunnel.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { sandboxState } from '../../cri/types.ts';

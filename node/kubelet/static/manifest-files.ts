@@ -1,7 +1,7 @@
 import { readFile, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { yamlText } from '../../../base/yaml-text.ts';
+import { yamlText } from '../../../base/text/yaml-text.ts';
 import { ManifestError, staticPod } from './manifest.ts';
 
 export interface ReadManifests {

@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs';
 import { access, stat, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { HostPathVolumeSource } from '../../../api/types/core-v1.ts';
-import { makeFolder } from '../../../base/make-folder.ts';
+import { makeFolder } from '../../../base/files/make-folder.ts';
 import { PathRules } from '../../runtime/hiding/path-rules.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 

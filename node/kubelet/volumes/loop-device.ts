@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { open, readFile, readdir, readlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { makeFolder } from '../../../base/make-folder.ts';
+import { makeFolder } from '../../../base/files/make-folder.ts';
 
 /** The folder for volumes in a pod's folder, with the name that Kubernetes' kubelet uses. */
 const volumesFolder = join('volumes', 'kubernetes.io~local-volume');

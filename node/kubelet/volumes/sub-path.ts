@@ -1,7 +1,7 @@
 import { chmod, lstat, realpath } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
 import type { VolumeMount } from '../../../api/types/core-v1.ts';
-import { makeFolder } from '../../../base/make-folder.ts';
+import { makeFolder } from '../../../base/files/make-folder.ts';
 import { expand } from '../sources/environment.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 

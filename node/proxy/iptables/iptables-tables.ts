@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { searchPath } from '../../../base/programs.ts';
+import { searchPath } from '../../../base/system/programs.ts';
 import type { Family } from '../endpoint-places.ts';
 import { hookLines, noRules, readSaved, restoreScript } from './iptables-script.ts';
 import type { IptablesFrame, IptablesRules } from './iptables-script.ts';

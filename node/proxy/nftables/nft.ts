@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { isInstalled, nftFromInput, searchPath } from '../../../base/programs.ts';
+import { isInstalled, nftFromInput, searchPath } from '../../../base/system/programs.ts';
 
 /** Runs one transaction. Rejects with nft's error message. */
 export type RunNft = (script: string) => Promise<string>;

@@ -4,7 +4,7 @@ import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
-import { IpBlock } from '../../../base/ip-block.ts';
+import { IpBlock } from '../../../base/net/ip-block.ts';
 import type { Family } from '../endpoint-places.ts';
 
 /** A nameserver that is no pod. Policies treat it like the pods of CoreDNS, which they usually name. */

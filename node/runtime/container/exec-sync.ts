@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
-import { startTimeout } from '../../../base/timeout.ts';
+import { startTimeout } from '../../../base/time/timeout.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { ExecSyncResponse } from '../../cri/types.ts';
 import { ExecProcess } from './exec-process.ts';

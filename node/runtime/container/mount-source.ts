@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { makeFolder } from '../../../base/make-folder.ts';
+import { makeFolder } from '../../../base/files/make-folder.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Mount } from '../../cri/types.ts';
 

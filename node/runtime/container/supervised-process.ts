@@ -3,7 +3,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { processStateOf } from '../../../base/process-table.ts';
+import { processStateOf } from '../../../base/system/process-table.ts';
 import { runProgram } from '../run-program.ts';
 import { appearingFile } from './appearing-file.ts';
 import type { ContainerLog, OutputName } from './container-log.ts';

@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { sleep } from '../../../base/clock.ts';
-import { installCommand } from '../../../base/install-command.ts';
-import { isInstalled } from '../../../base/programs.ts';
-import { shellQuote } from '../../../base/shell-quote.ts';
+import { installCommand } from '../../../base/system/install-command.ts';
+import { isInstalled } from '../../../base/system/programs.ts';
+import { shellQuote } from '../../../base/text/shell-quote.ts';
 
 const run = promisify(execFile);
 

@@ -7,7 +7,7 @@ import {
   cgroupMountsIn,
   cgroupPlace,
   ownCgroupIn,
-} from '../../../base/cgroup-mounts.ts';
+} from '../../../base/system/cgroup-mounts.ts';
 import { type Quantity, type Reading, readCgroup } from './cgroup-reading.ts';
 
 /** Returns '' if the cgroup or the file is gone. */

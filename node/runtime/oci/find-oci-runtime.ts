@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../../base/message-of.ts';
-import { ociRuntimePaths, programPaths } from '../../../base/programs.ts';
+import { ociRuntimePaths, programPaths } from '../../../base/system/programs.ts';
 import { newId } from '../new-id.ts';
 import { hasReaperProgram, reaperProgram } from './reaper.ts';
 import { emptyContainer } from './empty-container.ts';

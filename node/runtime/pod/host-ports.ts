@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createConnection, createServer, isIPv6 } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { joinSockets } from '../../../base/join-sockets.ts';
+import { joinSockets } from '../../../base/net/join-sockets.ts';
 import { protocolNumber } from '../../cri/types.ts';
 import type { PortMapping } from '../../cri/types.ts';
 import { NetworkDialer } from './network-dialer.ts';

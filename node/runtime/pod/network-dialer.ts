@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises';
 import { createConnection } from 'node:net';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { socketPathFor } from '../../../base/socket-path.ts';
+import { socketPathFor } from '../../../base/net/socket-path.ts';
 import { newId } from '../new-id.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { Slices } from '../../../base/slices.ts';
+import { Slices } from '../../../base/time/slices.ts';
 import { containerStatsMessage, nanoseconds, usageMessage } from '../../cri/messages.ts';
 import type { ProcessUsage } from '../../cri/messages.ts';
 import type { ContainerStats, InterfaceUsage, PodSandboxStats } from '../../cri/stats-types.ts';

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { messageOf } from '../../../base/message-of.ts';
-import { startTimeout } from '../../../base/timeout.ts';
+import { startTimeout } from '../../../base/time/timeout.ts';
 import { NetworkDialer } from '../pod/network-dialer.ts';
 import { serveSpdy } from './spdy-server.ts';
 import type { SpdyStream } from './spdy-server.ts';

@@ -1,6 +1,6 @@
 import { createInflate } from 'node:zlib';
 import type { Inflate } from 'node:zlib';
-import { lengthPrefixed } from '../../../base/spdy-frames.ts';
+import { lengthPrefixed } from '../../../base/http/spdy-frames.ts';
 
 const names =
   'options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow ' +

@@ -14,7 +14,7 @@ import {
   type SpdyFrame,
   SpdyFrameReader,
   uint32s,
-} from '../../../base/spdy-frames.ts';
+} from '../../../base/http/spdy-frames.ts';
 import { SpdyHeaderReader } from './spdy-headers.ts';
 
 const cancelStatus = 5;

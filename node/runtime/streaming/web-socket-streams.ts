@@ -1,6 +1,6 @@
 import { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { ChannelSocket, channel } from '../../../base/channel-socket.ts';
+import { ChannelSocket, channel } from '../../../base/http/channel-socket.ts';
 import type { CommandStreams } from './remote-command.ts';
 
 const names = ['stdin', 'stdout', 'stderr', 'error', 'resize'] as const;

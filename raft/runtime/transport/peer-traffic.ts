@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { DurationHistogram } from '../../../base/duration-histogram.ts';
+import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Message } from '../../core/types.ts';
 
 /** A heartbeat without an answer after this time is lost. */

@@ -1,4 +1,4 @@
-import { crc32c, flippedByte } from '../../../base/crc32c.ts';
+import { crc32c, flippedByte } from '../../../base/crypto/crc32c.ts';
 
 /**
  * A segment is a header and then records; all numbers are little-endian.

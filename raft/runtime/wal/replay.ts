@@ -1,5 +1,5 @@
 import type { Entry, HardState, LogIndex } from '../../core/types.ts';
-import { CorruptFileError, WrongDataDirError } from '../disk-error.ts';
+import { CorruptFileError, WrongDataDirError } from '../disk/disk-error.ts';
 import { decodeEntries, decodeHardState, decodeJson } from './payload.ts';
 import type { SnapshotMark, WalMetadata } from './payload.ts';
 import { recordType } from './record.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { LogIndex } from '../../core/types.ts';
-import { DiskError } from '../disk-error.ts';
-import type { Disk, DiskFile } from '../disk.ts';
+import { DiskError } from '../disk/disk-error.ts';
+import type { Disk, DiskFile } from '../disk/disk.ts';
 
 /** `0000000000000002-0000000000000065.wal`: the sequence, and the expected index of the first entry. */
 export interface SegmentName {

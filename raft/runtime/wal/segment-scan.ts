@@ -1,4 +1,4 @@
-import { CorruptFileError } from '../disk-error.ts';
+import { CorruptFileError } from '../disk/disk-error.ts';
 import { readRecord, recordMagicBytes, rottenByte, segmentHeaderBytes } from './record.ts';
 import type { ReadRecord, RecordFault } from './record.ts';
 

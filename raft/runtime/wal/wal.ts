@@ -1,9 +1,9 @@
 import type { Clock } from '../../../base/clock.ts';
-import { DurationHistogram } from '../../../base/duration-histogram.ts';
+import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Random } from '../../../base/random.ts';
 import type { Entry, HardState, LogIndex } from '../../core/types.ts';
-import { DiskError } from '../disk-error.ts';
-import type { Disk, DiskFile } from '../disk.ts';
+import { DiskError } from '../disk/disk-error.ts';
+import type { Disk, DiskFile } from '../disk/disk.ts';
 import type { RaftFaultPoint, ReachFaultPoint } from '../fault-point.ts';
 import { encodeEntries, encodeHardState, encodeJson } from './payload.ts';
 import type { SnapshotMark, WalMetadata } from './payload.ts';

@@ -1,6 +1,6 @@
 import { open, readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncDirectory } from '../../../base/sync-directory.ts';
+import { syncDirectory } from '../../../base/files/sync-directory.ts';
 import { scanLevelLog } from './log-scan.ts';
 
 export interface Gap {

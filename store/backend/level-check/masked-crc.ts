@@ -1,4 +1,4 @@
-import { crc32c } from '../../../base/crc32c.ts';
+import { crc32c } from '../../../base/crypto/crc32c.ts';
 
 const maskDelta = 0xa282ead8;
 

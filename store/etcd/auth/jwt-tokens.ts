@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { errors, jwtVerify, SignJWT } from 'jose';
-import { anyDecimal, goDurationMs } from '../../../base/go-duration.ts';
+import { anyDecimal, goDurationMs } from '../../../base/time/go-duration.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { AuthInfo } from '../../auth/types.ts';

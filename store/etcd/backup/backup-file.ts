@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { latin1Of } from '../../../base/latin1.ts';
+import { latin1Of } from '../../../base/text/latin1.ts';
 import { createReadStream, statSync } from 'node:fs';
 import type { KeyValue } from '../../../wire/proto/etcd-types.ts';
-import { crc32c } from '../../../base/crc32c.ts';
+import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { BoltFile } from '../../bolt/bolt-file.ts';
 import type { BoltEntry } from '../../bolt/format.ts';
 import { BoltFileError } from '../../bolt/page-source.ts';

@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert } from '../../../base/assert.ts';
-import { crc32c } from '../../../base/crc32c.ts';
+import { crc32c } from '../../../base/crypto/crc32c.ts';
 import type { AppliedEntry } from '../../../raft/runtime/types.ts';
 import { commandCodec, entryCodec } from '../machine/command.ts';
 import type { StoreMachine } from '../machine/store-machine.ts';

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { crc32c } from '../../../base/crc32c.ts';
+import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { etcdProto } from '../../../wire/proto/etcd.ts';
 import type { DeleteRangeRequest, LeaseGrantRequest, PutRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { loadProto } from '../../../wire/proto/load.ts';

@@ -1,5 +1,5 @@
 import type { CallCounts, MemberCounts } from '../driver/member-counts.ts';
-import { histograms, type Labels, metric } from '../../../base/metrics-text.ts';
+import { histograms, type Labels, metric } from '../../../base/metrics/metrics-text.ts';
 
 /** names by status code */
 const codeNames = [

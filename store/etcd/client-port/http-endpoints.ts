@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
-import { metricsContentType } from '../../../base/metrics-text.ts';
-import { splitUri } from '../../../base/split-uri.ts';
+import { metricsContentType } from '../../../base/metrics/metrics-text.ts';
+import { splitUri } from '../../../base/http/split-uri.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../wire/grpc/server.ts';
 import { notFound, plain } from './http-answers.ts';
 import { health, probe, wrongMethod } from './http-health.ts';

@@ -1,4 +1,4 @@
-import { withoutBrackets } from '../../../base/host-port.ts';
+import { withoutBrackets } from '../../../base/net/host-port.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../../../wire/grpc/server.ts';
 import type { HttpPolicy } from '../options/member-options.ts';
 

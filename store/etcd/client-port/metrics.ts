@@ -2,8 +2,8 @@ import { type MemberDescription, describeBriefly } from '../services/describe.ts
 import { etcdVersion, storageVersion } from '../options/version.ts';
 import { callMetrics } from './call-metrics.ts';
 import { idLabel, peerMetrics } from './peer-metrics.ts';
-import { histogram, metric } from '../../../base/metrics-text.ts';
-import { processMetrics } from '../../../base/process-metrics.ts';
+import { histogram, metric } from '../../../base/metrics/metrics-text.ts';
+import { processMetrics } from '../../../base/metrics/process-metrics.ts';
 import { isLearner } from '../services/service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 

@@ -1,4 +1,4 @@
-import { histograms, metric } from '../../../base/metrics-text.ts';
+import { histograms, metric } from '../../../base/metrics/metrics-text.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
 /** etcd's labels have ids without leading zeros. */

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { DeadlineTimer } from '../../../base/deadline-timer.ts';
+import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import { type RaftNode, RaftUnavailableError } from '../../../raft/runtime/types.ts';
 import { etcdError } from '../machine/errors.ts';
 import { idToHex } from '../options/member-ids.ts';

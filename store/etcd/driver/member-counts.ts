@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { DurationHistogram } from '../../../base/duration-histogram.ts';
+import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Log } from '../../../base/log.ts';
 import { type CallContext, type Method, type Traffic, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 

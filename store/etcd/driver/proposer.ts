@@ -1,5 +1,5 @@
 import { systemClock, type Clock } from '../../../base/clock.ts';
-import { DeadlineTimer } from '../../../base/deadline-timer.ts';
+import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
 import { type LooseCommand, commandCodec, entryCodec, type Arrived } from '../machine/command.ts';
 import { etcdError } from '../machine/errors.ts';

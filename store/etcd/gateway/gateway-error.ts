@@ -1,4 +1,4 @@
-import { JsonSyntaxError, JsonTooLongError } from '../../../base/json-splitter.ts';
+import { JsonSyntaxError, JsonTooLongError } from '../../../base/text/json-splitter.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { GrpcCode, HttpAnswer } from '../../../wire/grpc/server.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { JsonSplitter } from '../../../base/json-splitter.ts';
+import { JsonSplitter } from '../../../base/text/json-splitter.ts';
 import { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
 import { plainText } from '../../../wire/grpc/plain-text.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';

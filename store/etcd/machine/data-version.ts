@@ -1,9 +1,9 @@
-import { makeFolder } from '../../../base/make-folder.ts';
+import { makeFolder } from '../../../base/files/make-folder.ts';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { version } from '../../../base/version.ts';
-import { writeWhole } from '../../../base/write-whole.ts';
-import { DiskError } from '../../../raft/runtime/disk-error.ts';
+import { writeWhole } from '../../../base/files/write-whole.ts';
+import { DiskError } from '../../../raft/runtime/disk/disk-error.ts';
 import { walFormatVersion } from '../../../raft/runtime/wal/record.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/clock.ts';
-import type { DurationHistogram } from '../../../base/duration-histogram.ts';
+import type { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Log } from '../../../base/log.ts';
 import type { ConfChange, ConfState, SnapshotMeta } from '../../../raft/core/types.ts';
 import type { AppliedEntry, StateMachine } from '../../../raft/runtime/types.ts';

@@ -6,7 +6,7 @@ import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { entriesForNewCluster } from './force-new-cluster.ts';
 import { bestSurvivor, forceNewCluster, readSurvivor } from './member.ts';
 import type { Survivor } from './member.ts';
-import { appendToOfflineLog } from '../../../raft/runtime/offline-log.ts';
+import { appendToOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { decodeConfChange } from '../../../raft/core/conf-change-codec.ts';
 import { bytes, text } from '../testing/test-client.ts';
 import { type Changed, eventually, grow, idOf, refusal, start } from '../testing/test-membership.ts';

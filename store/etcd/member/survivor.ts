@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../../../base/log.ts';
 import type { ConfState } from '../../../raft/core/types.ts';
-import { type OfflineLog, confStateAt, readOfflineLog } from '../../../raft/runtime/offline-log.ts';
+import { type OfflineLog, confStateAt, readOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
 import type { Identity } from '../machine/identity.ts';
 import { checkDataVersion } from '../machine/data-version.ts';

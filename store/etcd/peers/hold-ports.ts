@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { addressOf } from '../../../base/host-port.ts';
+import { addressOf } from '../../../base/net/host-port.ts';
 
 /** Listens on the URLs and closes every connection at once. Resolves with a function that frees the ports. */
 export type HoldPorts = (urls: readonly string[]) => Promise<() => void>;

@@ -5,7 +5,7 @@
  */
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { addressOf } from '../../../base/host-port.ts';
+import { addressOf } from '../../../base/net/host-port.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { unixPathOf } from '../../../wire/grpc/unix-path.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';

@@ -2,7 +2,7 @@ import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
 import type { Entry } from '../../../raft/core/types.ts';
-import type { OfflineLog } from '../../../raft/runtime/offline-log.ts';
+import type { OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import type { StoreSink } from '../../mvcc/types.ts';
 import { type LooseCommand, commandCodec, entryCodec } from '../machine/command.ts';

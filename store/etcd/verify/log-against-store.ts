@@ -1,5 +1,5 @@
 import type { Entry } from '../../../raft/core/types.ts';
-import type { OfflineLog } from '../../../raft/runtime/offline-log.ts';
+import type { OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { keyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';

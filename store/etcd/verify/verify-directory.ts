@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { checkRaft } from '../../../raft/runtime/check-raft.ts';
-import type { RaftReport } from '../../../raft/runtime/check-raft.ts';
-import { DataDirLockedError, lockDataDir } from '../../../raft/runtime/data-dir-lock.ts';
+import { checkRaft } from '../../../raft/runtime/log/check-raft.ts';
+import type { RaftReport } from '../../../raft/runtime/log/check-raft.ts';
+import { DataDirLockedError, lockDataDir } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import { decodeImage } from '../../backend/image.ts';
 import type { Identity } from '../machine/identity.ts';
 import { checkDataVersion } from '../machine/data-version.ts';

@@ -2,7 +2,7 @@ import { connect, isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Duplex } from 'node:stream';
-import { addressOf } from '../../../base/host-port.ts';
+import { addressOf } from '../../../base/net/host-port.ts';
 import type { ClientTls } from '../tls.ts';
 import { needsTls, unixPathOf } from '../unix-path.ts';
 

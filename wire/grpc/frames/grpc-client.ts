@@ -1,5 +1,5 @@
 import { systemClock } from '../../../base/clock.ts';
-import { DeadlineTimer } from '../../../base/deadline-timer.ts';
+import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import type { CallerStream, StreamListener } from '../in-process.ts';
 import { grpcCode } from '../server.ts';
 import type { GrpcError } from '../server.ts';

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { awakeFrom, sleep, systemClock } from '../../../base/clock.ts';
-import { DeadlineTimer } from '../../../base/deadline-timer.ts';
+import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import { Connection } from '../../http2/connection.ts';
 import { commonNameOf } from '../common-name.ts';
 import { grpcOnly } from '../http-answer.ts';

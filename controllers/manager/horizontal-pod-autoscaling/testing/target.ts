@@ -1,7 +1,7 @@
 /** Pods and samples for tests of the horizontal autoscaler. */
 import type { HorizontalPodAutoscaler, MetricSpec } from '../../../../api/types/autoscaling-v2.ts';
 import type { Pod } from '../../../../api/types/core-v1.ts';
-import { rfc3339 } from '../../../../base/rfc3339.ts';
+import { rfc3339 } from '../../../../base/time/rfc3339.ts';
 import type { FetchedMetric } from '../fetched-metric.ts';
 import { newHistory } from '../history.ts';
 import type { History } from '../history.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { writeWhole } from '../../../../base/write-whole.ts';
+import { writeWhole } from '../../../../base/files/write-whole.ts';
 import { claimNameOf } from '../../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../../../api/types/core-v1.ts';
 import type { CSIDriver, VolumeAttachment } from '../../../../api/types/storage-v1.ts';

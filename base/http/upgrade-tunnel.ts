@@ -1,0 +1,124 @@
+/** Requests upgraded connections from another server, and passes their bytes in both directions. */
+import { request as httpRequest } from 'node:http';
+import type { Agent, IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import type { LookupFunction } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { limitTime } from '../time/timeout.ts';
+
+export interface UpgradeRequest {
+  readonly url: URL;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string | readonly string[]>>;
+  readonly tls?: {
+    readonly cert?: string;
+    readonly key?: string;
+    readonly ca?: string;
+    readonly rejectUnauthorized?: boolean;
+    readonly servername?: string;
+    readonly allowPartialTrustChain?: boolean;
+  };
+  /** the limit for connecting and the answer */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+  /** resolves names; default: the system */
+  readonly lookup?: LookupFunction;
+  /** makes the connection; default: a direct one to the server */
+  readonly agent?: Agent;
+}
+
+export interface Upgraded {
+  readonly kind: 'upgraded';
+  readonly answer: IncomingMessage;
+  readonly socket: Duplex;
+  /** the first bytes after the answer */
+  readonly head: Buffer;
+}
+
+export interface NotUpgraded {
+  readonly kind: 'answered';
+  readonly code: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: IncomingMessage;
+}
+
+/** Requests an upgrade. Rejects if no answer comes in time. */
+export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgraded> {
+  const { url, method, headers, tls, timeoutMs, signal, lookup, agent = false } = options;
+  const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
+  return new Promise((resolve, reject) => {
+    const own = Object.fromEntries(
+      Object.entries(headers).map(([name, value]) => [name, typeof value === 'string' ? value : [...value]]),
+    );
+    const call = send(url, { method, headers: own, agent, ...(lookup && { lookup }), ...tls });
+    const answered = limitTime(call, timeoutMs);
+    const giveUp = (): void => void call.destroy(new Error('nobody waits for the answer any more'));
+    signal?.addEventListener('abort', giveUp, { once: true });
+    const forget = (): void => signal?.removeEventListener('abort', giveUp);
+    // stay for the whole connection, because it can have several errors, and an unhandled one ends the process
+    call.on('error', (error) => {
+      forget();
+      reject(error);
+    });
+    call.once('upgrade', (answer, socket, head) => {
+      forget();
+      answered();
+      socket.on('error', () => socket.destroy()); // until the caller can add its own listener
+      resolve({ kind: 'upgraded', answer, socket, head });
+    });
+    call.once('response', (body) => {
+      answered();
+      // the body may never end, and the reader may leave
+      body.once('close', forget);
+      resolve({ kind: 'answered', code: body.statusCode ?? 502, headers: body.headers, body });
+    });
+    call.end();
+  });
+}
+
+/** The head of the response that passes an upgrade on to the client. */
+export function upgradeHead({ rawHeaders }: IncomingMessage): string {
+  const lines: string[] = [];
+  for (let i = 0; i + 1 < rawHeaders.length; i += 2) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}\r\n`);
+  return `HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`;
+}
+
+/** Passes bytes in both directions, at the pace of the slower side, until one side ends. Resolves when both are closed. */
+export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
+  const closed = [a, b].map(
+    (stream) =>
+      new Promise<void>((resolve) => {
+        if (stream.closed) resolve();
+        else stream.once('close', resolve);
+      }),
+  );
+  for (const [from, to] of [
+    [a, b],
+    [b, a],
+  ] as const) {
+    from.on('error', () => to.destroy());
+    from.once('close', () => to.destroy());
+    from.pipe(to);
+  }
+  await Promise.all(closed);
+}
+
+/** Headers that are only for one connection. `connection` and `upgrade` are not here, because the upgrade needs them. */
+const notHandedOn: ReadonlySet<string> = new Set([
+  'host',
+  'authorization',
+  'content-length',
+  'transfer-encoding',
+  'expect',
+]);
+
+/** Returns a client's headers for the next server, including repeated ones. */
+export function upgradeHeaders(rawHeaders: readonly string[]): Record<string, string[]> {
+  const headers: Record<string, string[]> = {};
+  for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
+    const name = (rawHeaders[i] ?? '').toLowerCase();
+    const isOurs = notHandedOn.has(name) || name.startsWith('impersonate-') || name.startsWith('x-remote-');
+    if (!isOurs) (headers[name] ??= []).push(rawHeaders[i + 1] ?? '');
+  }
+  return headers;
+}

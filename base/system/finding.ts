@@ -1,0 +1,32 @@
+import { UserError } from '../user-error.ts';
+
+/** The result of one check of `kuorum doctor`. */
+export interface Finding {
+  /** `ports`, `disk` */
+  readonly check: string;
+  /** `fault` means that the cluster, or a part of it, cannot start or work */
+  readonly state: 'ok' | 'warning' | 'fault';
+  readonly text: string;
+  /** the command or step that fixes it; `doctor -o json` prints this key */
+  readonly mend?: string;
+}
+
+export const ok = (check: string, text: string): Finding => ({ check, state: 'ok', text });
+export const warning = (check: string, text: string, mend: string): Finding => ({
+  check,
+  state: 'warning',
+  text,
+  mend,
+});
+export const fault = (check: string, text: string, mend: string): Finding => ({ check, state: 'fault', text, mend });
+
+/** Splits our error messages, which have the form `what happened. What to do`. */
+export function faultOf(check: string, message: string): Finding {
+  const [, text = message, mend] = /^([^]*?)\. ([A-Z][^]*)$/.exec(message) ?? [];
+  return mend === undefined ? { check, state: 'fault', text } : fault(check, text, mend);
+}
+
+/** Throws if the finding is a fault, for commands that cannot continue with it. The text is that of `kuorum doctor`. */
+export function refuseFault({ state, text, mend }: Finding): void {
+  if (state === 'fault') throw new UserError(mend === undefined ? text : `${text}. To fix it: ${mend}`);
+}

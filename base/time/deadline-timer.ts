@@ -1,0 +1,46 @@
+import type { Clock } from '../clock.ts';
+
+/** the shortest time between two checks, even if deadlines are closer */
+const pauseMs = 100;
+/** The limit of Node.js timers is 24 days, and an extra check costs nothing. */
+const restMsMax = 24 * 60 * 60 * 1000;
+
+/**
+ * One timer for many deadlines. It waits for the nearest one, and is off without deadlines, so an idle part
+ * never wakes the process.
+ */
+export class DeadlineTimer {
+  readonly #clock: Clock;
+  readonly #expire: (nowMs: number) => number;
+  #atMs = Infinity;
+  #notBeforeMs = -Infinity;
+  #cancel = (): void => {};
+  #stopped = false;
+
+  /** `expire` handles expired items and returns the next deadline in the time of `monotonicMs`, or Infinity */
+  constructor(clock: Clock, expire: (nowMs: number) => number) {
+    this.#clock = clock;
+    this.#expire = expire;
+  }
+
+  /** Adds a deadline. It is fast enough for each request: usually just a comparison with the nearest deadline. */
+  expect(deadlineMs: number): void {
+    if (deadlineMs >= this.#atMs || this.#stopped) return;
+    this.#cancel();
+    this.#atMs = Math.max(deadlineMs, this.#notBeforeMs);
+    const restMs = Math.max(0, Math.ceil(this.#atMs - this.#clock.monotonicMs()));
+    this.#cancel = this.#clock.after(Math.min(restMs, restMsMax), () => this.#fire());
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#cancel();
+  }
+
+  #fire(): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#atMs = Infinity;
+    this.#notBeforeMs = nowMs + pauseMs;
+    this.expect(this.#expire(nowMs));
+  }
+}

@@ -1,0 +1,113 @@
+/** Splits long work on the event loop into slices, with other work in between. */
+import { systemClock, type Clock } from '../clock.ts';
+
+const sliceMs = 10;
+
+/** Resolves in the next turn of the event loop, after everything that is ready now. */
+export const nextTurn = (clock: Pick<Clock, 'soon'> = systemClock): Promise<void> =>
+  new Promise((resolve) => clock.soon(resolve));
+
+type SliceClock = Pick<Clock, 'monotonicMs' | 'soon'>;
+
+export class Slices {
+  readonly #clock: SliceClock;
+  #endMs: number;
+
+  constructor(clock: SliceClock = systemClock) {
+    this.#clock = clock;
+    this.#endMs = clock.monotonicMs() + sliceMs;
+  }
+
+  /** True if the slice has lasted long enough; then `await next()`. */
+  get isOver(): boolean {
+    return this.#clock.monotonicMs() >= this.#endMs;
+  }
+
+  /** Resolves in the next turn of the event loop, with a new slice. */
+  async next(): Promise<void> {
+    await nextTurn(this.#clock);
+    this.#endMs = this.#clock.monotonicMs() + sliceMs;
+  }
+}
+
+/**
+ * Starts one piece of work per turn of the event loop. Otherwise, many writes that arrive together would all run before any other client
+ * gets an answer, which takes long in code that is not compiled yet.
+ */
+export class OneATurn {
+  readonly #clock: Pick<Clock, 'soon'>;
+  #last = Promise.resolve();
+
+  constructor(clock: Pick<Clock, 'soon'> = systemClock) {
+    this.#clock = clock;
+  }
+
+  next(): Promise<void> {
+    this.#last = this.#last.then(() => new Promise((begin) => this.#clock.soon(begin)));
+    return this.#last;
+  }
+}
+
+const heavyWork = new OneATurn();
+
+/**
+ * Resolves in a turn of the event loop that other heavy work does not share. Await it before each piece of work on a large object, such as
+ * parsing 1 MB of JSON: together, several pieces would delay heartbeats and answers.
+ */
+export const ownTurn = (): Promise<void> => heavyWork.next();
+
+/**
+ * Starts about 10 ms of work in each turn of the event loop, and the rest in the next turns. Controllers send
+ * hundreds of writes at once, which would otherwise delay all other answers.
+ */
+export class SharedTurns {
+  readonly #clock: SliceClock;
+  readonly #waiting: (() => void)[] = [];
+  /** the end of this turn's time; undefined before its first work */
+  #endMs: number | undefined;
+  #isBeginning = false;
+
+  constructor(clock: SliceClock = systemClock) {
+    this.#clock = clock;
+  }
+
+  /** Returns undefined if the work can start at once. */
+  begin(): Promise<void> | undefined {
+    if (this.#endMs === undefined) this.#open();
+    else if (this.#isBeginning || this.#waiting.length > 0 || this.#isOver) {
+      return new Promise((begin) => this.#waiting.push(begin));
+    }
+    this.#awaitWork();
+    return undefined;
+  }
+
+  get #isOver(): boolean {
+    return this.#clock.monotonicMs() >= (this.#endMs ?? 0);
+  }
+
+  #open(): void {
+    this.#endMs = this.#clock.monotonicMs() + sliceMs;
+    this.#clock.soon(() => {
+      this.#endMs = undefined;
+      if (this.#waiting.length === 0) return;
+      this.#open();
+      if (!this.#isBeginning) this.#beginNext();
+    });
+  }
+
+  #beginNext(): void {
+    this.#waiting.shift()?.();
+    this.#awaitWork();
+  }
+
+  /** Waits for the work that has just started, because only then do we know how long it takes. */
+  #awaitWork(): void {
+    this.#isBeginning = true;
+    queueMicrotask(() =>
+      queueMicrotask(() => {
+        this.#isBeginning = false;
+        if (this.#waiting.length > 0 && !this.#isOver) this.#beginNext();
+      }),
+    );
+  }
+}

@@ -1,0 +1,75 @@
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import t from 'tap';
+import { systemClock } from '../clock.ts';
+import { startTimeout, timeoutSignal } from './timeout.ts';
+
+const stall = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
+void t.test('after a stall, input that has arrived goes before timers and periodic work', async (t) => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [[peer]] = await Promise.all([once(server, 'connection'), once(client, 'connect')]);
+  t.teardown(() => [client.destroy(), peer.destroy(), server.close()]);
+  for (const kind of ['after', 'every'] as const) {
+    const order: string[] = [];
+    client.once('data', () => order.push('answer'));
+    await new Promise((resolve) => {
+      setImmediate(() => {
+        const cancel = systemClock[kind](100, () => resolve([order.push('timer'), cancel()]));
+        peer.write('answer');
+        stall(250);
+      });
+    });
+    t.strictSame(order, ['answer', 'timer'], kind);
+  }
+});
+
+void t.test('a timeout does not count stalled steps, up to a limit', async (t) => {
+  const endOf = (lateMsOf: (step: number) => number) => {
+    let [nowMs, endMs] = [0, 0];
+    let next = { delayMs: 0, action: () => {} };
+    const after = (delayMs: number, action: () => void) => {
+      next = { delayMs, action };
+      return () => {};
+    };
+    const clock = { monotonicMs: () => nowMs, after };
+    startTimeout(1000, () => (endMs = nowMs), clock);
+    for (let i = 0; i < 20; i++) {
+      if (endMs > 0) break;
+      nowMs += next.delayMs + lateMsOf(i);
+      next.action();
+    }
+    return endMs;
+  };
+  t.equal(
+    endOf(() => 0),
+    1000,
+    'no stall',
+  );
+  t.equal(
+    endOf((i) => (i === 0 ? 3000 : 0)),
+    4200,
+    'a stall at the start',
+  );
+  t.equal(
+    endOf((i) => (i === 4 ? 3000 : 0)),
+    4200,
+    'a stall at the end',
+  );
+  t.equal(
+    endOf(() => 300),
+    5000,
+    'a process that always lags',
+  );
+});
+
+void t.test('timeoutSignal aborts with a TimeoutError', async (t) => {
+  const signal = timeoutSignal(10);
+  const stopHolding = systemClock.after(60_000, () => {});
+  await once(signal, 'abort');
+  stopHolding();
+  t.equal(signal.reason.name, 'TimeoutError');
+});

@@ -1,0 +1,56 @@
+import { startTimer, systemClock } from '../clock.ts';
+import type { Clock } from '../clock.ts';
+
+type Timers = Pick<Clock, 'after' | 'monotonicMs'>;
+
+const steps = 5;
+/** A step that ends this late was hit by a stall. */
+const stallMs = 100;
+
+/**
+ * Runs `action` when this process has been able to work for `timeoutMs`, and returns a function that cancels it. An exchange of several
+ * steps, such as connect, handshake and request, cannot advance while the process stalls, and the peer is not to blame for that. The
+ * time passes in five steps. Up to five stalled steps do not count, so a process that always lags still sees its timeouts.
+ */
+export function startTimeout(timeoutMs: number, action: () => void, clock: Timers = systemClock): () => void {
+  const stepMs = timeoutMs / steps;
+  let [left, repeats] = [steps, steps];
+  let cancel: () => void;
+  const step = (): void => {
+    const dueMs = clock.monotonicMs() + stepMs;
+    cancel = clock.after(stepMs, () => {
+      if (clock.monotonicMs() - dueMs < stallMs || repeats-- <= 0) left--;
+      if (left === 0) action();
+      else step();
+    });
+  };
+  step();
+  return () => cancel();
+}
+
+const inBackground: Timers = { ...systemClock, after: (delayMs, action) => startTimer(delayMs, action, false) };
+
+/** Like `AbortSignal.timeout`, but with the time of `startTimeout`. */
+export function timeoutSignal(timeoutMs: number): AbortSignal {
+  const controller = new AbortController();
+  const abort = (): void =>
+    controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
+  startTimeout(timeoutMs, abort, inBackground);
+  return controller.signal;
+}
+
+interface Exchange {
+  destroy(error: Error): unknown;
+  once(event: 'close', listener: () => void): unknown;
+}
+
+/** Destroys a socket or request that is still open after `timeoutMs`. Returns a function that lifts the limit. */
+export function limitTime(
+  exchange: Exchange,
+  timeoutMs: number,
+  text = `no answer within ${timeoutMs} ms`,
+): () => void {
+  const cancel = startTimeout(timeoutMs, () => exchange.destroy(new Error(text)));
+  exchange.once('close', cancel);
+  return cancel;
+}

@@ -1,0 +1,127 @@
+import { constants, fdatasync, writev } from 'node:fs';
+import { mkdir, open, readdir, readFile, rename, unlink } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
+import { syncDirectory } from '../../../base/files/sync-directory.ts';
+import { lockDataDir } from './data-dir-lock.ts';
+import type { DataDirLock } from './data-dir-lock.ts';
+
+/** The part of Node's FileHandle that the log and the snapshot files need. */
+export interface DiskFile {
+  /** may write less than asked */
+  writev(buffers: readonly Uint8Array[], position: number): Promise<{ bytesWritten: number }>;
+  /** Like `writev`, but its own bytes are on disk when it resolves. Undefined if the platform cannot do that. */
+  readonly writevSynced?:
+    | ((buffers: readonly Uint8Array[], position: number) => Promise<{ bytesWritten: number }>)
+    | undefined;
+  /** writes all of it at the end */
+  appendFile(bytes: Uint8Array): Promise<void>;
+  read(buffer: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesRead: number }>;
+  truncate(size: number): Promise<void>;
+  /** content and size are on the disk when it resolves */
+  datasync(): Promise<void>;
+  sync(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** The files of one machine. A simulated disk loses unsynced data in a crash. */
+export interface Disk {
+  /** 'w' creates the file or empties it */
+  open(file: string, flags: 'r' | 'r+' | 'w'): Promise<DiskFile>;
+  readFile(file: string): Promise<Buffer>;
+  /** names in no order; rejects if the directory does not exist */
+  readdir(dir: string): Promise<string[]>;
+  /** also creates its parents; an existing directory is no error */
+  mkdir(dir: string): Promise<void>;
+  rename(from: string, to: string): Promise<void>;
+  unlink(file: string): Promise<void>;
+  /** makes created, renamed and removed names in `dir` durable */
+  syncDir(dir: string): Promise<void>;
+  /** claims a data directory, and creates it if it is missing */
+  lock(dir: string): Promise<DataDirLock>;
+}
+
+/** Uses the file descriptor for each entry's writes, because a FileHandle's methods take several times as long to start. */
+class SystemFile implements DiskFile {
+  readonly writevSynced: DiskFile['writevSynced'];
+  readonly #handle: FileHandle;
+  readonly #synced: FileHandle | undefined;
+
+  /** `synced` is the same file opened with O_DSYNC, so one call writes and syncs */
+  constructor(handle: FileHandle, synced: FileHandle | undefined) {
+    this.#handle = handle;
+    this.#synced = synced;
+    this.writevSynced = synced && ((buffers, position) => writeTo(synced, buffers, position));
+  }
+
+  writev(buffers: readonly Uint8Array[], position: number): Promise<{ bytesWritten: number }> {
+    return writeTo(this.#handle, buffers, position);
+  }
+
+  datasync(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      fdatasync(this.#handle.fd, (error) => {
+        if (error) reject(error);
+        else resolve();
+      });
+    });
+  }
+
+  appendFile(bytes: Uint8Array): Promise<void> {
+    return this.#handle.appendFile(bytes);
+  }
+
+  read(buffer: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesRead: number }> {
+    return this.#handle.read(buffer, offset, length, position);
+  }
+
+  truncate(size: number): Promise<void> {
+    return this.#handle.truncate(size);
+  }
+
+  sync(): Promise<void> {
+    return this.#handle.sync();
+  }
+
+  async close(): Promise<void> {
+    await this.#synced?.close();
+    await this.#handle.close();
+  }
+}
+
+function writeTo(
+  { fd }: FileHandle,
+  buffers: readonly Uint8Array[],
+  position: number,
+): Promise<{ bytesWritten: number }> {
+  return new Promise((resolve, reject) => {
+    writev(fd, buffers, position, (error, bytesWritten) => {
+      if (error) reject(error);
+      else resolve({ bytesWritten });
+    });
+  });
+}
+
+/** Only on Linux such a write is as durable as a sync; on macOS it may stay in the disk's cache. */
+const syncsWrites = process.platform === 'linux';
+
+async function openFile(file: string, flags: 'r' | 'r+' | 'w'): Promise<SystemFile> {
+  const handle = await open(file, flags);
+  if (flags === 'r' || !syncsWrites) return new SystemFile(handle, undefined);
+  try {
+    return new SystemFile(handle, await open(file, constants.O_WRONLY | constants.O_DSYNC));
+  } catch (error) {
+    await handle.close();
+    throw error;
+  }
+}
+
+export const systemDisk: Disk = {
+  open: openFile,
+  readFile: (file) => readFile(file),
+  readdir: (dir) => readdir(dir),
+  mkdir: async (dir) => void (await mkdir(dir, { recursive: true, mode: 0o700 })),
+  rename,
+  unlink,
+  syncDir: syncDirectory,
+  lock: lockDataDir,
+};

@@ -1,0 +1,38 @@
+import type { NodeId } from '../../core/types.ts';
+import type { LeadershipHost } from './leadership.ts';
+
+type ApplyWatchHost = Pick<LeadershipHost, 'raw' | 'clock' | 'options' | 'applying'>;
+
+/** Longer than the state machine's full buffer delays entries under load. */
+const stuckElections = 5;
+
+/**
+ * If a leader's state machine is stuck, for example because its disk is, the leader still sends
+ * heartbeats. So no other leader is elected, and all proposals wait. After some election timeouts it hands
+ * over leadership.
+ */
+export class ApplyWatch {
+  readonly #host: ApplyWatchHost;
+  readonly #handOver: (to: NodeId, reason: string) => void;
+  #applied = 0;
+  /** the time of the last applied entry, or of our last attempt to hand over */
+  #sinceMs = 0;
+
+  constructor(host: ApplyWatchHost, handOver: (to: NodeId, reason: string) => void) {
+    this.#host = host;
+    this.#handOver = handOver;
+  }
+
+  onTick(): void {
+    const { raw, clock, options, applying } = this.#host;
+    const { applied, isHeldUp } = applying();
+    const nowMs = clock.monotonicMs();
+    const stuckMs = nowMs - this.#sinceMs;
+    if (isHeldUp && applied === this.#applied && stuckMs < stuckElections * options.electionMs) return;
+    this.#sinceMs = nowMs;
+    const isStuck = isHeldUp && applied === this.#applied;
+    this.#applied = applied;
+    const to = isStuck ? raw.bestSuccessor() : '';
+    if (to !== '') this.#handOver(to, `the state machine has taken nothing for ${Math.round(stuckMs)} ms`);
+  }
+}

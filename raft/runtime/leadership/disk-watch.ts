@@ -1,0 +1,56 @@
+import type { NodeId } from '../../core/types.ts';
+import type { LeadershipHost } from './leadership.ts';
+
+type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
+
+/**
+ * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries on its own. So its
+ * clients wait. After an election timeout it hands over leadership, if another member has had
+ * more on disk for half of that time. If all disks are slow, a new leader would not help.
+ */
+export class DiskWatch {
+  readonly #host: Host;
+  readonly #handOver: (to: NodeId, reason: string) => void;
+  #notBeforeMs = 0;
+  /** the time since when another member has more on disk */
+  #behindSinceMs: number | undefined;
+  #told = false;
+
+  constructor(host: Host, handOver: (to: NodeId, reason: string) => void) {
+    this.#host = host;
+    this.#handOver = handOver;
+  }
+
+  onTick(): void {
+    const { wal, clock, log, options } = this.#host;
+    const stuckMs = Math.round(wal.busyMs);
+    if (stuckMs < options.electionMs / 4) {
+      this.#behindSinceMs = undefined;
+      this.#told = false;
+      return;
+    }
+    const to = this.#ahead();
+    const nowMs = clock.monotonicMs();
+    this.#behindSinceMs = to === '' ? undefined : (this.#behindSinceMs ?? nowMs);
+    if (stuckMs < options.electionMs) {
+      this.#told = false;
+      return;
+    }
+    if (!this.#told) log.warn({ stuckMs }, 'the disk of the log does not respond');
+    this.#told = true;
+    const behindMs = nowMs - (this.#behindSinceMs ?? nowMs);
+    if (behindMs < options.electionMs / 2 || nowMs < this.#notBeforeMs) return;
+    // the core gives up a transfer after an election timeout
+    this.#notBeforeMs = nowMs + options.electionMs;
+    this.#handOver(to, `disk stuck for ${stuckMs} ms`);
+  }
+
+  /** the member that could take over and has more on disk; '' if there is none, or if we do not lead */
+  #ahead(): NodeId {
+    const { raw } = this.#host;
+    const to = raw.bestSuccessor();
+    if (to === '') return '';
+    const { progress, durable } = raw.status();
+    return (progress[to]?.match ?? 0) > durable ? to : '';
+  }
+}

@@ -1,0 +1,47 @@
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import type { Message, NodeId, Term } from '../../core/types.ts';
+import { restingBeatMs } from '../ticker.ts';
+
+/** The number of missing heartbeats in a row that we log. */
+const lateHeartbeats = 4;
+/** The longest gap of an idle leader that is not reported, as a multiple of its usual interval. */
+const restingShareMax = 1.5;
+
+/**
+ * Measures how regularly a follower hears its leader, to explain unexpected elections.
+ */
+export class HeartbeatWatch {
+  readonly #clock: Clock;
+  readonly #log: Log;
+  readonly #lateMs: number;
+  #from: { leader: NodeId; term: Term; atMs: number } | undefined;
+  #gapMaxMs = 0;
+
+  constructor(clock: Clock, log: Log, { heartbeatMs, electionMs }: { heartbeatMs: number; electionMs: number }) {
+    this.#clock = clock;
+    this.#log = log;
+    this.#lateMs = Math.max((lateHeartbeats + 1) * heartbeatMs, restingShareMax * (restingBeatMs(electionMs) ?? 0));
+  }
+
+  /** the longest time between two heartbeats of one leader, since the start */
+  get gapMaxMs(): number {
+    return this.#gapMaxMs;
+  }
+
+  onMessages(messages: readonly Message[]): void {
+    for (const { type, from, term } of messages) if (type === 'heartbeat') this.#onHeartbeat(from, term);
+  }
+
+  #onHeartbeat(leader: NodeId, term: Term): void {
+    const before = this.#from;
+    if (before !== undefined && term < before.term) return;
+    const atMs = this.#clock.monotonicMs();
+    this.#from = { leader, term, atMs };
+    if (before?.term !== term) return;
+    const gapMs = atMs - before.atMs;
+    this.#gapMaxMs = Math.max(this.#gapMaxMs, gapMs);
+    if (gapMs <= this.#lateMs) return;
+    this.#log.warn({ leader, term, gapMs: Math.round(gapMs) }, 'heartbeat is late');
+  }
+}

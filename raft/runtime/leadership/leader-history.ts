@@ -1,0 +1,89 @@
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import type { LeaderChange } from '../../core/types.ts';
+import type { LeaderRecord } from '../types.ts';
+
+const recentMax = 16;
+
+/** The allowed beginnings of a reason. Metrics use only this part, and people also see the text after the colon. */
+const kinds: ReadonlySet<string> = new Set([
+  'start of the group',
+  'the only member',
+  'election timeout',
+  'peer connection closed',
+  'leadership transfer',
+  'leader forgotten on request',
+  'quorum lost',
+  'higher term',
+  'election lost',
+  'leader removed from the configuration',
+  'leader became a learner',
+  'heard from the leader',
+]);
+
+/** The reason without its details; 'other' for an unknown reason from a peer of another version. */
+export function kindOfReason(reason: string): string {
+  const [kind = ''] = reason.split(':');
+  return kinds.has(kind) ? kind : 'other';
+}
+
+/** Records each change of leader: its reason and time, and how slow the disk and the clock were. */
+export class LeaderHistory {
+  readonly #clock: Clock;
+  readonly #log: Log;
+  readonly #byReason = new Map<string, number>();
+  #count = 0;
+  #recent: LeaderRecord[] = [];
+  #lostAtMs: number;
+
+  constructor(clock: Clock, log: Log) {
+    this.#clock = clock;
+    this.#log = log;
+    this.#lostAtMs = clock.monotonicMs();
+  }
+
+  /** leaders seen */
+  get count(): number {
+    return this.#count;
+  }
+
+  get last(): LeaderRecord | undefined {
+    return this.#recent.at(-1);
+  }
+
+  /** oldest first */
+  get recent(): readonly LeaderRecord[] {
+    return this.#recent;
+  }
+
+  /** leaders seen, by the kind of the reason */
+  get byReason(): ReadonlyMap<string, number> {
+    return this.#byReason;
+  }
+
+  /** the time when the last leader was lost, by the monotonic clock */
+  get lostAtMs(): number {
+    return this.#lostAtMs;
+  }
+
+  record(changes: readonly LeaderChange[], circumstances: object): void {
+    for (const { term, leader, reason } of changes) {
+      const nowMs = this.#clock.monotonicMs();
+      const hadLeader = this.last !== undefined && this.last.leader !== '';
+      if (hadLeader) this.#lostAtMs = nowMs;
+      const withoutLeaderMs = leader === '' ? 0 : Math.round(nowMs - this.#lostAtMs);
+      // Losing a leader and finding the next is one change, so keep the reason of the loss until then.
+      if (leader !== '') this.#seen(reason);
+      this.#recent = [...this.#recent, { reason, atMs: this.#clock.nowMs(), term, leader, withoutLeaderMs }];
+      if (this.#recent.length > recentMax) this.#recent.shift();
+      const fields = { term, leader, reason, withoutLeaderMs, ...circumstances };
+      this.#log.info(fields, leader === '' ? 'no leader now' : `member ${leader} leads term ${term}`);
+    }
+  }
+
+  #seen(reason: string): void {
+    this.#count++;
+    const kind = kindOfReason(reason);
+    this.#byReason.set(kind, (this.#byReason.get(kind) ?? 0) + 1);
+  }
+}

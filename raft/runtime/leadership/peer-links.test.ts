@@ -1,0 +1,22 @@
+import t from 'tap';
+import { systemClock } from '../../../base/clock.ts';
+import { PeerLinks } from './peer-links.ts';
+
+void t.test('a leader knows how long a peer has been silent', (t) => {
+  const links = new PeerLinks(systemClock);
+  const tick = (count: number, leads = true): void => {
+    for (let i = 0; i < count; i++) links.onTick(leads);
+  };
+  links.heard('b');
+  tick(100, false);
+  t.equal(links.silentTicks('b'), undefined, 'followers do not hear each other');
+  tick(5);
+  t.equal(links.silentTicks('b'), undefined, 'it may be about to answer');
+  links.heard('b');
+  tick(10);
+  t.equal(links.silentTicks('b'), 10);
+  t.equal(links.silentTicks('c'), 14, 'never heard: as long as this member leads');
+  tick(1, false);
+  t.equal(links.silentTicks('b'), undefined, 'it leads no more');
+  t.end();
+});

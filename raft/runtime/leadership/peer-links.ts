@@ -1,0 +1,52 @@
+import type { Clock } from '../../../base/clock.ts';
+import type { NodeId } from '../../core/types.ts';
+
+/** By then, each live peer has answered a new leader. */
+const settledTicks = 8;
+
+/** Records how long each peer has been connected and when it last answered. Membership changes check this, as in etcd. */
+export class PeerLinks {
+  readonly #clock: Clock;
+  readonly #since = new Map<NodeId, number>();
+  /** counted in ticks, because they exclude the time when this process was suspended */
+  readonly #heardAt = new Map<NodeId, number>();
+  #ticks = 0;
+  /** undefined if this member does not lead */
+  #leadsSince: number | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  up(peer: NodeId): void {
+    this.#since.set(peer, this.#clock.monotonicMs());
+  }
+
+  heard(peer: NodeId): void {
+    this.#heardAt.set(peer, this.#ticks);
+  }
+
+  onTick(leads: boolean): void {
+    this.#ticks++;
+    if (!leads) this.#leadsSince = undefined;
+    else this.#leadsSince ??= this.#ticks;
+  }
+
+  /** The ticks since the peer's last message. Only a leader hears from all peers, so it is undefined on others. */
+  silentTicks(peer: NodeId): number | undefined {
+    if (this.#leadsSince === undefined || this.#ticks - this.#leadsSince < settledTicks) return undefined;
+    return this.#ticks - (this.#heardAt.get(peer) ?? this.#leadsSince);
+  }
+
+  keepOnly(peers: readonly { readonly id: NodeId }[]): void {
+    const known = new Set(peers.map(({ id }) => id));
+    for (const links of [this.#since, this.#heardAt]) {
+      for (const id of links.keys()) if (!known.has(id)) links.delete(id);
+    }
+  }
+
+  connectedMs(peer: NodeId): number | undefined {
+    const since = this.#since.get(peer);
+    return since === undefined ? undefined : this.#clock.monotonicMs() - since;
+  }
+}

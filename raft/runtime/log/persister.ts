@@ -1,0 +1,96 @@
+import type { LogIndex, Message, Ready, SnapshotMeta } from '../../core/types.ts';
+import type { Applier } from '../applier.ts';
+import type { LazyCommit } from '../lazy-commit.ts';
+import type { LogCutter } from './log-cutter.ts';
+import type { MemberParts } from '../member-parts.ts';
+
+export interface PersisterHost {
+  readonly parts: Pick<MemberParts, 'recovered' | 'window' | 'raw' | 'log' | 'faultPoint'>;
+  readonly applier: Applier;
+  readonly cutter: LogCutter;
+  readonly commit: LazyCommit;
+  /** calls the core, and then runs a turn if that created work */
+  readonly enter: (action: () => void) => void;
+  /** to another member, or to this one itself */
+  readonly send: (message: Message) => void;
+  readonly onRestored: () => void;
+  readonly onFailed: (error: Error) => void;
+}
+
+/** Writes a Ready to disk, then does the work that had to wait for it: sends messages, restores a snapshot. */
+export class Persister {
+  readonly #host: PersisterHost;
+  #restoring: Promise<void> | undefined;
+  /** the newest snapshot that replaced the log */
+  #resetTo: LogIndex = 0;
+
+  constructor(host: PersisterHost) {
+    this.#host = host;
+  }
+
+  get isRestoring(): boolean {
+    return this.#restoring !== undefined;
+  }
+
+  persist(ready: Ready): void {
+    const { snapshot, entries, mustSync, afterAppend } = ready;
+    const { parts, commit, cutter, enter } = this.#host;
+    const hardState = commit.hardStateToWrite(ready);
+    if (snapshot === undefined && entries.length === 0 && hardState === undefined && afterAppend.length === 0) return;
+    if (snapshot !== undefined) cutter.pause();
+    const logStart = snapshot && { index: snapshot.index, term: snapshot.term };
+    const mark = snapshot && logStart && { kind: 'reset' as const, ...snapshot, logStart };
+    parts.recovered.wal.append({ mark, entries, hardState }, mustSync, () => {
+      enter(() => this.#persisted({ snapshot, entries, afterAppend }));
+    });
+  }
+
+  /** Resolves when no restore is under way. */
+  async stop(): Promise<void> {
+    await this.#restoring;
+  }
+
+  #persisted({ snapshot, entries, afterAppend }: Pick<Ready, 'snapshot' | 'entries' | 'afterAppend'>): void {
+    const { parts, send } = this.#host;
+    const { window, raw } = parts;
+    if (snapshot !== undefined) {
+      window.reset(snapshot);
+      this.#resetTo = snapshot.index;
+      const restoring = this.#restore(snapshot, this.#restoring, () => {
+        if (this.#restoring === restoring) this.#restoring = undefined;
+      });
+      this.#restoring = restoring;
+    }
+    const last = entries.at(-1);
+    if (last !== undefined) {
+      window.append(entries);
+      raw.appended(last.index, last.term);
+    }
+    for (const message of afterAppend) send(message);
+  }
+
+  /** The image is on disk and the log starts after it, so a restart after a crash continues from here. */
+  async #restore(meta: SnapshotMeta, before: Promise<void> | undefined, done: () => void): Promise<void> {
+    const { parts, applier, cutter, enter } = this.#host;
+    const { recovered, log, faultPoint, raw } = parts;
+    try {
+      await before;
+      if (meta.index < this.#resetTo) {
+        cutter.resume();
+        return; // a newer snapshot has arrived
+      }
+      await faultPoint?.('raftBeforeApplySnap');
+      await applier.restore(meta, async () => (await recovered.snapshots.load(meta.index)).chunks);
+      await faultPoint?.('raftAfterApplySnap');
+      log.info({ index: meta.index, term: meta.term }, 'restored the state machine from a snapshot');
+      done();
+      cutter.resume();
+      enter(() => raw.snapshotRestored(meta.index));
+      this.#host.onRestored();
+      await recovered.wal.releaseTo(meta.index);
+      await recovered.snapshots.prune(meta.index);
+    } catch (error) {
+      this.#host.onFailed(error instanceof Error ? error : new Error(String(error)));
+    }
+  }
+}

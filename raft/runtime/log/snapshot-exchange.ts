@@ -1,0 +1,125 @@
+import type { Clock } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { Log } from '../../../base/log.ts';
+import type { ConfState, LogIndex, Message, NodeId, Term } from '../../core/types.ts';
+import type { ReachFaultPoint } from '../fault-point.ts';
+import type { SnapshotStore } from './snapshot-store.ts';
+import type { PeerTransport } from '../platform.ts';
+import type { StateMachine } from '../types.ts';
+
+/** The limit of snapshots sent at the same time; other followers wait. */
+const sendsMax = 2;
+/** How long after a snapshot its follower can still fetch the entries that follow it (as in etcd). */
+const followUpMs = 30_000;
+
+export interface SnapshotExchangeHost {
+  readonly machine: StateMachine;
+  readonly snapshots: SnapshotStore;
+  transport(): PeerTransport;
+  appliedIndex(): LogIndex;
+  lastGivenIndex(): LogIndex;
+  confStateAt(index: LogIndex): ConfState;
+  /** undefined for entries that the log no longer has */
+  termAt(index: LogIndex): Term | undefined;
+  report(peer: NodeId, outcome: 'finished' | 'failed'): void;
+  /** a received image is durable */
+  onReceived(offer: Message): void;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly faultPoint?: ReachFaultPoint;
+}
+
+/** Sends snapshots to followers that are too far behind, and stores received ones, without delaying the log. */
+export class SnapshotExchange {
+  readonly #host: SnapshotExchangeHost;
+  readonly #sending = new Map<NodeId, Promise<void>>();
+  /** the snapshots that are under way or have just arrived */
+  readonly #imageIndexes = new Map<NodeId, LogIndex>();
+  readonly #cancelFollowUps = new Map<NodeId, () => void>();
+  #receiving = false;
+  #stopped = false;
+
+  constructor(host: SnapshotExchangeHost) {
+    this.#host = host;
+  }
+
+  /** Sends a snapshot that is at least as new as `offer`. */
+  send(offer: Message): void {
+    if (this.#stopped || this.#sending.has(offer.to)) return;
+    if (this.#sending.size >= sendsMax) {
+      this.#host.report(offer.to, 'failed');
+      return;
+    }
+    const done = this.#send(offer).then(
+      () => this.#finish(offer.to, 'finished'),
+      (error: unknown) => {
+        this.#host.log.warn({ peer: offer.to, error: messageOf(error) }, 'could not send a snapshot; trying again');
+        this.#finish(offer.to, 'failed');
+      },
+    );
+    this.#sending.set(offer.to, done);
+  }
+
+  async receive(offer: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    if (this.#stopped || this.#receiving) throw new Error('another snapshot is being received');
+    const { snapshots, log, faultPoint } = this.#host;
+    const { snapshot } = offer;
+    if (snapshot === undefined) throw new Error('the message offers no snapshot');
+    this.#receiving = true;
+    try {
+      await faultPoint?.('raftBeforeSaveSnap');
+      const file = await snapshots.save(snapshot, chunks);
+      await faultPoint?.('raftAfterSaveSnap');
+      log.info({ from: offer.from, index: snapshot.index, term: snapshot.term, file }, 'received a snapshot');
+    } finally {
+      this.#receiving = false;
+    }
+    if (!this.#stopped) this.#host.onReceived(offer);
+  }
+
+  /** The log must keep all entries after this one, because a snapshot is useless without the entries that follow it. */
+  get neededFrom(): LogIndex {
+    return Math.min(Infinity, ...this.#imageIndexes.values());
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    for (const cancel of this.#cancelFollowUps.values()) cancel();
+    await Promise.all(this.#sending.values());
+  }
+
+  #finish(peer: NodeId, outcome: 'finished' | 'failed'): void {
+    this.#sending.delete(peer);
+    if (this.#stopped) return;
+    if (outcome === 'failed') this.#imageIndexes.delete(peer);
+    else {
+      const cancel = this.#host.clock.after(followUpMs, () => this.#imageIndexes.delete(peer));
+      this.#cancelFollowUps.set(peer, cancel);
+    }
+    this.#host.report(peer, outcome);
+  }
+
+  async #send(offer: Message): Promise<void> {
+    const { machine, log, faultPoint } = this.#host;
+    await faultPoint?.('raftBeforeSendSnap');
+    const applied = this.#host.appliedIndex();
+    const given = this.#host.lastGivenIndex();
+    const appliedTerm = this.#host.termAt(applied);
+    const image = await machine.openSnapshot();
+    try {
+      // The machine does not get entries without effect, so its image also covers those.
+      const index = image.index >= given ? Math.max(image.index, applied) : image.index;
+      const term = index === applied ? appliedTerm : this.#host.termAt(index);
+      if (term === undefined) throw new Error(`the image is of entry ${index}, which the log does not reach any more`);
+      const snapshot = { index, term, confState: this.#host.confStateAt(index) };
+      this.#cancelFollowUps.get(offer.to)?.();
+      this.#imageIndexes.set(offer.to, index);
+      log.info({ peer: offer.to, index, term }, 'sending a snapshot');
+      await this.#host.transport().sendSnapshot({ ...offer, snapshot }, image.chunks);
+      log.info({ peer: offer.to, index }, 'the snapshot arrived');
+    } finally {
+      // Release the image, even if it was not read to its end.
+      await image.chunks[Symbol.asyncIterator]().return?.();
+    }
+  }
+}
