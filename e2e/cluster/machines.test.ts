@@ -29,10 +29,7 @@ void t.test('three machines survive the loss of the first', { skip: machinesLack
 
   await a.ok('kubectl create configmap before');
   await a.powerCut();
-  await b.until(
-    'kubectl apply -f - <<<"{apiVersion: v1, kind: ConfigMap, metadata: {name: after}}"',
-    /configmap\/after/,
-  );
+  await b.until('kubectl create configmap after 2>&1', /configmap\/after created|already exists/);
   t.equal(await c.ok('kubectl get configmap before after -o name'), 'configmap/before\nconfigmap/after');
   await a.boot();
   await a.ok('kuorum up --detach');
