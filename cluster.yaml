@@ -92,6 +92,8 @@ network:
   # Where NodePorts, load balancers and host ports open besides loopback, for anyone who reaches this machine: network
   # interfaces such as [eth0], addresses, or [all].
   openOn: []
+  # true lets the kernel carry the packets of pods to other machines, without encryption. Needs root (docs/guides/several-machines.md).
+  vxlan: false
 
 timeouts:
   # Raft's heartbeat interval and election timeout, like etcd's --heartbeat-interval and --election-timeout.

@@ -2,7 +2,7 @@
  * Measures pods of two machines beside the bare network between them, and how long writes stop when the leader's machine goes silent.
  * The three machines are namespaces of this one, and share its cores.
  *
- *   npm run bench:network -- --machines [--seconds 5] [--turns 5] [--save]
+ *   npm run bench:network -- --machines [--vxlan] [--seconds 5] [--turns 5] [--save]
  */
 import { parseArgs } from 'node:util';
 import { sleep } from '../../base/clock.ts';
@@ -15,6 +15,7 @@ import { saveResult } from '../report/save-result.ts';
 const { values: flags } = parseArgs({
   options: {
     machines: { type: 'boolean' },
+    vxlan: { type: 'boolean', default: false },
     seconds: { type: 'string', default: '5' },
     turns: { type: 'string', default: '5' },
     save: { type: 'boolean', default: false },
@@ -92,6 +93,10 @@ async function pauseOfSilence(): Promise<number> {
 }
 
 try {
+  for (const machine of flags.vxlan ? [b, c] : []) {
+    machine.isRoot = true;
+    await machine.ok('cat >cluster.yaml', 'network: {vxlan: true}');
+  }
   await a.ok('kuorum up --detach --replicas 1 --nodes 0');
   for (const machine of [b, c]) await joinBy(a, machine, '--replica');
   await startPod('near', 'b');
@@ -108,11 +113,15 @@ try {
   for (let turn = 0; turn < Number(flags.turns); turn++) pausesMs.push(await pauseOfSilence());
   console.log(`writes stop when the leader's machine goes silent, ms: ${pausesMs.join(', ')}`);
   if (flags.save)
-    saveResult('machines', `npm run bench:network -- ${process.argv.slice(2).join(' ')}`, {
-      ways,
-      elections,
-      pausesMs,
-    });
+    saveResult(
+      flags.vxlan ? 'machines-vxlan' : 'machines',
+      `npm run bench:network -- ${process.argv.slice(2).join(' ')}`,
+      {
+        ways,
+        elections,
+        pausesMs,
+      },
+    );
 } finally {
   await stop();
 }

@@ -249,6 +249,7 @@ export const configSchema = {
     proxy: word('builtin', ['builtin', 'external']),
     sharedPorts,
     openOn: textList(/^[\w.:@-]+$/, 'network interfaces or addresses of this machine, or all'),
+    vxlan: yesOrNo(false),
   },
   timeouts: {
     heartbeat: duration(100, 10, 5_000),

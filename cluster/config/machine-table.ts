@@ -37,6 +37,9 @@ export interface Machines extends MachineTable {
 /** The component that connects a machine with the others. */
 export const linkName = 'link';
 
+/** The ports after the API's are those for names of Services, and for other machines. */
+export const linkPortOffset = 2;
+
 export const linkFileOf = (dataDir: string, name: string): string => join(dataDir, linkName, name);
 export const tableFileOf = (dataDir: string): string => linkFileOf(dataDir, 'machines.json');
 
@@ -81,6 +84,8 @@ export function refuseOnMachines(
 
 /** The MTU of pods and nodes. Large packets cost the link little, and the MTU between the machines does not matter. */
 export const linkedMtu = 60_000;
+/** The same with `network.vxlan`: Ethernet's, less the headers of VXLAN. */
+export const vxlanMtu = 1450;
 
 export const removedText =
   'this machine was removed from the cluster. `kuorum reset` deletes its data; then it can join again';

@@ -8,10 +8,12 @@ import { isOfCluster } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { findState, loadState } from '../layout/state.ts';
 import { joinReplica, removeReplica } from '../start/join-replica.ts';
+import { votersElsewhere } from '../membership/replica-roles.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { killComponent, pauseComponent, resumeComponent } from '../processes/component-signals.ts';
 import { isInFleet, setHalt } from '../processes/fleet.ts';
 import type { Halt } from '../processes/fleet.ts';
+import { mayAnswer } from '../processes/other-machines.ts';
 import { everyComponent, linesOfLastRun, stateOf } from '../processes/processes.ts';
 import type { ComponentState } from '../processes/processes.ts';
 import { startComponent } from '../processes/real-nodes.ts';
@@ -64,7 +66,8 @@ export class Cluster {
     const { layout } = this;
     checkNodesSeeProgram(layout);
     const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
-    return planUpgrade(layout, observe(layout, layout), { leader, allowsOutage });
+    const reached = votersElsewhere(layout).filter((name) => mayAnswer(layout, name));
+    return planUpgrade(layout, observe(layout, layout), { leader, reached, allowsOutage });
   }
 
   /** Performs a plan for this cluster. Resolves with the faults of components that the cluster can do without. */

@@ -9,10 +9,12 @@ import { hostsMax, isCount, isHost, isKey, isPort, list, machinesMax, object } f
 export interface Address extends Place {
   readonly key: string;
   readonly stamp: number;
+  /** true if the machine takes the packets of pods by VXLAN */
+  readonly hasVxlan?: boolean;
 }
 
 export const isAddresses = list(
-  object<Address>({ key: isKey, stamp: isCount, hosts: list(isHost, hostsMax), port: isPort }),
+  object<Omit<Address, 'hasVxlan'>>({ key: isKey, stamp: isCount, hosts: list(isHost, hostsMax), port: isPort }),
   machinesMax,
 );
 
@@ -42,7 +44,7 @@ export function mergeAddresses(
 ): Address[] {
   return keys.flatMap((key) => {
     const [newest] = all.filter((each) => each.key === key).sort((a, b) => b.stamp - a.stamp);
-    const isRight = key !== own.key || (newest?.port === own.port && isDeepStrictEqual(newest.hosts, own.hosts));
+    const isRight = key !== own.key || isDeepStrictEqual(newest, { ...own, stamp: newest?.stamp });
     return isRight ? (newest ?? []) : { ...own, stamp: (newest?.stamp ?? 0) + 1 };
   });
 }

@@ -34,6 +34,7 @@ export interface LinkOptions {
   readonly log: Log;
   /** this machine's only address; by default it has those of its network interfaces */
   readonly host?: string;
+  hasVxlan?(): boolean;
   /** serves a stream of a machine in the table */
   serve(socket: Socket, from: Machine, opening: Opening): void;
   /** serves any other key */
@@ -102,6 +103,11 @@ export class Link {
     return key === this.#table.own || this.#peers.get(key)?.isUp === true;
   }
 
+  /** Returns the addresses at this end and the other end of the newest connection to a machine; none before the first. */
+  pathTo({ key }: Machine): string[] {
+    return this.#peers.get(key)?.path.split(' ') ?? [];
+  }
+
   /** Opens a stream to a service of another machine. */
   async open({ key, name }: Machine, request: Request): Promise<Socket> {
     try {
@@ -133,7 +139,8 @@ export class Link {
   learn(heard: readonly Address[]): void {
     const { dataDir, host, log } = this.#options;
     const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
-    const own = { key: this.#table.own, hosts, port: this.#port?.port ?? this.#file.port };
+    const port = this.#port?.port ?? this.#file.port;
+    const own = { key: this.#table.own, hosts, port, ...(this.#options.hasVxlan?.() === true && { hasVxlan: true }) };
     const keys = this.#table.machines.map(({ key }) => key);
     const addresses = mergeAddresses([...this.#file.addresses, ...heard], keys, own);
     if (isDeepStrictEqual(addresses, this.#file.addresses)) return;

@@ -46,6 +46,8 @@ const pathOf = ({ localAddress, remoteAddress }: Socket): string =>
  *     stream   ◀── {service: 'call-back', id} ──   then  ── {service: …} ──▶
  */
 export class Peer {
+  /** the local and the remote address of the newest channel */
+  path = '';
   readonly #options: PeerOptions;
   readonly #channels = new Set<Channel>();
   /** with their paths */
@@ -179,6 +181,7 @@ export class Peer {
       old.socket.destroy();
     }
     this.#channels.add(channel);
+    this.path = channel.path;
     const isRemembered = this.#otherEpoch === undefined || epoch === this.#otherEpoch;
     this.#otherEpoch = epoch;
     this.#endStreams((path) => isRemembered && [...this.#channels].some((each) => each.path === path));

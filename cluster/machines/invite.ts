@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { nodes } from '../../client/resources.ts';
-import { linkName, machineLabel, ownMachine, saveTable } from '../config/machine-table.ts';
+import { linkName, linkPortOffset, machineLabel, ownMachine, saveTable } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 import { hasNodeNetwork } from '../layout/node-network.ts';
 import { loadState, saveState } from '../layout/state.ts';
@@ -37,9 +37,6 @@ export interface InviteOptions extends MachineChoices {
   readonly lifeMs: number;
 }
 
-/** The ports after the API's are those for names of Services, and for other machines. */
-const portOffset = 2;
-
 /** Returns the chosen name, or one made from the host name. */
 export function machineName({ name }: MachineChoices, host = hostname()): string {
   const [label = ''] = host.toLowerCase().split('.');
@@ -60,7 +57,7 @@ export function listeningOf({ port, address }: MachineChoices, apiPort: number, 
   if (wrong !== undefined)
     throw new UserError(`--address must be a host name or an address without a port, not "${wrong}"`);
   if (port !== undefined && !isPort(port)) throw new UserError(`--port must be from 1 to 65535, not ${String(port)}`);
-  return { port: port ?? before?.port ?? apiPort + portOffset, named };
+  return { port: port ?? before?.port ?? apiPort + linkPortOffset, named };
 }
 
 async function checkCanInvite(layout: Layout): Promise<void> {

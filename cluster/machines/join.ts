@@ -55,7 +55,8 @@ const answerMs = 90_000;
 const clockGapMsMax = 30_000;
 
 /** The keys of cluster.yaml that each machine has for itself. The others come from the cluster. */
-const isOwnKey = (key: string): boolean => /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn)$)/.test(key);
+const isOwnKey = (key: string): boolean =>
+  /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn|vxlan)$)/.test(key);
 
 /** Returns the cluster's settings with this machine's own. A worker gets none of those that name files of replicas. */
 export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isReplica: boolean): ClusterConfig {

@@ -29,7 +29,7 @@ const asRootOf = (pid: number): string[] =>
     : [`--user=/proc/${pid}/ns/user`, '--preserve-credentials'];
 
 /** Runs commands of `ip` in the network of a process. */
-const ip = (pid: number, lines: readonly string[]): Promise<void> =>
+export const ip = (pid: number, lines: readonly string[]): Promise<void> =>
   new Promise((resolve, reject) => {
     const words = [...asRootOf(pid), `--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'];
     const child = execFile('nsenter', words, { env: env() }, (error, _, stderr) => {
@@ -107,9 +107,10 @@ export class PodDevice {
 
   /** Leads these ranges to the device, and no others. */
   async route(ranges: readonly string[]): Promise<void> {
+    const route = (range: string): string => `${range} dev ${device} metric 1024`;
     const lines = [
-      ...ranges.filter((range) => !this.#routed.includes(range)).map((range) => `route replace ${range} dev ${device}`),
-      ...this.#routed.filter((range) => !ranges.includes(range)).map((range) => `route delete ${range} dev ${device}`),
+      ...ranges.filter((range) => !this.#routed.includes(range)).map((range) => `route replace ${route(range)}`),
+      ...this.#routed.filter((range) => !ranges.includes(range)).map((range) => `route delete ${route(range)}`),
     ];
     if (lines.length > 0) await ip(this.#outer, lines);
     this.#routed = ranges;

@@ -6,12 +6,13 @@
  */
 import type { Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
-import { otherMachines } from '../config/machine-table.ts';
+import { linkPortOffset, otherMachines, ownMachine } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';
 import { nodePlace } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { namespacesOf } from '../processes/real-nodes.ts';
 import type { Host } from './admission.ts';
+import { type End, KernelNetwork, type KernelWay } from './kernel-network.ts';
 import { PacketRoutes, PacketSplitter, framed, rangesOf } from './packets.ts';
 import { PodDevice } from './pod-device.ts';
 
@@ -30,6 +31,7 @@ export class PodLink {
   readonly #log: Log;
   /** by the machine's key */
   readonly #ways = new Map<string, Way>();
+  readonly #kernel = new KernelNetwork();
   #routes = new PacketRoutes<Machine>([]);
   #version = 0;
   #device: PodDevice | undefined;
@@ -52,6 +54,8 @@ export class PodLink {
       this.#log.info({}, 'pods reach those of other machines');
     }
     await this.#device.route(others.flatMap(({ ranges }) => ranges));
+    const ways = others.flatMap(({ to, ranges }) => this.#kernelWay(to, ranges) ?? []);
+    await this.#kernel.follow(pid, layout.config.port + linkPortOffset, ways);
   }
 
   /** Takes the packets of another machine. */
@@ -70,6 +74,19 @@ export class PodLink {
 
   #rangesOf({ config }: Layout, { nodes }: Machine): string[] {
     return nodes.flatMap((number) => rangesOf(nodePlace(config, number)));
+  }
+
+  /** Both machines come to the same result, because they look at the same records and connection. */
+  #kernelWay(machine: Machine, ranges: readonly string[]): KernelWay | undefined {
+    const { link } = this.#host;
+    const endOf = ({ key, nodes: [node] }: Machine, address = ''): End | undefined => {
+      const record = link.addresses.find((each) => each.key === key);
+      const isDirect = record?.hasVxlan === true && record.hosts.includes(address);
+      return isDirect && node !== undefined ? { address, node } : undefined;
+    };
+    const [local, remote] = link.pathTo(machine);
+    const [own, other] = [endOf(ownMachine(link.table)!, local), endOf(machine, remote)];
+    return own && other && { own, other, ranges };
   }
 
   /** Two machines that cannot dial each other send through one with a replica. A packet takes at most one such detour. */

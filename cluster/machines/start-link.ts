@@ -42,6 +42,7 @@ export async function startLink(first: Layout, log: Log): Promise<Part[]> {
     table: config.machines,
     silentMs: config.timeouts.election,
     log,
+    hasVxlan: () => layout().config.network.vxlan,
     serve,
     serveStranger: (socket, key, opening) => serveStranger(host, socket, key, opening),
     onChange: () => void follow().catch((error: unknown) => log.warn({}, messageOf(error))),

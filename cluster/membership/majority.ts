@@ -1,6 +1,7 @@
 import { counted } from '../../base/text/counted.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { hasOwnStore } from '../config/external-store.ts';
+import { linkName } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 import { machineWith, mayAnswer } from '../processes/other-machines.ts';
 import { votersOf } from './replica-roles.ts';
@@ -18,16 +19,20 @@ export function missingMajority(layout: Layout): string | undefined {
   return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${places.join(', ')}`;
 }
 
-/** Tells why the cluster would not serve while `component` restarts; undefined if it would. */
+/** Tells why the cluster would not serve while `component` restarts; undefined if it would. The link's restart cuts this machine off. */
 export function restartObstacle(
-  { config }: Pick<Layout, 'config'>,
+  layout: Layout,
   component: string,
   voters: readonly string[],
   healthy: readonly string[],
 ): string | undefined {
-  const others = voters.filter((name) => name !== component);
+  const isQuorum = (names: readonly string[]): boolean =>
+    names.filter((name) => healthy.includes(name)).length >= quorumOf(layout.config, voters);
+  const own = voters.filter((name) => machineWith(layout, name) === undefined);
+  const missing = component === linkName && !isQuorum(own) ? own : [component];
+  const others = voters.filter((name) => !missing.includes(name));
+  if (others.length === voters.length || isQuorum(others)) return undefined;
   const down = others.filter((name) => !healthy.includes(name));
-  if (!voters.includes(component) || others.length - down.length >= quorumOf(config, voters)) return undefined;
   const why =
     down.length > 0 ? `${down.join(', ')} is not healthy` : `the cluster has ${counted(voters.length, 'replica')}`;
   return `a restart of ${component} would cost the majority, because ${why}`;

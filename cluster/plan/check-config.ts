@@ -67,6 +67,11 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   }
   checkMachinePaths(config);
   await checkApiAddress(config);
+  if (config.network.vxlan && process.getuid?.() !== 0) {
+    throw new UserError(
+      'network.vxlan needs root. Remove it from cluster.yaml: pods reach other machines without it too',
+    );
+  }
   for (const place of config.network.openOn.filter((each) => outsideAddresses([each]).length === 0)) {
     say(`network.openOn names ${place}, which has no address on this machine now`);
   }

@@ -1,8 +1,9 @@
 import { UserError } from '../../base/user-error.ts';
-import { refuseOnMachines } from '../config/machine-table.ts';
+import { linkName } from '../config/machine-table.ts';
 import { routerName } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { outageAdvice, restartObstacle } from '../membership/majority.ts';
+import { staysLearner, votersElsewhere } from '../membership/replica-roles.ts';
 import type { Observed } from './observe.ts';
 import type { Plan } from './plan.ts';
 import type { Step } from './steps.ts';
@@ -10,6 +11,8 @@ import type { Step } from './steps.ts';
 export interface UpgradeWish {
   /** the replica that leads now */
   readonly leader: string | undefined;
+  /** the replicas of other machines that answer */
+  readonly reached?: readonly string[];
   /** restarts replicas even if the others are no majority */
   readonly allowsOutage: boolean;
 }
@@ -18,17 +21,19 @@ export interface UpgradeWish {
  * Returns the steps that restart each running component of another build. Pure. The replicas come first, because kubelets must not be newer than
  * API servers, and their leader is the last of them, so that the leadership moves once. Stopped components stay down.
  */
-export function planUpgrade(layout: Layout, observed: Observed, { leader, allowsOutage }: UpgradeWish): Plan {
+export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradeWish): Plan {
+  const { leader, reached = [], allowsOutage } = wish;
   const { processes, members, outdated, dueCertificates } = observed;
-  refuseOnMachines(layout.config, '`kuorum upgrade`', 'Run `kuorum down` and `kuorum up` on one machine after another');
   const paused = Object.keys(processes).filter((name) => processes[name] === 'paused');
   if (paused.length > 0) {
     throw new UserError(`${paused.join(', ')} is paused. First run \`kuorum resume ${paused[0]}\``);
   }
   const replicas = layout.replicas.map(({ name }) => name);
-  const voters = replicas.filter((name) => members[name] === undefined || members[name] === 'lost');
-  const running = voters.filter((name) => processes[name] === 'running');
-  const first = [...replicas.filter((name) => name !== leader), ...(leader ? [leader] : []), 'front', routerName];
+  const isVoter = (name: string): boolean => !staysLearner(layout) && [undefined, 'lost'].includes(members[name]);
+  const voters = [...replicas.filter(isVoter), ...votersElsewhere(layout)];
+  const running = voters.filter((name) => processes[name] === 'running' || reached.includes(name));
+  const leaderLast = replicas.toSorted((a, b) => Number(a === leader) - Number(b === leader));
+  const first = [...leaderLast, linkName, 'front', routerName];
   const order = [...new Set([...first, ...outdated])].filter((name) => outdated.includes(name));
   for (const name of allowsOutage ? [] : order) {
     const obstacle = restartObstacle(layout, name, voters, running);

@@ -9,7 +9,7 @@ import { hasServiceRules, refusedVariable } from '../../node/proxy/nftables/nft.
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { linkedMtu } from '../config/machine-table.ts';
+import { linkedMtu, vxlanMtu } from '../config/machine-table.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
 import { everyPlace, routerName } from '../layout/layout.ts';
 import type { Layout, NodePlace } from '../layout/layout.ts';
@@ -139,7 +139,7 @@ export async function startComponent(layout: Layout, component: string): Promise
       simulatedPodCidr: halvesOf(podCidr)[1],
       machineRange: hasServiceRules(runtime.refusedRules) ? machineRangeOf(layout) : undefined,
       visible: staticPodFolder(node),
-      mtu: layout.config.machines && linkedMtu,
+      mtu: layout.config.network.vxlan ? vxlanMtu : layout.config.machines && linkedMtu,
     })
     .catch((error: unknown) => {
       throw new UserError(messageOf(error), 1, { cause: error });

@@ -2,12 +2,14 @@ import { existsSync } from 'node:fs';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { hasOwnStore } from '../config/external-store.ts';
-import type { Layout, ReplicaPlace } from '../layout/layout.ts';
+import { linkName } from '../config/machine-table.ts';
+import { type Layout, type ReplicaPlace, allReplicas } from '../layout/layout.ts';
 import { programFolders } from '../layout/own-program.ts';
 import { outageAdvice, restartObstacle } from '../membership/majority.ts';
 import { votersOf } from '../membership/replica-roles.ts';
 import { endClients, killComponent } from '../processes/component-signals.ts';
-import { stateOf, stopProcesses } from '../processes/processes.ts';
+import { mayAnswer } from '../processes/other-machines.ts';
+import { stopProcesses } from '../processes/processes.ts';
 import { namespacesOf } from '../processes/real-nodes.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
 import { describeMember } from '../status/describe.ts';
@@ -23,14 +25,12 @@ async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean
   return member !== undefined && member.leader !== '' && member.errors.length === 0;
 }
 
-/** Waits until the other replicas can serve without this one. */
+/** Waits until the other replicas can serve without this component. */
 async function untilDispensable(layout: Layout, name: string): Promise<void> {
   const deadlineMs = systemClock.monotonicMs() + healthyWithinMs;
   const voters = votersOf(layout);
   for (;;) {
-    const others = layout.replicas.filter(
-      (each) => each.name !== name && stateOf(layout, each.name).state === 'running',
-    );
+    const others = allReplicas(layout).filter((each) => each.name !== name && mayAnswer(layout, each.name));
     const healthy = await Promise.all(others.map(async (each) => ((await isHealthy(layout, each)) ? [each.name] : [])));
     const obstacle = restartObstacle(layout, name, voters, healthy.flat());
     if (obstacle === undefined) return;
@@ -55,10 +55,9 @@ export function checkNodesSeeProgram(layout: Layout): void {
 
 /** Ends a running component and starts it with this program. A node's containers keep running. */
 export async function restartComponent(layout: Layout, name: string, allowsOutage: boolean): Promise<void> {
-  if (layout.replicas.some((replica) => replica.name === name)) {
-    if (!allowsOutage) await untilDispensable(layout, name);
-    await endClients(layout, name);
-  }
+  const isReplica = layout.replicas.some((replica) => replica.name === name);
+  if (!allowsOutage && (isReplica || name === linkName)) await untilDispensable(layout, name);
+  if (isReplica) await endClients(layout, name);
   // a kubelet that gets SIGTERM ends its pods
   if (layout.nodes.some((node) => node.name === name)) await killComponent(layout, name, true);
   else await stopProcesses(layout, [name], graceMs);

@@ -74,6 +74,17 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     t.match((await a.run('kuorum scale --replicas 5')).stderr, /does not work on a cluster of several machines/);
   });
 
+  await step('each machine upgrades while the others keep the majority', async (t) => {
+    // another copy of Node.js makes another installation
+    const upgrade = 'mkdir -p next; cp -nL bin/node next/; PATH=~/next:$PATH kuorum upgrade';
+    await c.ok('kuorum stop replica-5');
+    t.match((await b.run(upgrade)).stderr, /would cost the majority, because replica-5 is not healthy/);
+    await c.ok('kuorum start replica-5');
+    t.match(await b.ok(upgrade), /replica-4 +restarted.*\n.*link +restarted.*\n.*front +restarted/);
+    for (const machine of [a, c, d]) t.match(await machine.ok(upgrade), /runs kuorum/);
+    t.match(await write(d), /created/);
+  });
+
   await step('a changed address needs no person (k3s#5991, rke2#5651, kind#1689)', async (t) => {
     a.changeAddress('198.51.100.21');
     t.match(await d.until('kuorum status', /^a +connected +voter +198.51.100.21:[^]*survives/m), survives);

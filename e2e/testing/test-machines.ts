@@ -38,6 +38,8 @@ export class TestMachine {
   readonly home: string;
   /** of a range for documentation (RFC 5737) */
   address: string;
+  /** true runs the user's lines as root */
+  isRoot = false;
   readonly #folder: string;
   readonly #id: number;
   readonly #switch: number;
@@ -121,7 +123,7 @@ export class TestMachine {
 
   /** The arguments of `nsenter` that run a shell line as the machine's user, in the home. */
   words(line: string): string[] {
-    const [id, home] = [String(this.#id), `/home/${this.name}`];
+    const [id, home] = [String(this.isRoot ? 0 : this.#id), `/home/${this.name}`];
     const user = ['setpriv', '--reuid', id, '--regid', id, '--clear-groups', 'env', '-i', '-C', home];
     const path = `PATH=${home}/bin:/usr/local/bin:/usr/bin:/bin`;
     const variables = [`HOME=${home}`, `USER=${this.name}`, path, `KUBECONFIG=${home}/.kuorum/kubeconfig`];
