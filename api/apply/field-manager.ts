@@ -53,6 +53,8 @@ export interface FieldScope {
   /** '' for the object itself */
   readonly subresource: string;
   readonly versions: Versions;
+  /** true for custom resources with the conversion strategy `None` */
+  readonly convertsNameOnly?: boolean;
   /** an empty object of this kind in Go's form */
   readonly zero: Json;
   /** converts a merged object to Go's form with defaults. The result shares nothing. Throws for wrong types */
@@ -239,6 +241,18 @@ function checkConfig(config: Json, schema: TypedSchema, apiVersion: string): voi
   }
 }
 
+/** Like Kubernetes, refuses an object that has no form in the version of one of its managers. */
+function checkOtherVersions({ versions, apiVersion }: FieldScope, { fields }: Managed, object: Json): void {
+  for (const version of new Set([...fields.values()].map((each) => each.apiVersion))) {
+    const schema = version === apiVersion ? undefined : versions.schemaOf(version);
+    try {
+      if (schema) checkObject(object, schema, true);
+    } catch (error) {
+      throw error instanceof TypedError ? new StatusError(500, '', error.message) : error;
+    }
+  }
+}
+
 /** Returns the object after a server-side apply, with its managedFields. Throws StatusError. */
 export function manageApply(scope: FieldScope, request: ApplyRequest): Json {
   checkKind(scope, request.config);
@@ -253,6 +267,7 @@ export function manageApply(scope: FieldScope, request: ApplyRequest): Json {
     managed = managedAfter(scope, managed, update);
   }
   const live = withManagedFields(before, undefined);
+  if (scope.convertsNameOnly) for (const each of [live, request.config]) checkOtherVersions(scope, managed, each);
   const own = managerId({ manager: request.manager, operation: 'Apply', subresource });
   const step = { versions, live, config: request.config, apiVersion, own, force: request.force };
   const { object, managers } = mergedOrConflict(step, managed, request.manager, schema);

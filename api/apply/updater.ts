@@ -26,7 +26,7 @@ type Json = Record<string, unknown>;
 
 /** The versions of a kind. Objects name theirs in `apiVersion`. */
 export interface Versions {
-  /** undefined if the version is not served */
+  /** undefined if the version no longer exists */
   schemaOf(apiVersion: string): TypedSchema | undefined;
   /** converts an object to another version, or returns it if it already has that version */
   convert(object: Json, apiVersion: string): Json;
@@ -50,7 +50,7 @@ function compareIn(versions: Versions, left: Json, right: Json, apiVersion: stri
   return { removed: recursiveDifference(removed, reset), changed: recursiveDifference(changed, reset) };
 }
 
-/** Drops sets of versions that are no longer served, and adapts the others to changed schemas. */
+/** Drops sets of versions that no longer exist, and adapts the others to changed schemas. */
 function reconcile(versions: Versions, managers: Managers): Managers {
   const result: Managers = new Map();
   for (const [id, versioned] of managers) {

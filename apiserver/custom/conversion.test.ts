@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { eventually } from '../../client/testing/eventually.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { startTestServer } from '../testing/test-server.ts';
 
@@ -55,10 +56,12 @@ async function startConverter(tls: { cert: string; key: string }): Promise<Conve
 
 const group = '/apis/stable.example.com';
 const path = (version: string): string => `${group}/${version}/namespaces/default/crontabs`;
-const schema = (field: string): object => ({
+const schema = (...fields: string[]): object => ({
   openAPIV3Schema: {
     type: 'object',
-    properties: { spec: { type: 'object', properties: { [field]: { type: 'string' } } } },
+    properties: {
+      spec: { type: 'object', properties: Object.fromEntries(fields.map((field) => [field, { type: 'string' }])) },
+    },
   },
 });
 const v2 = { name: 'v2', served: true, storage: false, schema: schema('picture') };
@@ -179,5 +182,25 @@ void t.test('several versions', async (t) => {
     await post('v1', 'plain', { both: 'b' });
     const { json } = await admin.request('GET', `${path('v2')}/plain`);
     t.hasStrict(json, { apiVersion: 'stable.example.com/v2', spec: { both: 'b' } });
+  });
+
+  await t.test('a manager keeps its fields in a version that is no longer served', async (t) => {
+    const apply = (version: string, manager: string, spec: object): ReturnType<typeof admin.request> =>
+      admin.request('PATCH', `${path(version)}/applied?fieldManager=${manager}`, {
+        body: { apiVersion: `stable.example.com/${version}`, kind: 'CronTab', metadata: { name: 'applied' }, spec },
+        contentType: 'application/apply-patch+yaml',
+      });
+    t.equal((await apply('v1', 'old', { both: 'b' })).status, 201);
+    const versions = [
+      { ...v1, served: false, storage: false, schema: schema('both') },
+      { ...v2, storage: true, schema: schema('both', 'added') },
+    ];
+    const change = { body: { spec: { versions } }, contentType: 'application/merge-patch+json' };
+    await admin.request('PATCH', `${definitionsPath}/crontabs.stable.example.com`, change);
+    await eventually('v1 is gone', async () => (await admin.request('GET', path('v1'))).status === 404);
+    t.equal((await apply('v2', 'other', { both: 'c' })).status, 409);
+    const { json } = await apply('v2', 'other', { added: 'a' });
+    t.hasStrict(json, { code: 500, message: '.spec.added: field not declared in schema' });
+    t.notMatch(specOf(await apply('v2', 'old', {})), { both: /^b$/ });
   });
 });

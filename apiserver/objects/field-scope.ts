@@ -3,16 +3,17 @@ import type { FieldScope } from '../../api/apply/field-manager.ts';
 import { tableSchemaOf } from '../../api/apply/table-schema.ts';
 import type { TypedSchema } from '../../api/apply/typed-schema.ts';
 import { normalizeObject } from '../../api/codec/body.ts';
+import type { SchemaProps } from '../../api/crd/schema-props.ts';
+import { typedCustomSchema } from '../../api/crd/typed-custom.ts';
 import { applyDefaults } from '../../api/kinds/apply-defaults.ts';
 import { clone } from '../../api/meta/clone.ts';
 import { apiVersionOf, type GroupVersionKind } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { siblingsOf } from '../registry/registry.ts';
 import { resetFieldsOf } from '../registry/reset-fields.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { gvkOf } from '../registry/resource-names.ts';
-
-const schemaOfEntry = (entry: ResourceEntry): TypedSchema | undefined => entry.typed ?? tableSchemaOf(gvkOf(entry));
 
 const normal = (object: KubeObject, gvk: GroupVersionKind): KubeObject => normalizeObject(object, gvk);
 
@@ -25,38 +26,53 @@ function siblingIn(entry: ResourceEntry, apiVersion: string): ResourceEntry | un
 
 function converted(entry: ResourceEntry, object: KubeObject, apiVersion: string): KubeObject {
   if (object.apiVersion === apiVersion) return object;
+  if (entry.custom) return { ...object, apiVersion };
   const [from, to] = [siblingIn(entry, object.apiVersion ?? ''), siblingIn(entry, apiVersion)];
   if (from === undefined || to === undefined) throw new Error(`${object.apiVersion} has no form in ${apiVersion}`);
-  const whole = from.typed === undefined ? normal(object, gvkOf(from)) : object;
+  const whole = normal(object, gvkOf(from));
   const stored = from.conversion === undefined ? whole : from.conversion.toStored(whole);
   const result = to.conversion === undefined ? stored : to.conversion.fromStored(stored);
   return { ...result, apiVersion, kind: to.info.kind };
 }
 
 function complete(entry: ResourceEntry, object: KubeObject): KubeObject {
-  if (entry.typed !== undefined) return clone(object);
+  if (entry.custom) return clone(object);
   return applyDefaults(normal(object, gvkOf(entry)), gvkOf(entry));
 }
 
 function zeroOf(entry: ResourceEntry): KubeObject {
   const { group, version, kind } = entry.info;
-  return entry.typed === undefined
+  return entry.custom === undefined
     ? normal({}, { group, version, kind })
     : { apiVersion: apiVersionOf(entry.info), kind };
 }
 
+/** Returns the schemas of a custom resource by version. Managers keep their fields also in versions that are no longer served. */
+function customSchemas({ spec }: CustomResourceDefinition): Map<string, TypedSchema> {
+  return new Map(
+    spec.versions.map(({ name, schema }) => [
+      `${spec.group}/${name}`,
+      typedCustomSchema(schema?.openAPIV3Schema as SchemaProps | undefined),
+    ]),
+  );
+}
+
 function makeScope(entry: ResourceEntry, subresource: string): FieldScope {
   const reset = resetFieldsOf(entry, subresource);
+  const definition = entry.custom?.definition;
+  const schemas = definition && customSchemas(definition);
   return {
     apiVersion: apiVersionOf(entry.info),
     kind: entry.info.kind,
     subresource,
     zero: zeroOf(entry),
+    convertsNameOnly: definition !== undefined && definition.spec.conversion?.strategy !== 'Webhook',
     complete: (object) => complete(entry, object),
     versions: {
       schemaOf(apiVersion) {
+        if (schemas) return schemas.get(apiVersion);
         const sibling = siblingIn(entry, apiVersion);
-        return sibling && schemaOfEntry(sibling);
+        return sibling && tableSchemaOf(gvkOf(sibling));
       },
       convert: (object, apiVersion) => converted(entry, object, apiVersion),
       resetFields: () => reset,
