@@ -73,8 +73,9 @@ export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Recor
     );
   });
   const asked = podRequests(pod, of);
-  const ofPod = [status?.allocatedResources, status?.resources?.requests].filter((list) =>
-    differ(list, spec?.resources?.requests),
+  // without pod-level resources, the pod's status only repeats the sums of its containers
+  const ofPod = [status?.allocatedResources, status?.resources?.requests].filter(
+    (list) => spec?.resources !== undefined && differ(list, spec.resources.requests),
   );
   if (!isResized && ofPod.length === 0) return asked;
   const withRequests = (which: (container: Container) => Requests): Record<string, number> =>

@@ -90,7 +90,7 @@ void t.test(
     await eventually('all lines are there', () => new Set(counted()).size === linesMax);
     t.equal(counted().length, linesMax, 'none came twice');
     const all = textsIn(file);
-    t.ok(all.get('kuorum.dev/events')?.some((text) => text.includes('Started container')));
+    t.ok(all.get('kuorum.dev/events')?.some((text) => text.includes('Container started')));
     t.ok(all.get('kuorum.dev/components')?.includes('forwarding connections to the API servers'));
     t.ok(
       all

@@ -332,24 +332,23 @@ class NodeKubelet implements Kubelet {
 
   #makeActions(sources: PodSources): PodActions {
     const { nodeName, nodeIp, clusterDns = [], clusterDomain = clusterDomainDefault } = this.#options;
-    const { clock, log, dataDir, machine, runtime, resources, settings } = this.#surroundings;
-    const { roots } = this.#surroundings.cgroups;
+    const { dataDir, machine, runtime, resources, settings, cgroups } = this.#surroundings;
     return new PodActions({
+      ...this.#options,
+      ...this.#surroundings,
       cgroups: this.#cgroups,
       csi: this.#csi?.volumes,
       localVolumes: this.#surroundings.volumes,
       restartDelayMsMax: settings['crashLoopBackOff.maxContainerRestartPeriod'],
       cri: runtime.cri,
-      clock,
-      log,
       recorder: this.#recorder,
       files: this.#files,
       sources,
       missingImages: this.#missingImages,
-      untilUnused: this.#options.untilUnused,
       hostIps: familyItems(nodeIp),
       machineMemory: machine.memoryBytes,
-      killsWholeContainer: roots.isUnified && roots.folders.has('memory') && !settings.singleProcessOOMKill,
+      killsWholeContainer:
+        cgroups.roots.isUnified && cgroups.roots.folders.has('memory') && !settings.singleProcessOOMKill,
       simulates: runtime.simulates,
       isSimulated: runtime.isSimulated,
       resume: runtime.resume,

@@ -189,9 +189,9 @@ export async function startContainer(options: StarterOptions, input: StartInput)
   const { containerId } = await step('CreateContainerError', () =>
     cri.call('CreateContainer', { podSandboxId: sandboxId, config, sandboxConfig }),
   );
-  event('Normal', 'Created', `Created container: ${container.name}`);
+  event('Normal', 'Created', 'Container created');
   await step('RunContainerError', () => cri.call('StartContainer', { containerId }));
   await files.logLinks?.add(sandboxConfig, config, containerId);
-  event('Normal', 'Started', `Started container ${container.name}`);
+  event('Normal', 'Started', 'Container started');
   return containerId;
 }

@@ -58,6 +58,7 @@ void t.test('services become environment variables', (t) => {
     MY_DB_PORT: 'tcp://10.0.0.1:80',
     MY_DB_PORT_53_UDP_PROTO: 'udp',
   });
+  t.equal(serviceVariables([service('six', 'fd00::1')]).get('SIX_PORT'), 'tcp://[fd00::1]:80');
   t.notOk(known.has('HEADLESS_SERVICE_HOST'));
   t.end();
 });

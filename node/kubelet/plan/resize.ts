@@ -2,7 +2,13 @@
 import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
 import type { Amounts } from '../../../api/pods/pod-resources.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
-import type { Container, Pod, PodCondition, ResourceRequirements } from '../../../api/types/core-v1.ts';
+import type {
+  Container,
+  ContainerStatus,
+  Pod,
+  PodCondition,
+  ResourceRequirements,
+} from '../../../api/types/core-v1.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { isRunning, newestOf } from './observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
@@ -95,17 +101,25 @@ export function asksForResize(input: ResizeInput, observed: ObservedPod): boolea
   });
 }
 
-/** Returns the pod with the resources that it holds. While a resize waits, those of its status count for restarts and for other pods. */
-export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
-  const { spec, status = {} } = pod;
-  if (pending === undefined || spec === undefined) return pod;
-  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
+/** Returns the pod with the resources that these statuses show for its containers. */
+export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]): Pod {
+  const { spec } = pod;
+  if (spec === undefined) return pod;
   const held = (container: Container): Container => ({
     ...container,
     resources: statuses.find(({ name }) => name === container.name)?.resources ?? container.resources,
   });
   const [containers, initContainers] = [spec.containers.map(held), spec.initContainers?.map(held)];
-  return { ...pod, spec: { ...spec, containers, initContainers, resources: status.resources ?? spec.resources } };
+  return { ...pod, spec: { ...spec, containers, initContainers } };
+}
+
+/** Returns the pod with the resources that it holds. While a resize waits, those of its status count for restarts and for other pods. */
+export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
+  const { spec, status = {} } = pod;
+  if (pending === undefined || spec === undefined) return pod;
+  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
+  const resources = spec.resources && (status.resources ?? spec.resources);
+  return withResourcesOf({ ...pod, spec: { ...spec, resources } }, statuses);
 }
 
 /** Returns why a growing pod must wait. Undefined if there is room. */

@@ -4,7 +4,6 @@ import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
-import type { EventRecorder } from '../../../client/events.ts';
 import { pods } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { CriClient } from '../../cri/client.ts';
@@ -38,13 +37,14 @@ import { sandboxConfigOf } from '../containers/sandbox-config.ts';
 import { resourcesOf } from '../containers/security-context.ts';
 import { startFailed } from '../containers/start-failure.ts';
 import type { UserNamespaces } from '../containers/user-namespaces.ts';
+import { expandLocalVolumes } from '../volumes/expansion.ts';
+import type { ExpansionOptions } from '../volumes/expansion.ts';
 import { mountVolumes, refreshVolumes } from '../volumes/volumes.ts';
 
-export interface PodActionsOptions extends StarterOptions {
+export interface PodActionsOptions extends StarterOptions, ExpansionOptions {
   readonly cri: CriClient;
   readonly clock: Clock;
   readonly log: Log;
-  readonly recorder: EventRecorder;
   readonly dns: ClusterDns;
   readonly userNamespaces: UserNamespaces;
   /** undefined if the runtime creates them by itself */
@@ -155,6 +155,7 @@ export class PodActions {
       csi,
       warn,
     });
+    await expandLocalVolumes(this.#options, pod, podDir).catch((error: unknown) => warn(messageOf(error)));
     await this.#options.userNamespaces.giveFiles(pod);
   }
 

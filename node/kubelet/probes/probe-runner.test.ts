@@ -65,7 +65,10 @@ void t.test('an unreachable runtime is no failed probe, but a command that takes
     ({ call: () => Promise.reject(new GrpcError(code, 'no')) }) as unknown as CriClient;
   const probe = { exec: { command: ['true'] } };
   t.match(await realProbeRunner(away(grpcCode.unavailable))(probe, target, 'liveness'), { isError: true });
-  t.match(await realProbeRunner(away(grpcCode.deadlineExceeded))(probe, target, 'liveness'), { isError: false });
+  t.strictSame(await realProbeRunner(away(grpcCode.deadlineExceeded))(probe, target, 'liveness'), {
+    success: false,
+    output: 'command timed out: "true" timed out after 1s',
+  });
 });
 
 void t.test('ProbeManager continues after an error of the runner', async (t) => {

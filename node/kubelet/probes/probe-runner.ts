@@ -52,10 +52,6 @@ function probeTcp(host: string, port: number, timeoutMs: number): Promise<ProbeO
   });
 }
 
-/** True if the runtime does not answer, which shows nothing about the container. A command that takes too long is a failed probe. */
-const isRuntimeAway = (error: unknown): boolean =>
-  error instanceof GrpcError && error.code !== grpcCode.deadlineExceeded;
-
 /** Returns a runner for real containers, which probes over the network or inside the container. It never rejects. */
 export function realProbeRunner(cri: CriClient): ProbeRunner {
   return async (probe, target) => {
@@ -78,7 +74,11 @@ export function realProbeRunner(cri: CriClient): ProbeRunner {
       const { exitCode, stdout, stderr } = await cri.call('ExecSync', request, { timeoutMs: timeoutMs + 5000 });
       return exitCode === 0 ? ok : failure(Buffer.concat([stdout, stderr]).toString());
     } catch (error) {
-      return { ...failure(messageOf(error)), isError: error instanceof UnknownPortError || isRuntimeAway(error) };
+      if (probe.exec && error instanceof GrpcError && error.code === grpcCode.deadlineExceeded) {
+        return failure(`command timed out: "${probe.exec.command?.join(' ')}" timed out after ${timeoutMs / 1000}s`);
+      }
+      // a runtime that does not answer shows nothing about the container
+      return { ...failure(messageOf(error)), isError: error instanceof UnknownPortError || error instanceof GrpcError };
     }
   };
 }

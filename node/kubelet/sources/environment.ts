@@ -1,4 +1,5 @@
 import type { Container, EnvVar, FileKeySelector, Pod, Service } from '../../../api/types/core-v1.ts';
+import { hostPort } from '../../../base/host-port.ts';
 import { readEnvFile, valueInEnvFile } from './env-file.ts';
 import { fieldValue, resourceValue } from './field-ref.ts';
 import type { NodeFacts } from './field-ref.ts';
@@ -26,7 +27,7 @@ export function serviceVariables(services: readonly Service[]): Map<string, stri
       if (name) out.set(`${prefix}_SERVICE_PORT_${name.toUpperCase().replaceAll('-', '_')}`, String(port));
     }
     ports.forEach(({ protocol = 'TCP', port }, i) => {
-      const url = `${protocol.toLowerCase()}://${ip}:${port}`;
+      const url = `${protocol.toLowerCase()}://${hostPort(ip, port)}`;
       const key = `${prefix}_PORT_${port}_${protocol}`;
       if (i === 0) out.set(`${prefix}_PORT`, url);
       out
@@ -115,7 +116,7 @@ export async function environmentOf(context: EnvironmentContext): Promise<Map<st
   if (pod.metadata?.annotations?.['kubernetes.io/config.source'] !== 'file') await sources.servicesKnown?.();
   const master = sources.services('default').filter(({ metadata }) => metadata?.name === 'kubernetes');
   const linked = pod.spec?.enableServiceLinks === false ? [] : sources.services(namespace);
-  const known = serviceVariables([...linked, ...master]);
+  const known = serviceVariables([...master, ...linked]);
   for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
     const reference = configMapRef ?? secretRef;
     const kind = configMapRef ? 'configmap' : 'secret';

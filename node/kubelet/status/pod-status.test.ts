@@ -130,3 +130,23 @@ void t.test('unchanged conditions keep their time, and foreign ones stay', (t) =
   t.hasStrict(of('example.com/ok'), { status: 'False', lastTransitionTime: old });
   t.end();
 });
+
+void t.test('a pod without pod-level resources reports the sums of its containers', (t) => {
+  const sized = (name: string) => ({
+    ...container(name),
+    resources: { requests: { cpu: '500m', memory: '512Mi' }, limits: { memory: '1Gi' } },
+  });
+  const status = podStatus({
+    pod: pod({ containers: [sized('c'), sized('d')], overhead: { cpu: '10m' } }),
+    observed: observed([found('c', running)]),
+    record: record(),
+    probes: () => allWell,
+    runtimeName: 'test',
+    hostIps: ['127.0.0.1'],
+    nowMs,
+    ending: false,
+  });
+  const requests = { cpu: '1010m', memory: '1Gi' };
+  t.strictSame([status.allocatedResources, status.resources], [requests, { requests, limits: { memory: '2Gi' } }]);
+  t.end();
+});

@@ -1,3 +1,5 @@
+import { quantityTexts } from '../../../api/meta/quantity-list.ts';
+import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import { isSidecar, mayRestartAllContainers, restartsOnExit } from '../../../api/pods/restart-policy.ts';
 import type {
@@ -6,6 +8,7 @@ import type {
   Pod,
   PodCondition,
   PodStatus,
+  ResourceRequirements,
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { containerStatuses } from './container-statuses.ts';
@@ -13,7 +16,7 @@ import type { ContainerStatuses, StatusInput } from './container-statuses.ts';
 import { isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
 import { podIpsOf, reportedIps } from './pod-ips.ts';
 import { currentRound, newestOfRound } from '../plan/restart-round.ts';
-import { podResourcesNow, resizeCondition, resizeConditions, resizeOf } from '../plan/resize.ts';
+import { podResourcesNow, resizeCondition, resizeConditions, resizeOf, withResourcesOf } from '../plan/resize.ts';
 
 export type { StatusInput } from './container-statuses.ts';
 
@@ -148,6 +151,15 @@ function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: st
   return [...ours, ...before.filter(({ type }) => !types.has(type) && !passing.has(type))];
 }
 
+/** Returns the resources that the containers have together, for a pod that names none itself. Undefined if they have none. */
+function sumsOf(pod: Pod, { containers, init }: ContainerStatuses): ResourceRequirements | undefined {
+  const now = withResourcesOf(pod, [...containers, ...init]);
+  const lists = (['requests', 'limits'] as const)
+    .map((kind) => [kind, podQuantities(now, kind, { overhead: true })] as const)
+    .filter(([, list]) => list.size > 0);
+  return lists.length === 0 ? undefined : Object.fromEntries(lists.map(([kind, list]) => [kind, quantityTexts(list)]));
+}
+
 /** Derives the pod's status from its state in the runtime. */
 export function podStatus(input: StatusInput): PodStatus {
   const { pod, observed, record, hostIps, nowMs, ending } = input;
@@ -159,7 +171,8 @@ export function podStatus(input: StatusInput): PodStatus {
   const phase = failure ? 'Failed' : isFinal ? before : phaseOf(pod, statuses, ending);
   const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);
   const podIps = ips.length > 0 ? ips : reportedIps(pod);
-  const resources = podResourcesNow(input, observed.containers.find(isRunning) ?? observed.containers[0]);
+  const resources =
+    podResourcesNow(input, observed.containers.find(isRunning) ?? observed.containers[0]) ?? sumsOf(pod, statuses);
   const reason = failure?.reason ?? pod.status?.reason;
   const message = failure?.message ?? pod.status?.message;
   return {

@@ -29,3 +29,11 @@ export async function mountDevice(
   await run('mount', ['-o', ['defaults', ...options].join(), device, folder]);
   return folder;
 }
+
+/** Lets a mounted file system fill its device. */
+export async function growFileSystem(device: string, folder: string): Promise<void> {
+  const type = await contentOf(device);
+  if (type === 'xfs') await run('xfs_growfs', ['-d', folder]);
+  else if (type === 'btrfs') await run('btrfs', ['filesystem', 'resize', 'max', folder]);
+  else await run('resize2fs', [device]);
+}

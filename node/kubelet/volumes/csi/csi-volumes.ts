@@ -5,16 +5,16 @@ import { writeWhole } from '../../../../base/files/write-whole.ts';
 import { claimNameOf } from '../../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../../../api/types/core-v1.ts';
 import type { CSIDriver, VolumeAttachment } from '../../../../api/types/storage-v1.ts';
-import { ifFound, messageOf } from '../../../../client/api-errors.ts';
+import { ifFound } from '../../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../../client/events.ts';
-import { csiDrivers, pods, volumeAttachments } from '../../../../client/resources.ts';
+import { csiDrivers, volumeAttachments } from '../../../../client/resources.ts';
 import type { KubeClient } from '../../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../../client/volume-attachment.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
 import { giveToPod } from '../volume-ownership.ts';
 import { csiCall } from './csi-call.ts';
-import { bytesToExpand, finishExpansion } from './csi-expansion.ts';
+import { expandVolume } from '../expansion.ts';
 import { nodeCapability } from './csi-proto.ts';
 import { capabilityOf, podContext, secretsOf, takesGroup } from './csi-request.ts';
 import type { WantedVolume } from './csi-request.ts';
@@ -221,26 +221,14 @@ export class CsiVolumes {
     if (takesGroup(driver, wanted)) await giveToPod(targetPath, pod);
   }
 
-  /** Does the node's part of an expansion. After a failure, the pod continues with the old size. */
-  async #expand(pod: Pod, mounting: Mounting, { volume, claim }: ClaimedVolume): Promise<void> {
-    const { socket, capabilities, targetPath, wanted } = mounting;
-    const requiredBytes = bytesToExpand(volume, claim);
-    if (requiredBytes === undefined || !capabilities.has(nodeCapability.expandVolume)) return;
-    const { client, sources, recorder, nodeName } = this.#options;
-    const what = `volume "${volume.metadata?.name}"`;
-    try {
-      const secrets = await secretsOf(sources, wanted.source.nodeExpandSecretRef);
-      const capacityRange = { requiredBytes };
-      const request = { ...this.#request(pod, mounting), volumePath: targetPath, capacityRange, secrets };
+  async #expand(pod: Pod, mounting: Mounting, claimed: ClaimedVolume): Promise<void> {
+    const { socket, capabilities, targetPath: volumePath, wanted } = mounting;
+    if (!capabilities.has(nodeCapability.expandVolume)) return;
+    await expandVolume(this.#options, pod, claimed, async (requiredBytes) => {
+      const secrets = await secretsOf(this.#options.sources, wanted.source.nodeExpandSecretRef);
+      const request = { ...this.#request(pod, mounting), volumePath, capacityRange: { requiredBytes }, secrets };
       await csiCall(socket, '/csi.v1.Node/NodeExpandVolume', request);
-      await finishExpansion(client, volume, claim);
-    } catch (error) {
-      const message = `NodeExpandVolume.NodeExpandVolume failed for ${what} : ${messageOf(error)}`;
-      recorder.event(pods, pod, 'Warning', 'VolumeResizeFailed', message);
-      return;
-    }
-    const message = `MountVolume.NodeExpandVolume succeeded for ${what} ${nodeName}`;
-    recorder.event(pods, pod, 'Normal', 'FileSystemResizeSuccessful', message);
+    });
   }
 
   /** Returns the data from the driver's controller after the attachment. Empty if the volume needs no attachment. */

@@ -1,0 +1,36 @@
+import t from 'tap';
+import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
+import { expandLocalVolumes } from './expansion.ts';
+import type { ExpansionOptions } from './expansion.ts';
+
+const pod: Pod = {
+  metadata: { name: 'p', namespace: 'ns' },
+  spec: { containers: [], volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] },
+  status: { phase: 'Running' },
+};
+const claim: PersistentVolumeClaim = {
+  metadata: { name: 'c', namespace: 'ns' },
+  spec: { volumeName: 'pv', resources: { requests: { storage: '2Gi' } } },
+  status: { capacity: { storage: '1Gi' }, conditions: [{ type: 'FileSystemResizePending', status: 'True' }] },
+};
+
+void t.test('the claim of a local volume gets its new size once the volume has grown', async (t) => {
+  const statuses: unknown[] = [];
+  const reasons: string[] = [];
+  const withVolumeOf = (storage: string): ExpansionOptions =>
+    ({
+      nodeName: 'n',
+      client: {
+        resource: () => ({
+          patch: (_: string, __: string, { status }: PersistentVolumeClaim) => statuses.push(status),
+        }),
+      },
+      sources: { claim: () => claim, volume: () => ({ spec: { capacity: { storage }, local: { path: '/data' } } }) },
+      recorder: { event: (...args: string[]) => reasons.push(args[3] ?? '') },
+    }) as never;
+  await expandLocalVolumes(withVolumeOf('1Gi'), pod, '/nowhere');
+  t.strictSame(statuses, []);
+  await expandLocalVolumes(withVolumeOf('2Gi'), pod, '/nowhere');
+  t.strictSame(statuses, [{ capacity: { storage: '2Gi' }, conditions: [] }]);
+  t.strictSame(reasons, ['FileSystemResizeSuccessful']);
+});
