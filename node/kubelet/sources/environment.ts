@@ -1,5 +1,5 @@
 import type { Container, EnvVar, FileKeySelector, Pod, Service } from '../../../api/types/core-v1.ts';
-import { hostPort } from '../../../base/host-port.ts';
+import { hostPort } from '../../../base/net/host-port.ts';
 import { readEnvFile, valueInEnvFile } from './env-file.ts';
 import { fieldValue, resourceValue } from './field-ref.ts';
 import type { NodeFacts } from './field-ref.ts';
