@@ -4,16 +4,14 @@ import { UserError } from '../../base/user-error.ts';
 import { unmountBelow } from '../../node/kubelet/volumes/memory-volume.ts';
 import { hasOwnStore, requireOwnStore } from '../config/external-store.ts';
 import { isCutOff, setCutOff } from '../faults/cut-off.ts';
-import { isOfCluster } from '../layout/layout.ts';
+import { allReplicas, isOfCluster } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { findState, loadState } from '../layout/state.ts';
 import { joinReplica, removeReplica } from '../start/join-replica.ts';
-import { votersElsewhere } from '../membership/replica-roles.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { killComponent, pauseComponent, resumeComponent } from '../processes/component-signals.ts';
 import { isInFleet, setHalt } from '../processes/fleet.ts';
 import type { Halt } from '../processes/fleet.ts';
-import { mayAnswer } from '../processes/other-machines.ts';
 import { everyComponent, linesOfLastRun, stateOf } from '../processes/processes.ts';
 import type { ComponentState } from '../processes/processes.ts';
 import { startComponent } from '../processes/real-nodes.ts';
@@ -26,7 +24,7 @@ import { planUpgrade } from '../plan/plan-upgrade.ts';
 import type { Wanted } from '../plan/wanted.ts';
 import { runPlan } from '../plan/run.ts';
 import type { RunOptions } from '../plan/run.ts';
-import { checkNodesSeeProgram } from '../start/restart-component.ts';
+import { checkNodesSeeProgram, healthyOf } from '../start/restart-component.ts';
 import { startOne } from '../start/start-one.ts';
 import { clusterStatus, findLeader } from '../status/cluster-status.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
@@ -66,7 +64,7 @@ export class Cluster {
     const { layout } = this;
     checkNodesSeeProgram(layout);
     const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
-    const reached = votersElsewhere(layout).filter((name) => mayAnswer(layout, name));
+    const reached = await healthyOf(layout, allReplicas(layout).slice(layout.replicas.length));
     return planUpgrade(layout, observe(layout, layout), { leader, reached, allowsOutage });
   }
 

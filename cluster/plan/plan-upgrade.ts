@@ -11,7 +11,7 @@ import type { Step } from './steps.ts';
 export interface UpgradeWish {
   /** the replica that leads now */
   readonly leader: string | undefined;
-  /** the replicas of other machines that answer */
+  /** the healthy replicas of other machines */
   readonly reached?: readonly string[];
   /** restarts replicas even if the others are no majority */
   readonly allowsOutage: boolean;

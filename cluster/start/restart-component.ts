@@ -25,14 +25,20 @@ async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean
   return member !== undefined && member.leader !== '' && member.errors.length === 0;
 }
 
+/** Returns the names of those that are healthy. */
+export async function healthyOf(layout: Layout, replicas: readonly ReplicaPlace[]): Promise<string[]> {
+  const asked = replicas.filter(({ name }) => mayAnswer(layout, name));
+  const answers = await Promise.all(asked.map((replica) => isHealthy(layout, replica)));
+  return asked.filter((_, i) => answers[i]).map(({ name }) => name);
+}
+
 /** Waits until the other replicas can serve without this component. */
 async function untilDispensable(layout: Layout, name: string): Promise<void> {
   const deadlineMs = systemClock.monotonicMs() + healthyWithinMs;
   const voters = votersOf(layout);
+  const others = allReplicas(layout).filter((each) => each.name !== name);
   for (;;) {
-    const others = allReplicas(layout).filter((each) => each.name !== name && mayAnswer(layout, each.name));
-    const healthy = await Promise.all(others.map(async (each) => ((await isHealthy(layout, each)) ? [each.name] : [])));
-    const obstacle = restartObstacle(layout, name, voters, healthy.flat());
+    const obstacle = restartObstacle(layout, name, voters, await healthyOf(layout, others));
     if (obstacle === undefined) return;
     if (systemClock.monotonicMs() > deadlineMs) throw new UserError(`${obstacle}. ${outageAdvice(voters)}`);
     await sleep(pauseMs);

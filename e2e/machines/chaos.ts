@@ -26,7 +26,7 @@ const { values: flags } = parseArgs({
   },
 });
 const random = seededRandom(Number(flags.seed));
-const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
+const { machines, folder, powerOff, stop } = await startMachines('a', 'b', 'c', 'd');
 const { a, b, c, d } = machines;
 const voters = [a, b, c];
 const lasting = (): Promise<void> => sleep(2000 + random.below(10_000));
@@ -89,5 +89,5 @@ try {
   load.stdin.end();
   process.exitCode = ((await exit) as [number | null])[0] ?? 1;
 } finally {
-  await stop();
+  await (process.exitCode === 0 ? stop() : powerOff().then(() => print(`the data and logs are in ${folder}`)));
 }

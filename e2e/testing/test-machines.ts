@@ -165,6 +165,10 @@ export class TestMachine {
 
 export interface TestMachines<Name extends string> {
   readonly machines: Readonly<Record<Name, TestMachine>>;
+  /** has the machines' folders */
+  readonly folder: string;
+  /** ends all machines */
+  readonly powerOff: () => Promise<void>;
   /** ends all machines, and deletes their folders */
   readonly stop: () => Promise<void>;
 }
@@ -174,11 +178,15 @@ export async function startMachines<Name extends string>(...names: readonly Name
   const folder = mkdtempSync('/var/tmp/kuorum-machines.');
   const hub = await started(['--net', 'sh', '-ec', 'ip link add switch up type bridge; echo; exec cat']);
   const all = names.map((name, i) => new TestMachine(name, i + 1, join(folder, name), hub.pid!));
-  const stop = async (): Promise<void> => {
+  const powerOff = async (): Promise<void> => {
     await Promise.all(all.map((machine) => machine.powerCut()));
     hub.kill();
+  };
+  const stop = async (): Promise<void> => {
+    await powerOff();
     rmSync(folder, { recursive: true, force: true });
   };
   for (const machine of all) await machine.boot();
-  return { machines: Object.fromEntries(all.map((each) => [each.name, each])) as Record<Name, TestMachine>, stop };
+  const machines = Object.fromEntries(all.map((each) => [each.name, each])) as Record<Name, TestMachine>;
+  return { machines, folder, powerOff, stop };
 }

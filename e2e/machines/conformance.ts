@@ -1,0 +1,31 @@
+/**
+ * Runs conformance tests on two machines with one node each, which are namespaces of this one. Needs root. The options are those of
+ * `npm run conformance`:
+ *
+ *     npm run conformance:machines -- --all --focus sig-network --lanes 4 --out FILE
+ */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { buildConformanceImages } from '../conformance/images.ts';
+import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
+import { startMachines } from '../testing/test-machines.ts';
+
+const { machines, stop } = await startMachines('a', 'b');
+const { a, b } = machines;
+try {
+  await a.ok('cat >cluster.yaml; kuorum up --detach', `replicas: 1\nnodes: {count: 1}\n${patientTimeouts}`);
+  await joinBy(a, b);
+  const images = await buildConformanceImages(join(a.home, 'images'));
+  execFileSync('chmod', ['-R', 'a+rX', images]);
+  await a.ok(`kuorum image load ./${relative(a.home, images)}; kubectl config view --flatten >kubeconfig`);
+  const suite = [...process.execArgv, fileURLToPath(new URL('../conformance/start.ts', import.meta.url))];
+  const options = ['--kubeconfig', join(a.home, 'kubeconfig'), ...process.argv.slice(2)];
+  const run = spawn('nsenter', ['-t', String(a.pid), '-n', process.execPath, ...suite, ...options], {
+    stdio: 'inherit',
+  });
+  process.exitCode = ((await once(run, 'exit')) as [number | null])[0] ?? 1;
+} finally {
+  await stop();
+}
