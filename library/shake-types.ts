@@ -50,7 +50,7 @@ export interface ShakePlan {
   readonly text: string;
   /** `not reached`: the operator did not make the write this time. `not run`: the time was over. */
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
-  /** Of its first run. */
+  /** Its share of its first run, in which other steps may have the faults of other plans. */
   readonly durationMs: number;
 }
 

@@ -51,7 +51,7 @@ export class RigPool {
     );
     // its first trial reports a failed start
     await this.#ask(rig);
-    this.#release(rig);
+    this.#release(rig, 'unshift');
   }
 
   /** `isUrgent` trials do not wait behind others. */
@@ -82,9 +82,10 @@ export class RigPool {
     });
   }
 
-  #release(rig: ChildProcess): void {
+  /** A new rig takes the next trial. */
+  #release(rig: ChildProcess, place: 'push' | 'unshift' = 'push'): void {
     const next = this.#waiting.shift();
-    if (next === undefined) this.#free.push(rig);
+    if (next === undefined) this.#free[place](rig);
     else next(rig);
   }
 }

@@ -82,8 +82,8 @@ export interface Run {
   readonly electsLeader: boolean;
   /** true if the operator listens on a fixed port */
   readonly listens: boolean;
-  /** false if the run never reached the place of its fault */
-  readonly isInjected: boolean;
+  /** the indexes of the faults whose place the run has reached, in their order */
+  readonly injected: readonly number[];
   readonly durationMs: number;
   /** the first step that ended in another state than the reference */
   readonly alarm?: { readonly step: number; readonly differences: readonly Difference[] };

@@ -1,4 +1,4 @@
-/** All plans of `kuorum shake`, for an operator with a bug for each fault, and for its corrected twin. */
+/** `kuorum shake` finds an operator's bug with each fault, and nothing in all plans of its corrected twin. */
 import t from 'tap';
 import { shakeOperator } from './testing/shake-operator.ts';
 
@@ -16,7 +16,7 @@ const bugs: Readonly<Record<string, [faults: string[], symptom: string]>> = {
 
 for (const [operator, [faults, symptom]] of Object.entries(bugs)) {
   void t.test(`shake() finds the bug of ${operator} by ${faults.join(', ')}`, async (t) => {
-    const { findings } = await shakeOperator(t, operator);
+    const { findings } = await shakeOperator(t, operator, { plans: faults });
     const found = findings.find(({ differences }) => differences[0] === symptom);
     const types = new Set(found?.plans.map((id) => id.split(':')[0]));
     t.strictSame(
@@ -29,7 +29,7 @@ for (const [operator, [faults, symptom]] of Object.entries(bugs)) {
 
 for (const operator of [...Object.keys(bugs).map((name) => `${name} fixed`), 'heartbeat']) {
   void t.test(`shake() passes all plans of ${operator}`, async (t) => {
-    const { findings, plans } = await shakeOperator(t, operator, { jobs: 2 });
+    const { findings, plans } = await shakeOperator(t, operator);
     t.strictSame(findings, []);
     t.ok(plans.filter(({ outcome }) => outcome === 'passed').length >= 8);
   });

@@ -4,7 +4,7 @@ import { counted } from '../../base/text/counted.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ShakeFinding, ShakePlan, ShakeResult } from '../../library/shake-types.ts';
 import type { Ignored } from './judge/ignored.ts';
-import { plansOf } from './judge/plans.ts';
+import { plansOf, sharingRun } from './judge/plans.ts';
 import type { Plan } from './judge/plans.ts';
 import { referenceOf } from './judge/reference.ts';
 import type { Reference } from './judge/reference.ts';
@@ -87,19 +87,22 @@ class Search {
       `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} without faults; ${counted(all, 'plan')}, ${jobs} at a time`,
     );
     const beganMs = systemClock.monotonicMs();
-    const queue = [...this.#plans];
     const alarms: Promise<void>[] = [];
+    const waiting = new Set(this.#plans);
     let done = 0;
     let fail: (error: unknown) => void = () => {};
     const failed = new Promise<never>((_, reject) => (fail = reject));
     const work = async (): Promise<void> => {
       // even the shortest time is enough for one plan
-      while (queue.length > 0 && !this.#isOver && (queue.length === all || systemClock.monotonicMs() < untilMs)) {
-        const plan = queue.shift()!;
-        const alarm = await this.#try(plan);
-        if (alarm !== undefined) alarms.push(this.#confirmInTurn(plan, alarm).catch(fail));
+      while (waiting.size > 0 && !this.#isOver && (waiting.size === all || systemClock.monotonicMs() < untilMs)) {
+        const plans = sharingRun(this.#plans.filter((plan) => waiting.has(plan)));
+        for (const plan of plans) waiting.delete(plan);
+        const { suspect, alarm, undecided } = await this.#try(plans);
+        if (alarm !== undefined) alarms.push(this.#confirmInTurn(suspect, alarm).catch(fail));
+        for (const plan of undecided) waiting.add(plan);
+        done += plans.length - undecided.length;
         const nowMs = systemClock.monotonicMs();
-        onPlan(++done, all, Math.max(0, Math.min(untilMs - nowMs, ((nowMs - beganMs) / done) * (all - done))));
+        onPlan(done, all, Math.max(0, Math.min(untilMs - nowMs, ((nowMs - beganMs) / done) * (all - done))));
       }
     };
     try {
@@ -114,10 +117,22 @@ class Search {
     return this.#pool.run({ reference: this.#reference, settleMs, patienceMs, ...options }, isUrgent);
   }
 
-  async #try(plan: Plan): Promise<Alarm | undefined> {
-    const { alarm, isInjected, durationMs } = await this.#trial({ fault: plan.fault });
-    this.#note(plan, alarm ? 'not run' : isInjected ? 'passed' : 'not reached', durationMs);
-    return alarm;
+  /** Runs plans in one trial. An alarm counts against the latest fault, and the others must run again. At least one plan is decided. */
+  async #try(plans: readonly Plan[]) {
+    const { alarm, injected, durationMs } = await this.#trial({ faults: plans.map(({ fault }) => fault) });
+    const last = injected.at(-1) ?? 0;
+    const isDecided = ({ fault }: Plan, index: number): boolean =>
+      alarm === undefined
+        ? // an earlier fault may be the reason why a write has not come
+          injected.includes(index) || index <= (injected[0] ?? Infinity)
+        : index === last || (fault.type === 'old-state' && index < last);
+    const undecided = plans.filter((plan, index) => !isDecided(plan, index));
+    for (const [index, plan] of plans.entries()) {
+      const outcome = alarm && index === last ? 'not run' : injected.includes(index) ? 'passed' : 'not reached';
+      if (!undecided.includes(plan))
+        this.#note(plan, outcome, Math.ceil(durationMs / (plans.length - undecided.length)));
+    }
+    return { suspect: plans[last]!, alarm, undecided };
   }
 
   #confirmInTurn(plan: Plan, alarm: Alarm): Promise<void> {
@@ -134,13 +149,13 @@ class Search {
     if (this.#isOver || this.#addTo(symptom, plan)) return;
     if (this.#passing.has(sort)) return this.#note(plan, 'passed');
     const recording = this.#settings.recordingOf(plan.id);
-    const repeat = (): Promise<Run> => this.#trial({ fault: plan.fault, isPatient: true, recording }, true);
+    const repeat = (): Promise<Run> => this.#trial({ faults: [plan.fault], isPatient: true, recording }, true);
     const known = this.#reference.chance.size;
     let [run] = await Promise.all([repeat(), this.#runPatiently(first)]);
     if (run.alarm) await this.#runPatiently(run.alarm);
     // a further clean run has shown more fields that differ by chance
     if (run.alarm && this.#reference.chance.size > known) run = await repeat();
-    const { alarm, isInjected } = run;
+    const [{ alarm }, isInjected] = [run, run.injected.length > 0];
     if (alarm !== undefined && isInjected && !this.#addTo(alarm.differences[0]!.symptom, plan)) {
       return this.#report(plan, alarm, recording);
     }
@@ -194,17 +209,15 @@ class Search {
   }
 }
 
-/** Starts the rigs. Resolves with their number. */
-async function startRigs(pool: RigPool, { jobs, patienceMs, note }: ShakeSettings): Promise<number> {
+/** Starts the first rig. Resolves with the starts of the others. */
+async function startRigs(pool: RigPool, { jobs, patienceMs, note }: ShakeSettings): Promise<Promise<void>[]> {
   await pool.add();
-  if (jobs === 1) return 1;
-  const { listens } = await pool.run({ settleMs: 500, patienceMs, lastStep: 0 });
+  if (jobs === 1) return [];
+  const { listens } = await pool.run({ settleMs: 300, patienceMs, lastStep: 0 });
   const wrapper = listens ? ownNetwork() : [];
-  if (wrapper === undefined)
-    note('the operator listens on a port, and `unshare --net` does not work here, so plans run one at a time');
-  // the clean runs must have two clusters, to show the fields in which clusters differ
-  else await Promise.race(Array.from({ length: jobs - 1 }, () => pool.add(wrapper)));
-  return wrapper === undefined ? 1 : jobs;
+  if (wrapper !== undefined) return Array.from({ length: jobs - 1 }, () => pool.add(wrapper));
+  note('the operator listens on a port, and `unshare --net` does not work here, so plans run one at a time');
+  return [];
 }
 
 /** Finds the bugs of an operator. After an abort it resolves with the results so far. Throws a UserError if it cannot run. */
@@ -214,12 +227,15 @@ export async function shake(settings: ShakeSettings): Promise<ShakeResult> {
   const pool = new RigPool({ scenario, command, controllers }, note);
   let search: Search | undefined;
   const searchAll = async (): Promise<void> => {
-    const jobs = await startRigs(pool, settings);
+    const others = await startRigs(pool, settings);
     for (let { settleMs } = settings; ;) {
-      const clean = await Promise.all([1, 2].map(() => pool.run({ settleMs, patienceMs })));
-      search = new Search({ ...settings, settleMs }, pool, clean);
+      const first = await pool.run({ settleMs, patienceMs });
+      // the clean runs must have two clusters, to show the fields in which clusters differ
+      if (others.length > 0) await Promise.race(others);
+      const second = await pool.run({ settleMs, patienceMs, model: first.steps });
+      search = new Search({ ...settings, settleMs }, pool, [first, second]);
       try {
-        return await search.run(jobs, beganMs + timeMs);
+        return await search.run(others.length + 1, beganMs + timeMs);
       } catch (error) {
         if (!(error instanceof LateChange)) throw error;
         settleMs = Math.min(patienceMs[0], Math.ceil(error.pauseMs / 1000 + settleMs / 1000) * 1000);

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { print } from '../../base/print.ts';
@@ -27,9 +27,10 @@ async function withStore<T>(folder: string, read: (store: BackupFile) => T): Pro
   }
 }
 
-function printHistory(store: BackupFile, target: string | undefined): void {
+function printHistory(store: BackupFile, target: string | undefined, marksFile: string): void {
+  const marks = existsSync(marksFile) ? readFileSync(marksFile, 'utf8') : '';
   let isEmpty = true;
-  for (const line of historyText(store, target)) {
+  for (const line of historyText(store, target, marks)) {
     print(line);
     isEmpty = false;
   }
@@ -68,7 +69,9 @@ export async function replay(file: string, command: readonly string[], options: 
   await unpackRecording(file, folder);
   const { history, at, port } = options;
   if (history !== undefined) {
-    await withStore(folder, (store) => printHistory(store, history === true ? undefined : history));
+    await withStore(folder, (store) =>
+      printHistory(store, history === true ? undefined : history, join(folder, 'logs', 'marks.log')),
+    );
     return;
   }
   const about = JSON.parse(readFileSync(join(folder, 'about.json'), 'utf8')) as About;

@@ -111,12 +111,23 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
   return [line, ...[...fields.slice(0, fieldsMax), ...more].map((field) => `${' '.repeat(18)}${field}`)].join('\n');
 }
 
-/** Yields the lines about one object, or about all without their fields. */
-export function* historyText(backup: BackupFile, target?: string): Generator<string> {
+/**
+ * Yields the lines about one object, or about all without their fields. `marks` has lines such as `318 fault: crash`, whose texts follow the
+ * change of that revision.
+ */
+export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {
+  const waiting = [...marks.matchAll(/^(\d+) (.+)$/gm)];
+  function* marksBefore(revision: number): Generator<string> {
+    while (Number(waiting[0]?.[1]) < revision) yield `${' '.repeat(18)}--- ${waiting.shift()![2]}`;
+  }
+  let isFound = target === undefined;
   for (const change of changesIn(backup)) {
     if (target === undefined ? isNoise(change) : !isNamed(change.object, target)) continue;
+    isFound = true;
+    yield* marksBefore(change.revision);
     yield changeText(change, target !== undefined);
   }
+  if (isFound) yield* marksBefore(Infinity);
 }
 
 /**

@@ -1,9 +1,9 @@
 import t from 'tap';
 import type { KubeObject } from '../../../client/types.ts';
-import type { Act, Run, Write } from '../run.ts';
+import type { Act, Fault, Run, Write } from '../run.ts';
 import { fieldsOf } from './fields.ts';
 import { parseIgnored } from './ignored.ts';
-import { plansOf } from './plans.ts';
+import { plansOf, sharingRun } from './plans.ts';
 import { differencesOf, referenceOf } from './reference.ts';
 import { namedOf, noNaming } from './state.ts';
 import { unhealthy } from './unhealthy.ts';
@@ -18,7 +18,7 @@ const object = (kind: string, name: string, rest: object = {}, metadata: object 
 function runOf(objects: readonly KubeObject[], more: Partial<Run> = {}): Run {
   const outcome = { restless: [], turns: { Shop: 1 }, reactionMs: 0, pauseMs: 0 };
   const steps = [[], objects].map((all) => ({ ...outcome, objects: all }));
-  const flags = { electsLeader: false, listens: false, isInjected: false };
+  const flags = { electsLeader: false, listens: false, injected: [] };
   return { steps, writes: [], acts: [], created: objects.map(namedOf), watched: [], durationMs: 0, ...flags, ...more };
 }
 
@@ -116,4 +116,13 @@ void t.test('plansOf has only faults that are possible for this client', async (
   const always = ['crash', 'down', 'lost', 'missed', 'refused', 'stale', 'throttled'];
   t.strictSame(types(false, false, false), always);
   t.strictSame(types(true, true, true), [...always, 'conflict', 'old-state', 'second-leader'].sort());
+});
+
+void t.test('sharingRun joins the first plan with others of its type in other steps', async (t) => {
+  const shared = (...faults: Fault[]): string[] =>
+    sharingRun(faults.map((fault, index) => ({ id: `${index}`, text: '', fault }))).map(({ id }) => id);
+  const down = (step: number, lastStep = step): Fault => ({ type: 'down', step, lastStep });
+  const old = (step: number): Fault => ({ type: 'old-state', step, moment: { step: 0 } });
+  t.strictSame(shared(down(2, 3), down(3), { type: 'missed', step: 4, lastStep: 4 }, down(1, 2), down(1)), ['4', '0']);
+  t.strictSame(shared(old(2), down(3), old(2), old(1)), ['3', '0', '2']);
 });

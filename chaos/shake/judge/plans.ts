@@ -19,6 +19,8 @@ type Ranked = Plan & { readonly rank: number };
 const occurrencesMax = 4;
 /** How many steps an API server may lag behind. */
 const lagStepsMax = 3;
+/** The number of faults in one run. */
+const sharingMax = 6;
 
 /** Names a write in a way that is equal in all runs. */
 export const writeId = (write: Omit<Write, 'kind' | 'isConditional'>, naming: Naming): string =>
@@ -96,10 +98,10 @@ function oldStatePlans(run: Run, step: number, steps: readonly Step[]): Ranked[]
     for (const one of old) {
       const isOfSteps = steps.some(({ objects }) => objects.some(({ kind }) => kind === one.kind));
       if (changed.includes(one) && (isOfSteps || then === step - 1))
-        plans.push(plan({ step: then }, one, isOfSteps ? 0.5 : 3));
+        plans.push(plan({ step: then }, one, isOfSteps ? 0.25 : 3));
       // the last turn leaves about the state of the step's end
       const turns = isOfSteps ? Math.min(occurrencesMax, (turnsOf(run, then, one) ?? 0) - 1) : 0;
-      for (let turn = 1; turn <= turns; turn++) plans.push(plan({ step: then, turn }, one, 1));
+      for (let turn = 1; turn <= turns; turn++) plans.push(plan({ step: then, turn }, one, 0.5));
     }
   }
   return plans;
@@ -118,7 +120,7 @@ function missedPlans(run: Run, step: number, steps: readonly Step[]): Ranked[] {
         id: `${type}:${step}${lastStep > step ? `-${lastStep}` : ''}`,
         text: type === 'down' ? `after it is down during ${during}` : `after its watches miss the events of ${during}`,
         fault: { type, step, lastStep },
-        rank: (type === 'down' ? 1.5 : 1) + (step === 1 ? 2 : 0),
+        rank: (type === 'down' ? 1.5 : 0.5) + (step === 1 ? 2 : 0),
       }));
     });
 }
@@ -133,8 +135,28 @@ export function plansOf(runs: readonly Run[], steps: readonly Step[], naming: Na
       ...stalePlans(run, index + 1, step),
     ]),
   ]);
-  return [...grouped(all, ({ id }) => id).values()]
+  const plans = [...grouped(all, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, rank: same[0]!.rank + (same.length < runs.length ? 10 : 0) }))
+    .sort((a, b) => a.rank - b.rank);
+  // a short time is better spent on several types of faults than on each write with one type
+  return [...grouped(plans, ({ fault }) => `${fault.type} ${fault.step}`).values()]
+    .flatMap((alike) => alike.map((plan, index) => ({ ...plan, rank: plan.rank + index / 2 })))
     .sort((a, b) => a.rank - b.rank)
     .map(({ id, text, fault }) => ({ id, text, fault }));
+}
+
+const lastStepOf = (fault: Fault): number => ('lastStep' in fault ? fault.lastStep : fault.step);
+
+/**
+ * Returns the first plan and others that can share its run, in the order of their steps. They have one type, since a restart would hide
+ * the damage that another fault has left in the operator's memory. A step has one fault, or several restarts with old state after it.
+ */
+export function sharingRun(plans: readonly Plan[]): Plan[] {
+  const fit = (a: Fault, b: Fault): boolean =>
+    a.type === b.type && (a.type === 'old-state' || lastStepOf(a) < b.step || lastStepOf(b) < a.step);
+  const shared: Plan[] = [];
+  for (const plan of plans) {
+    if (shared.length < sharingMax && shared.every(({ fault }) => fit(fault, plan.fault))) shared.push(plan);
+  }
+  return shared.sort((a, b) => a.fault.step - b.fault.step);
 }

@@ -17,9 +17,9 @@ export interface Naming {
 
 export const noNaming: Naming = { stable: new Set(), prefixes: [] };
 
-/** The cluster derives these from other objects, so they count only if the operator writes them. */
+/** The cluster derives these from other objects or has them from its start, so they count only if the operator writes them. */
 const derived =
-  /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle)$/;
+  /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle|ClusterRole|ClusterRoleBinding|CustomResourceDefinition)$/;
 
 /** True for the locks of leader election: Leases, and the ConfigMaps and Endpoints of older clients. */
 export const isLock = ({ kind, metadata }: KubeObject): boolean =>

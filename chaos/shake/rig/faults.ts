@@ -16,7 +16,7 @@ export interface Stage {
   /** kills the operator, and lets its leadership expire */
   kill(): Promise<void>;
   start(): void;
-  note(text: string): void;
+  readonly note: (text: string) => void;
 }
 
 type Send = () => Promise<{ readonly answer: Answer; readonly hasChanged: boolean }>;
@@ -24,18 +24,28 @@ type Send = () => Promise<{ readonly answer: Answer; readonly hasChanged: boolea
 const storeTimeout = failure(500, '', 'etcdserver: request timed out');
 const tooMany = failure(429, 'TooManyRequests', 'Too many requests, please try again later.', { 'retry-after': '1' });
 
-/** Injects the one fault of a run. */
+/** Injects the faults of a run. Each begins when the one before has ended, and has left the right state. */
 export class Injector {
-  isInjected = false;
-  readonly #fault: Fault | undefined;
+  readonly injected: number[] = [];
+  readonly #faults: readonly Fault[];
   readonly #stage: Stage;
+  /** the index of the present fault */
+  #index = -1;
   /** ends a fault that lasts until the operator is at rest */
   #end: (() => unknown) | undefined;
   #oldRevision: number | undefined;
 
-  constructor(fault: Fault | undefined, stage: Stage) {
-    this.#fault = fault;
+  constructor(faults: readonly Fault[], stage: Stage) {
+    this.#faults = faults;
     this.#stage = stage;
+  }
+
+  get #fault(): Fault | undefined {
+    return this.#faults[this.#index];
+  }
+
+  get #isInjected(): boolean {
+    return this.injected.includes(this.#index);
   }
 
   get isLasting(): boolean {
@@ -55,8 +65,8 @@ export class Injector {
   }
 
   async beforeStep(step: number): Promise<void> {
-    const [fault, stage] = [this.#fault, this.#stage];
-    if (fault?.step !== step) return;
+    const [fault, stage] = [this.#advance(step, false), this.#stage];
+    if (fault === undefined) return;
     if (fault.type === 'stale' && fault.isFromStart) this.#lag(fault.resource);
     if (fault.type === 'missed') {
       stage.proxy.hold(() => true);
@@ -68,16 +78,16 @@ export class Injector {
     }
   }
 
-  /** Resolves with true if the fault has begun, so that the step must come to rest again. */
+  /** Resolves with true if a fault has begun, so that the step must come to rest again. */
   async afterStep(step: number): Promise<boolean> {
-    const [fault, stage] = [this.#fault, this.#stage];
-    if (fault?.type !== 'old-state' || fault.step !== step) return false;
+    const [fault, stage] = [this.#advance(step, true), this.#stage];
+    if (fault?.type !== 'old-state') return false;
     const { moment, of } = fault;
     const turns = stage.traffic
       .changesOf(moment.step)
       .filter(({ isTurn, before, after }) => isTurn && (after ?? before)?.kind === of?.kind);
     this.#oldRevision = moment.turn === undefined ? stage.revisions[moment.step] : turns[moment.turn - 1]?.revision;
-    if (this.#oldRevision === undefined) return false;
+    if (this.#oldRevision === undefined) return this.afterStep(step);
     await stage.kill();
     stage.proxy.hold((resource) => this.#isOld(resource));
     this.#begin(() => {
@@ -97,7 +107,7 @@ export class Injector {
 
   async write(attempt: Attempt, send: Send): Promise<Answer | undefined> {
     const [fault, { naming, traffic }] = [this.#fault, this.#stage];
-    if (this.isInjected || fault?.step !== attempt.step) return (await send()).answer;
+    if (this.#isInjected || fault?.step !== attempt.step) return (await send()).answer;
     if (fault.type === 'stale') this.#lag(fault.resource);
     const isTarget =
       'write' in fault &&
@@ -110,7 +120,7 @@ export class Injector {
     const stage = this.#stage;
     if (type === 'crash' || type === 'lost') {
       const { answer, hasChanged } = await send();
-      if (!hasChanged || this.isInjected) return answer;
+      if (!hasChanged || this.#isInjected) return answer;
       this.#begin();
       if (type === 'lost') return storeTimeout;
       await stage.kill();
@@ -130,6 +140,14 @@ export class Injector {
     return (await send()).answer;
   }
 
+  /** Returns the next fault, which becomes the present one, if its time has come. */
+  #advance(step: number, isAfterStep: boolean): Fault | undefined {
+    const next = this.#faults[this.#index + 1];
+    if (next?.step !== step || isAfterStep !== (next.type === 'old-state')) return undefined;
+    this.#index++;
+    return next;
+  }
+
   #isOld(resource: string): boolean {
     const [fault, { oldLists }] = [this.#fault, this.#stage.traffic];
     if (fault?.type !== 'old-state' || this.#oldRevision === undefined) return false;
@@ -143,8 +161,9 @@ export class Injector {
   }
 
   #begin(end?: () => unknown): void {
-    this.isInjected = true;
+    const [fault, { note }] = [this.#fault!, this.#stage];
+    this.injected.push(this.#index);
     this.#end = end;
-    this.#stage.note(`the fault "${this.#fault?.type}" begins at revision ${this.#stage.history.revision}`);
+    note(`fault: ${fault.type}${'write' in fault ? ` at ${fault.write.split(':').slice(1).join(' ')}` : ''}`);
   }
 }

@@ -8,6 +8,7 @@ import type { KubeObject } from '../../../client/types.ts';
 import { readPair } from '../../../cluster/cluster.ts';
 import type { Layout } from '../../../cluster/files.ts';
 import { changedPaths, fieldsOf } from '../judge/fields.ts';
+import type { Fields } from '../judge/fields.ts';
 import { isLock, matters } from '../judge/state.ts';
 
 export interface Change {
@@ -41,6 +42,7 @@ export class History {
   changes: Change[] = [];
   revision = 0;
   readonly #store: GrpcEtcdClient;
+  readonly #fields = new WeakMap<KubeObject, Fields>();
   readonly #objects = new Map<string, KubeObject>();
 
   constructor({ pkiDir, replicas }: Layout) {
@@ -100,12 +102,17 @@ export class History {
     return patiently(() => this.#store.compact(this.revision));
   }
 
+  #fieldsOf(object: KubeObject): Fields {
+    if (!this.#fields.has(object)) this.#fields.set(object, fieldsOf(object));
+    return this.#fields.get(object)!;
+  }
+
   #note({ key, modRevision: revision }: KeyValue, after: KubeObject | undefined): void {
     const before = this.#objects.get(key);
     if (after === undefined) this.#objects.delete(key);
     else this.#objects.set(key, after);
     if (!matters(after ?? before ?? {}) || this.changes.length >= changesMax) return;
-    const paths = before && after ? changedPaths(fieldsOf(before), fieldsOf(after)) : [];
+    const paths = before && after ? changedPaths(this.#fieldsOf(before), this.#fieldsOf(after)) : [];
     if (before && after && paths.length === 0) return;
     const isTurn =
       paths.length === 0 || paths.some((path) => /^(spec|data|metadata\.(finalizers|deletionT))/.test(path));

@@ -9,7 +9,7 @@ export interface OperatorOptions {
   /** called before each start */
   readonly prepare: () => void;
   /** called if it ends by itself */
-  readonly onExit: () => void;
+  readonly onExit: (how: string) => void;
 }
 
 const logCharactersMax = 2 * 1024 * 1024;
@@ -24,10 +24,6 @@ export class Operator {
 
   constructor(options: OperatorOptions) {
     this.#options = options;
-  }
-
-  get isRunning(): boolean {
-    return this.#process !== undefined;
   }
 
   get pids(): number[] {
@@ -46,8 +42,7 @@ export class Operator {
       if (this.#process !== child) return;
       this.kill();
       if (how !== undefined) this.failures.push(how);
-      this.note(`the operator ${how ?? 'has ended'}`);
-      onExit();
+      onExit(how ?? 'has ended');
     };
     child.once('error', ({ code, message }: NodeJS.ErrnoException) =>
       ended(`cannot be started: ${code === 'ENOENT' ? `${command[0]} is not found` : message}`),

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { idOf, namedOf } from '../judge/state.ts';
 import type { Change, History } from './history.ts';
@@ -54,8 +55,11 @@ export class Rest {
   }
 
   async tick(): Promise<void> {
-    const tickMs = tickMsAfter(this.quietMs);
-    await sleep(tickMs);
+    const beganMs = systemClock.monotonicMs();
+    await sleep(tickMsAfter(this.quietMs));
+    // if this process wakes late, it reads its sockets before it judges
+    await setImmediate();
+    const tickMs = systemClock.monotonicMs() - beganMs;
     const { changes } = this.#history;
     const [before, now] = [this.#seen, { changes: changes.length, ...this.#traffic.counts }];
     this.#seen = now;

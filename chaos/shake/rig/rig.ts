@@ -48,7 +48,7 @@ export class Rig {
   readonly proxy: Proxy;
   readonly operator: Operator;
   /** called if the operator ends by itself */
-  onExit: () => void = () => {};
+  onExit: (how: string) => void = () => {};
   readonly #cluster: RunningCluster;
   readonly #layout: Layout;
   readonly #client: KubeClient;
@@ -56,6 +56,8 @@ export class Rig {
   /** the operator's own files */
   readonly #folder: string;
   readonly #clusterPids = descendantsOf(process.pid);
+  /** lines of a revision and a text, which `kuorum replay --history` shows */
+  #marks: string[] = [];
   #prepared: Snapshot | undefined;
 
   private constructor(cluster: RunningCluster, { scenario, command }: RigOptions) {
@@ -79,7 +81,7 @@ export class Rig {
       KUBERNETES_SERVICE_PORT: undefined,
       KUORUM_INSTANT_PODS: undefined,
     };
-    this.operator = new Operator({ command, env, prepare: () => this.#newFiles(), onExit: () => this.onExit() });
+    this.operator = new Operator({ command, env, prepare: () => this.#newFiles(), onExit: (how) => this.onExit(how) });
   }
 
   static async start(options: RigOptions): Promise<Rig> {
@@ -110,8 +112,15 @@ export class Rig {
     await this.history.catchUp();
     await this.history.compact();
     this.history.changes = [];
+    this.#marks = [];
     this.operator.forget();
     this.proxy.release();
+  }
+
+  /** Marks this moment in the operator's output, and in the history of a recording. */
+  note(text: string): void {
+    this.operator.note(text);
+    this.#marks.push(`${this.history.revision} ${text}\n`);
   }
 
   async perform({ action, objects }: Step): Promise<void> {
@@ -132,6 +141,7 @@ export class Rig {
 
   async record(file: string): Promise<void> {
     this.operator.saveLog(join(this.#layout.logDir, 'operator.log'));
+    writeFileSync(join(this.#layout.logDir, 'marks.log'), this.#marks.join(''));
     await this.#cluster.record(file);
   }
 

@@ -51,8 +51,8 @@ export class Traffic {
   readonly watches = new Set<string>();
   /** name and namespace of its locks */
   readonly locks = new Map<string, readonly [string, string]>();
-  /** the number of writes that have failed */
-  failedWrites = 0;
+  /** writes that have failed, and not succeeded since */
+  readonly failedWrites = new Set<string>();
   /** the number of requests that are new since `forgetRequests`, and of repeated ones */
   readonly counts = { new: 0, repeated: 0 };
   readonly #history: History;
@@ -114,11 +114,11 @@ export class Traffic {
     if (info.verb === 'list' && url.searchParams.get('resourceVersion') === '0') this.oldLists.add(resource);
   }
 
-  noteAnswer({ info, resource }: Request, { code, body }: Answer): void {
+  noteAnswer({ info, resource }: Request, { code, body }: Answer, attempt: Attempt | undefined): void {
     if (sideResources.test(resource)) return;
     const isWrite = writingVerbs.has(info.verb);
     const id = `${info.verb} ${info.path}`;
-    if (isWrite && code >= 400 && code !== 404 && info.resource !== 'leases') this.failedWrites++;
+    if (attempt) this.failedWrites[code >= 400 && code !== 404 ? 'add' : 'delete'](`${id} ${attempt.name}`);
     const isWrong = [400, 405, 415, 422].includes(code) || code >= 500 || (code === 404 && info.verb === 'create');
     if (code < 300) this.#refusals.delete(id);
     else if (([401, 403].includes(code) || (isWrite && isWrong)) && this.#refusals.size < requestsMax) {

@@ -18,7 +18,10 @@ import { Traffic } from './traffic.ts';
 export interface TrialOptions {
   /** absent in the first clean runs, which must be healthy instead */
   readonly reference?: Reference;
-  readonly fault?: Fault;
+  /** in the order of their steps */
+  readonly faults?: readonly Fault[];
+  /** for the second clean run: the steps of the first, which show how long the operator pauses */
+  readonly model?: Run['steps'];
   /** the quiet time after which a step is over, if its state is not the expected one */
   readonly settleMs: number;
   /** the quiet time for a state that seems wrong; the second one if a write has failed, since retries have long timers */
@@ -37,6 +40,8 @@ const shortMs = 150;
 const startedMs = 1500;
 /** The limit of the time until its first request, and of a step that never comes to rest. */
 const stepMsMax = 60_000;
+/** The least quiet time that ends a step of the second clean run. */
+const modelledMs = 400;
 const restartDelayMs = 300;
 const failuresMax = 3;
 /** A lasting fault ends after so many changes, even if the operator does not rest. */
@@ -61,13 +66,13 @@ export class Trial {
   #deleted: Step['objects'] = [];
 
   constructor(rig: Rig, options: TrialOptions) {
-    const { proxy, history, operator } = rig;
+    const { proxy, history } = rig;
     const traffic = new Traffic(history);
     this.#rig = rig;
     this.#options = options;
     this.#traffic = traffic;
     this.#rest = this.#newRest();
-    this.#injector = new Injector(options.fault, {
+    this.#injector = new Injector(options.faults ?? [], {
       proxy,
       history,
       traffic,
@@ -75,7 +80,7 @@ export class Trial {
       revisions: this.#revisions,
       kill: () => this.#kill(),
       start: () => this.#start(),
-      note: (text) => operator.note(text),
+      note: (text) => rig.note(text),
     });
   }
 
@@ -102,9 +107,9 @@ export class Trial {
       const watched = [...kinds].flatMap(([resource, kind]) =>
         watches.has(resource) ? [{ resource, kind, allowsOld: oldLists.has(resource) }] : [],
       );
-      const { isInjected } = this.#injector;
+      const { injected } = this.#injector;
       const [electsLeader, durationMs] = [locks.size > 0, Math.round(systemClock.monotonicMs() - beganMs)];
-      return { steps, writes, acts, created, watched, electsLeader, listens, isInjected, durationMs, alarm };
+      return { steps, writes, acts, created, watched, electsLeader, listens, injected, durationMs, alarm };
     } finally {
       await this.#kill();
     }
@@ -123,11 +128,13 @@ export class Trial {
       const answer = await (attempt
         ? injector.write(attempt, () => traffic.write(request, attempt, forward))
         : forward());
-      if (answer !== undefined) traffic.noteAnswer(request, answer);
+      if (answer !== undefined) traffic.noteAnswer(request, answer, attempt);
       return answer;
     };
-    this.#rig.onExit = () =>
-      void this.#restartLater().catch((error: unknown) => this.#rig.operator.note(messageOf(error)));
+    this.#rig.onExit = (how) => {
+      this.#rig.note(`the operator ${how}`);
+      this.#restartLater().catch((error: unknown) => this.#rig.note(messageOf(error)));
+    };
   }
 
   #start(): void {
@@ -135,6 +142,7 @@ export class Trial {
     this.#hasStarted = false;
     this.#traffic.forgetRequests();
     this.#rest.restart();
+    this.#rig.note('the operator starts');
     this.#rig.operator.start();
   }
 
@@ -170,9 +178,9 @@ export class Trial {
     this.#traffic.beginStep(number);
     this.#rest = this.#newRest();
     this.#reactionMs = undefined;
+    await injector.beforeStep(number);
     if (step !== undefined) {
-      this.#rig.operator.note(`step ${step.name}`);
-      await injector.beforeStep(number);
+      this.#rig.note(`step ${step.name}`);
       const refusal = await this.#perform(step);
       if (refusal !== undefined && !this.#options.reference) throw this.#refusal(`${step.name} fails`, [refusal]);
       if (refusal !== undefined)
@@ -184,7 +192,7 @@ export class Trial {
     }
     let differences = await this.#settle();
     this.#watched = [...this.#rig.proxy.watchedResources];
-    if (differences.length === 0 && (await injector.afterStep(number))) differences = await this.#settle();
+    while (differences.length === 0 && (await injector.afterStep(number))) differences = await this.#settle();
     this.#comparedFrom = number + 1;
     return differences;
   }
@@ -239,7 +247,7 @@ export class Trial {
   }
 
   async #settle(): Promise<Difference[]> {
-    const { reference, fault, settleMs, patienceMs, isPatient, lastStep } = this.#options;
+    const { reference, faults: [fault] = [], settleMs, patienceMs, isPatient, lastStep } = this.#options;
     if (reference === undefined) return this.#settleClean();
     const [{ history }, traffic, injector, rest] = [this.#rig, this.#traffic, this.#injector, this.#rest];
     const quickMs = Math.min(settleMs, shortMs + 1.5 * reference.reactionMs);
@@ -254,7 +262,8 @@ export class Trial {
     };
     const isAtRest = (): boolean => {
       if (rest.quietMs < quickMs) return false;
-      const longMs = isPatient || isWaitingForLate ? patienceMs[traffic.failedWrites > 0 && fault ? 1 : 0] : settleMs;
+      const longMs =
+        isPatient || isWaitingForLate ? patienceMs[traffic.failedWrites.size > 0 && fault ? 1 : 0] : settleMs;
       if (rest.quietMs >= Math.max(longMs, settleMs)) return true;
       if (isWaitingForLate || !this.#isUp()) return false;
       return differences().length === 0 || (differences()[0]!.isFinal && rest.quietMs >= Math.min(settleMs, startedMs));
@@ -274,7 +283,9 @@ export class Trial {
   /** Waits for the end of a step of the reference. Throws if it is unhealthy. */
   async #settleClean(): Promise<Difference[]> {
     const [{ history, scenario }, traffic, rest] = [this.#rig, this.#traffic, this.#rest];
-    const { settleMs, patienceMs, lastStep } = this.#options;
+    const { settleMs, patienceMs, lastStep, model } = this.#options;
+    const known = model?.[traffic.step];
+    const knownMs = known ? modelledMs + 2 * known.pauseMs : Infinity;
     const problems = (): string[] => {
       const isLast = traffic.step === scenario.steps.length && lastStep === undefined;
       const isIdle = isLast && traffic.writes.length === 0;
@@ -287,11 +298,9 @@ export class Trial {
     };
     const hasRested = await this.#until(() => {
       const isWatching = this.#rig.proxy.watchedResources.size > 0;
-      if (
-        !this.#hasStarted ||
-        rest.quietMs < (traffic.step === 0 && isWatching ? Math.min(startedMs, settleMs) : settleMs)
-      )
-        return false;
+      const usualMs = traffic.step === 0 && isWatching ? Math.min(startedMs, settleMs) : settleMs;
+      const isAsKnown = isWatching && rest.quietMs >= knownMs && history.objects.length === known?.objects.length;
+      if (!this.#hasStarted || (rest.quietMs < usualMs && !isAsKnown)) return false;
       // an operator that polls may not have looked yet
       return rest.quietMs >= patienceMs[0] || ((isWatching || traffic.hasAsked) && problems().length === 0);
     });
@@ -323,7 +332,7 @@ export class Trial {
       [...byKind].map(([kind, all]) => [kind, all.filter(({ isTurn }) => isTurn).length]),
     );
     const { restless, pauseMs } = this.#rest;
-    const objects = this.#options.fault ? [] : this.#rig.history.objects;
+    const objects = this.#options.faults ? [] : this.#rig.history.objects;
     return { objects, restless, turns, pauseMs, reactionMs: step === 0 ? 0 : (this.#reactionMs ?? 0) };
   }
 
