@@ -51,3 +51,14 @@ void t.test('withCondition keeps the time if the status does not change', (t) =>
   t.hasStrict(two.conditions, [{ reason: 'y', lastTransitionTime: now }]);
   t.end();
 });
+
+void t.test('withEstablished waits until a placeholder for the CA bundle is gone', (t) => {
+  const foo = accepted(definition('foos', 'Foo'));
+  const webhook = { conversionReviewVersions: ['v1'], clientConfig: { caBundle: 'Cg==' } };
+  const spec = { ...foo.spec, conversion: { strategy: 'Webhook', webhook } };
+  const status = withEstablished({ ...foo, spec }, now);
+  t.hasStrict(status?.conditions?.[1], { status: 'False', reason: 'InvalidCABundle' });
+  t.equal(withEstablished({ ...foo, spec, status }, now), undefined);
+  t.hasStrict(withEstablished({ ...foo, status }, now)?.conditions?.[1], { status: 'True' });
+  t.end();
+});

@@ -7,6 +7,7 @@ import type {
   CustomResourceDefinitionNames,
   CustomResourceDefinitionStatus,
 } from '../types/apiextensions-v1.ts';
+import { isCaBundle } from './validate-conversion.ts';
 
 /** Keeps a deleted definition until its objects are gone. */
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
@@ -136,17 +137,18 @@ export function withNames(
   return withCondition(status, waiting, now);
 }
 
-/** Returns the status of a served definition; undefined if it has not changed, or if the names are not accepted. */
+/** Returns the status with the condition Established; undefined if it has not changed, or if the names are not accepted. */
 export function withEstablished(
   definition: CustomResourceDefinition,
   now: string,
 ): CustomResourceDefinitionStatus | undefined {
   if (!isTrue(definition, 'NamesAccepted') || isTrue(definition, 'Established')) return undefined;
-  const established: Condition = {
-    type: 'Established',
-    status: 'True',
-    reason: 'InitialNamesAccepted',
-    message: 'the initial names have been accepted',
-  };
+  const caBundle = definition.spec.conversion?.webhook?.clientConfig?.caBundle;
+  const verdict =
+    caBundle && !isCaBundle(caBundle)
+      ? { status: 'False', reason: 'InvalidCABundle', message: 'The conversion webhook CABundle is invalid' }
+      : { status: 'True', reason: 'InitialNamesAccepted', message: 'the initial names have been accepted' };
+  const established: Condition = { type: 'Established', ...verdict };
+  if (sameCondition(conditionOf(definition, 'Established'), established)) return undefined;
   return withCondition(definition.status, established, now);
 }

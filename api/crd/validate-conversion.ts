@@ -62,7 +62,7 @@ export function isCaBundle(base64: string): boolean {
   } catch {
     return false;
   }
-  return text.trim() === '' || /-----BEGIN CERTIFICATE-----[\sA-Za-z0-9+/=]+-----END CERTIFICATE-----/.test(text);
+  return /-----BEGIN CERTIFICATE-----[\sA-Za-z0-9+/=]+-----END CERTIFICATE-----/.test(text);
 }
 
 function validateWebhookUrl(text: string, path: string): FieldError[] {
