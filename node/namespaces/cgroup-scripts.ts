@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { agentsCgroup } from '../../base/system/cgroup-mounts.ts';
-import { shellQuote } from '../../base/text/shell-quote.ts';
+import { withArguments } from './init-process.ts';
 
 /** The start of the name of a container around all nodes. runc puts it in a cgroup of that name beside its own. */
 export const nodesContainer = 'kuorum-nodes';
@@ -16,7 +16,7 @@ const enterCgroups = readFileSync(new URL('./enter-cgroups.sh', import.meta.url)
  * Ordinary users may have no cgroups. Then there are no limits.
  */
 export const ownCgroups = (cluster: string, node: string): string =>
-  `set -- ${[cluster, node, agentsCgroup, nodesContainer].map(shellQuote).join(' ')}\n${enterCgroups}`;
+  withArguments(enterCgroups, [cluster, node, agentsCgroup, nodesContainer]);
 
 /** Removes a cluster's empty cgroups. */
 export const removeCgroups = (cluster: string): string =>

@@ -9,6 +9,10 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { Launched } from './launchers.ts';
 import { childOf } from './process-numbers.ts';
 
+/** Returns a script that runs `program` with these arguments. */
+export const withArguments = (program: string, args: readonly string[]): string =>
+  `set -- ${args.map(shellQuote).join(' ')}\n${program}`;
+
 /** The start of the script of the outermost init process. All processes in the namespaces inherit its mask and variables. */
 export const begin = (): string => `
 set -e

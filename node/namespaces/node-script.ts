@@ -1,7 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { familyItems } from '../../base/net/ip-block.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { ownCgroups } from './cgroup-scripts.ts';
-import { serve } from './init-process.ts';
+import { serve, withArguments } from './init-process.ts';
 import { single, turnOnIpv6 } from './ipv6.ts';
 import { isBelow, outermost } from './machine-mounts.ts';
 
@@ -27,7 +28,7 @@ export interface NodeNamespaces {
   readonly mtu?: number | undefined;
 }
 
-/** Folders that a node replaces by its own, with their names below \`files\`. */
+/** Folders that a node replaces by its own, with their names below `files`. */
 export const ownFolders: Readonly<Record<string, string>> = {
   '/var/lib/kubelet': 'kubelet',
   '/var/log': 'log',
@@ -43,26 +44,8 @@ export const tellUnreachable = 'echo 0 >/proc/sys/net/ipv4/icmp_ratelimit || :';
 /** The other end of each node's link, which needs no address of its own. */
 const gatewayFor = (address: string): string => (address.includes(':') ? 'fe80::1' : '169.254.1.1');
 
-/**
- * Returns commands that replace resolv.conf. Our nameserver answers like this machine's resolver, which may listen only on loopback. The machine's file may be a link into /run, which the
- * node replaces.
- */
-const resolverText = (nameserver: string, files: string): { readonly before: string; readonly after: string } => {
-  const own = shellQuote(`${files}/resolv.conf`);
-  return {
-    before: `{ echo nameserver ${nameserver}; grep -E '^(search|domain|options)' /etc/resolv.conf || :; } >${own}`,
-    after: [
-      'cd /etc',
-      'file=$(readlink resolv.conf || echo resolv.conf)',
-      'mkdir -p "$(dirname "$file")"',
-      '[ -e "$file" ] || : >"$file" || :',
-      `mount --bind ${own} "$file" || echo 'the node asks the nameservers of this machine itself'`,
-    ].join('\n'),
-  };
-};
-
-const batch = (program: string, lines: readonly string[]): string =>
-  `${program} -batch - <<'END'\n${lines.join('\n')}\nEND`;
+const linkNode = readFileSync(new URL('./link-node.sh', import.meta.url), 'utf8');
+const prepareNode = readFileSync(new URL('./prepare-node.sh', import.meta.url), 'utf8');
 
 /** Returns the commands for the node's side of its link, and for the routes from the outer network to the node and its pods. */
 function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: NodeNamespaces): {
@@ -92,59 +75,30 @@ function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: N
 }
 
 /**
- * Returns the script that creates a node in the outer namespaces. A file keeps the node's network until a process is in it, so it ends with the last process.
+ * Returns the script that creates a node in the outer namespaces.
  *
  *     outer: node-1 169.254.1.1 ──────── eth0 10.95.0.2 :node-1
  */
 export function nodeScript(node: NodeNamespaces): string {
   const { name, folder, addresses, mtu = 1500 } = node;
-  const own = `${folder}/network`;
-  const quoted = shellQuote(own);
   const { outside, inside } = linksOf(node);
-  return [
-    'set -e',
-    `ip link delete ${name} 2>/dev/null || :`,
-    `umount ${quoted} 2>/dev/null || :`,
-    `: >${quoted}`,
-    `unshare --net=${quoted} true`,
-    ...(addresses.some((address) => address.includes(':'))
-      ? [`nsenter --net=${quoted} sh -ec ${shellQuote(turnOnIpv6)}`]
-      : []),
-    `ip link add ${name} mtu ${mtu} type veth peer name eth0 mtu ${mtu} netns ${quoted}`,
-    batch('ip', [`link set ${name} up`, ...outside]),
-    batch(`nsenter --net=${quoted} ip`, ['link set lo up', 'link set eth0 up', ...inside]),
-    `cd ${shellQuote(folder)}`,
-    `exec nsenter --net=network sh -c 'umount ./network && exec unshare --mount --pid --uts --ipc --fork --kill-child sh ./first.sh'`,
-  ].join('\n');
+  return withArguments(linkNode, [
+    name,
+    folder,
+    `${mtu}`,
+    addresses.some((address) => address.includes(':')) ? turnOnIpv6 : ':',
+    [`link set ${name} up`, ...outside].join('\n'),
+    ['link set lo up', 'link set eth0 up', ...inside].join('\n'),
+  ]);
 }
 
 /** Returns the script of a node's init process. */
 export function nodeInitScript({ name, cgroup, folder, files, kept, nameserver }: NodeNamespaces): string {
-  const resolver = resolverText(nameserver, files);
-  const covers = Object.entries(ownFolders).flatMap(([path, own]) => {
-    const source = `${files}/${own}`;
-    const inside = outermost(kept.filter((each) => isBelow(each, path)));
-    return [
-      `mkdir -p ${shellQuote(source)}`,
-      ...(path === '/run' ? [`mount -t tmpfs -o mode=755 tmpfs ${shellQuote(source)}`] : []),
-      ...inside.flatMap((each) => {
-        const target = shellQuote(`${source}${each.slice(path.length)}`);
-        const place = `if [ -d ${shellQuote(each)} ]; then mkdir -p ${target}; else install -D /dev/null ${target}; fi`;
-        return [place, `mount --rbind ${shellQuote(each)} ${target}`];
-      }),
-      `[ ! -d ${path} ] || mount --rbind ${shellQuote(source)} ${path}`, // some machines have no /opt
-    ];
-  });
+  const folders = Object.entries(ownFolders).map((pair) => pair.join(':'));
+  const covered = Object.keys(ownFolders).flatMap((path) => outermost(kept.filter((each) => isBelow(each, path))));
   return [
-    'set -e',
-    'unset XTABLES_LOCKFILE',
-    'mount -t proc proc /proc',
-    `hostname ${name} 2>/dev/null || echo ${name} >/proc/sys/kernel/hostname || :`, // the second way is for root
+    withArguments(prepareNode, [name, files, nameserver, folders.join(' '), ...covered]),
     tellUnreachable,
-    resolver.before,
-    ...covers,
-    'chmod 1777 /tmp',
-    resolver.after,
     `cd ${shellQuote(folder)}`,
     'set +e',
     // log collectors read there

@@ -45,8 +45,8 @@ void t.test('outerScript makes the nodes’ folders writable, its own one last',
 });
 
 void t.test('nodeInitScript keeps folders of this machine that are below one of its own', (t) => {
-  const kept = scripts.nodeInitScript.split('\n').filter((line) => line.includes('--rbind /tmp/images '));
-  t.strictSame(kept, [`mount --rbind /tmp/images '/tmp/it'\\''s my $data/node-1/tmp/images'`]);
-  t.notMatch(scripts.nodeInitScript, /--rbind \/work /, 'one that stays visible needs nothing');
+  const [setArguments] = scripts.nodeInitScript.split('\n');
+  const { stdout } = spawnSync('sh', ['-c', `${setArguments}; shift 4; printf '%s\\n' "$@"`], { encoding: 'utf8' });
+  t.equal(stdout, `${data}\n/tmp/images\n`, 'and /work stays visible anyway');
   t.end();
 });

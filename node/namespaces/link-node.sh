@@ -1,0 +1,13 @@
+#!/bin/sh
+# Creates a node in the outer namespaces. A file keeps the node's network until a process is in it, so it ends with the last process.
+name=$1 folder=$2 mtu=$3 prepare=$4 outside=$5 inside=$6
+set -e
+cd "$folder"
+ip link delete "$name" 2>/dev/null || :
+umount ./network 2>/dev/null || :
+: >network
+unshare --net=network sh -ec "$prepare"
+ip link add "$name" mtu "$mtu" type veth peer name eth0 mtu "$mtu" netns "$folder/network"
+echo "$outside" | ip -batch -
+echo "$inside" | nsenter --net=network ip -batch -
+exec nsenter --net=network sh -c 'umount ./network && exec unshare --mount --pid --uts --ipc --fork --kill-child sh ./first.sh'
