@@ -9,15 +9,18 @@ import { external as nativeModules } from './build.mjs';
 // these find files beside themselves, are programs, or are CommonJS that is loaded by `import()`, which in a bundle finds no names
 const external = [...nativeModules, 'etcd3', 'esbuild', 'playwright-core', 'reflect-metadata'];
 
-/** A module's own address stays that of its source: testdata and programs to start lie beside that. */
-const ownAddress = {
-  name: 'own-address',
+/**
+ * A module's own address stays that of its source: testdata and programs to start lie beside that. A file's time limit goes, because it would
+ * apply to its whole group, and the runner has a longer one.
+ */
+const ownSources = {
+  name: 'own-sources',
   setup: ({ onLoad }) =>
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      if (!source.includes('import.meta.url')) return undefined;
       const address = JSON.stringify(pathToFileURL(path).href);
-      return { contents: source.replaceAll('import.meta.url', address), loader: 'ts' };
+      const contents = source.replaceAll('import.meta.url', address).replace(/^t\.setTimeout\([\d_]+\);/m, '');
+      return { contents, loader: 'ts' };
     }),
 };
 
@@ -90,7 +93,7 @@ export async function compileTests(root, files) {
     sourcesContent: false,
     metafile: true,
     banner: { js: commonJs },
-    plugins: [ownAddress, certificates],
+    plugins: [ownSources, certificates],
     logLevel: 'warning',
   });
   dropMapsOfPackages(root, metafile);

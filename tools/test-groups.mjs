@@ -2,23 +2,23 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
-const filesMax = 12;
-/** Such files change, measure or start processes (some start themselves again), or take long: each keeps its own. */
+const filesMax = 24;
+/** Such files change, measure or start processes (some start themselves again), or hook into the root test: each keeps its own. */
 const needsOwnProcess =
-  /\bprocess\.|child_process|worker_threads|setFlagsFromString|OwnNetwork|inUserNamespace|^t\.(?!test\()/m;
+  /\bprocess\.(?!(ts|pid|ppid|platform|arch|getuid|execPath)\b)|child_process|worker_threads|setFlagsFromString|OwnNetwork|inUserNamespace|^t\.(?!test\(|setTimeout\(\d)/m;
 
 const topFolder = (file) => file.split('/')[0];
 
 /**
- * Splits the files, in their order, into lists that may share a process.
+ * Splits the files, in their order, into lists that may share a process. These take long, so they come before single files.
  * @param isAlone further files that keep their own
  */
 export function groupTests(root, files, isAlone) {
-  const groups = [];
+  const [groups, singles] = [[], []];
   let open;
   for (const file of files) {
     if (isAlone(file) || needsOwnProcess.test(readFileSync(join(root, file), 'utf8'))) {
-      groups.push([file]);
+      singles.push([file]);
       continue;
     }
     if (open === undefined || open.length === filesMax || topFolder(open[0]) !== topFolder(file)) {
@@ -27,7 +27,7 @@ export function groupTests(root, files, isAlone) {
     }
     open.push(file);
   }
-  return groups;
+  return [...groups, ...singles];
 }
 
 export const nameOf = (group) =>

@@ -24,7 +24,9 @@ const timeoutMs = 720_000;
 const jobsMax = 8;
 // another file starts when the CPUs were idle for this share of this time
 const idleShareMin = 0.15;
-const idleForMs = 1000;
+const idleForMs = 200;
+// a cluster that is starting needs a while to show its load
+const idleForClusterMs = 700;
 
 function* testFiles(folder, suites) {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
@@ -37,6 +39,9 @@ function* testFiles(folder, suites) {
 
 // GOGC: tests start kubectl hundreds of times, and Go's garbage collector takes a good part of its CPU time
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
+
+// With this variable, each start of Node.js takes three times as long. Only tests against real programs may need it, for registries.
+const authoritiesFor = (name) => (suiteOf(name) === 'peers' ? {} : { NODE_EXTRA_CA_CERTS: undefined });
 
 /** Tells a test file apart from those that run beside it: see freePortBlock in e2e/testing/local-cluster.ts. */
 const forJob = (job) => ({ KUORUM_TEST_JOB: String(job) });
@@ -57,7 +62,13 @@ function run(name, program, job) {
     const child = spawn(process.execPath, ['--enable-source-maps', program], {
       cwd: root,
       // tap's own limit of 30 s a file would fail what is merely slow on a busy machine
-      env: { ...process.env, ...environment, TAP_TIMEOUT: String(timeoutMs / 1000), ...forJob(job) },
+      env: {
+        ...process.env,
+        ...environment,
+        ...authoritiesFor(name),
+        TAP_TIMEOUT: String(timeoutMs / 1000),
+        ...forJob(job),
+      },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     });
@@ -101,21 +112,22 @@ function cpuTimes() {
   return sum;
 }
 
-async function cpusIdle() {
+async function cpusIdle(forMs) {
   const before = cpuTimes();
-  await pause(idleForMs);
+  await pause(forMs);
   const after = cpuTimes();
   return (after.idle - before.idle) / Math.max(1, after.all - before.all) >= idleShareMin;
 }
 
-/** Runs `jobs` processes at a time; without a number, one for each CPU, and more while CPUs are idle. */
+/** Runs `jobs` processes at a time; without a number, one more than CPUs, and more while CPUs are idle. */
 async function runAll(groups, jobs, start) {
-  const [jobsAtLeast, jobsAtMost] = [jobs ?? availableParallelism(), jobs ?? jobsMax];
+  const [jobsAtLeast, jobsAtMost] = [jobs ?? Math.min(availableParallelism() + 1, jobsMax), jobs ?? jobsMax];
   const jobsRunning = new Map();
   let room = true;
   for (const group of groups) {
+    const forMs = isEndToEnd(group.name) ? idleForClusterMs : idleForMs;
     while (jobsRunning.size >= jobsAtLeast && !(room && jobsRunning.size < jobsAtMost))
-      room = await Promise.race([cpusIdle(), ...jobsRunning.values()]);
+      room = await Promise.race([cpusIdle(forMs), ...jobsRunning.values()]);
     let job = 0;
     while (jobsRunning.has(job)) job++;
     const end = () => jobsRunning.delete(job) && false;
@@ -134,10 +146,11 @@ const { values: options, positionals: paths } = parseArgs({
   },
 });
 const filesOf = (path) => (statSync(path).isFile() ? [path] : [...testFiles(path, options.suite)]);
-// end-to-end files take longest: they run first, and the short ones fill the gaps
+// clusters and kubelets take longest: they run first, and the short files fill the gaps
+const rankOf = (file) => (isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2);
 const files = [...new Set((paths.length > 0 ? paths : [root]).flatMap(filesOf))]
   .map((file) => relative(root, file))
-  .sort((a, b) => Number(isEndToEnd(b)) - Number(isEndToEnd(a)) || (a < b ? -1 : 1));
+  .sort((a, b) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1));
 const total = { passed: 0, failed: 0, skipped: 0, cpuMs: 0 };
 
 function report(result) {

@@ -24,7 +24,7 @@ async function playTutorial(t: Test): Promise<void> {
   t.ok(steps.length > 20, 'the tutorial shows commands');
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-tutorial-'));
   const port = await freePortBlock(3);
-  const program = join(process.cwd(), 'bin', 'kuorum.mjs');
+  const program = join(process.cwd(), 'bin', 'kuorum.cjs');
   const env = {
     KUBECONFIG: join(folder, '.kuorum', 'kubeconfig'),
     HOME: folder,

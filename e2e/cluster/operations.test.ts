@@ -32,7 +32,7 @@ void t.test('the commands of the guides on operations', { skip: lacking('kubectl
   const pages = guides.map((name) => readFileSync(`docs/guides/${name}.md`, 'utf8')).join('\n');
   const steps = sessionOf(withPorts(pages, port, await freePortBlock(3)));
   t.ok(steps.length > 30, 'the pages show commands');
-  const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.mjs')}`;
+  const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
   const run = (command: string) => {
     // the reader's cluster is in ./.kuorum, as is this one's, in a folder and with a port of its own
     const own = command

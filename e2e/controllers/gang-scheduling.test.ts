@@ -16,7 +16,7 @@ void t.test('the example of docs/guides/gang-scheduling.md', { skip: lacking('ku
     writeFileSync(join(folder, name), text);
   }
   const port = await freePortBlock(3);
-  const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.mjs')}`;
+  const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
   const run = (command: string) => {
     const own = command.replace(/^kuorum up/, `kuorum up --port ${port} --runtime simulated`);
     const env = { KUBECONFIG: join(folder, '.kuorum', 'kubeconfig'), HOME: folder, NO_COLOR: '1' };

@@ -10,7 +10,7 @@ import { createCriClient } from '../../node/cri/client.ts';
 import { critestImages } from './images.ts';
 import { registryOf } from './registry.ts';
 
-const program = fileURLToPath(new URL('../../bin/kuorum.mjs', import.meta.url));
+const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 
 /** Runs `kuorum cri` during a test, with a registry on loopback that replaces all others. Resolves with the runtime's endpoint. */
 export async function serveRuntime(t: Test): Promise<string> {

@@ -10,7 +10,7 @@ import { lacking } from '../testing/peers.ts';
 t.setTimeout(1_800_000); // the first run compiles client-go; busy machines are slow
 
 const source = fileURLToPath(new URL('.', import.meta.url));
-const kuorum = fileURLToPath(new URL('../../bin/kuorum.mjs', import.meta.url));
+const kuorum = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 const timeoutMs = 1_700_000;
 
 void t.test("an operator's tests run on Kuorum", { skip: lacking('go', 'kubectl') }, async (t) => {

@@ -38,7 +38,7 @@ for (const release of etcdReleases) {
       const refused = await kuorum(['etcd', ...flagsOf({ name: 'm1', url, peerUrl, dataDir }, `m1=${peerUrl}`)]);
       t.equal(refused.code, 1);
       const [, command = ''] = /contains the data of an etcd member\..*`kuorum ([^`]*)`/.exec(refused.stderr) ?? [];
-      const program = `"${process.execPath}" bin/kuorum.mjs`;
+      const program = `"${process.execPath}" bin/kuorum.cjs`;
       const made = await execute('sh', ['-c', `${program} ${command}`]);
       t.match(made, { code: 0, stdout: /revision 53/ }, made.stderr);
       t.comment(made.stdout);

@@ -15,7 +15,7 @@ import { userNamespaceMissing } from '../../node/runtime/testing/in-user-namespa
 import { containerOf, podNamed, startContainer } from '../../node/runtime/testing/runtime.ts';
 
 const skip = ociMissing() ?? userNamespaceMissing() ?? false;
-const program = fileURLToPath(new URL('../../bin/kuorum.mjs', import.meta.url));
+const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 const nobody = 65_534;
 
 void t.test(

@@ -15,7 +15,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { containerOf, podNamed, startContainer } from '../../node/runtime/testing/runtime.ts';
 
 const skip = ociMissing() ?? false;
-const program = fileURLToPath(new URL('../../bin/kuorum.mjs', import.meta.url));
+const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 
 void t.test(
   'kuorum cri runs loaded images, and takes its containers over after it was killed',

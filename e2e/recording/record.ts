@@ -19,7 +19,7 @@ const home = mkdtempSync(join(tmpdir(), 'kuorum-recording-'));
 const folder = join(home, 'demo');
 mkdirSync(folder);
 const port = await freePortBlock(3);
-const program = join(process.cwd(), 'bin', 'kuorum.mjs');
+const program = join(process.cwd(), 'bin', 'kuorum.cjs');
 const dataDir = join(folder, '.kuorum');
 const env = { ...process.env, HOME: home, FORCE_COLOR: '1', KUBECONFIG: join(dataDir, 'kubeconfig') };
 const prompt = '\u001b[32m$\u001b[0m ';
@@ -31,7 +31,7 @@ const asReaderSees = (text: string): string => text.replaceAll(home, '~').replac
 function run(command: string): Promise<TimedLine[]> {
   const own = command
     .replaceAll(/npx kuorum ([a-z]+)/g, `${process.execPath} ${program} $1 --data-dir ${dataDir}`)
-    .replace(/(kuorum\.mjs up )/, `$1--port ${port} `);
+    .replace(/(kuorum\.cjs up )/, `$1--port ${port} `);
   const began = performance.now();
   const child = spawn('sh', ['-c', own], { env, cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
   const lines: TimedLine[] = [];

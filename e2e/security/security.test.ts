@@ -23,7 +23,7 @@ void t.test(
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-security-'));
     const steps = sessionOf(withPorts(readFileSync('docs/reference/security.md', 'utf8'), await freePortBlock(3)));
     t.ok(steps.length > 15, 'the page shows commands');
-    const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.mjs')}`;
+    const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
     const run = (command: string) => {
       const own = command.replaceAll(/\bkuorum (?=[a-z])/g, `${program} `).replace(/&$/, '& echo $! >> pids');
       const env = { KUBECONFIG: '/dev/null', HOME: folder, NO_COLOR: '1', ETCDCTL_API: '3' };

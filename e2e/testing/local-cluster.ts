@@ -13,7 +13,7 @@ import { freePortBlock } from './ports.ts';
 export { freePortBlock } from './ports.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const program = join(root, 'bin', 'kuorum.mjs');
+const program = join(root, 'bin', 'kuorum.cjs');
 const run = promisify(execFile);
 
 export interface Outcome {
