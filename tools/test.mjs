@@ -18,8 +18,8 @@ import { isEndToEnd, suiteOf } from './test-suites.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum']);
-// a file that hangs; how long one takes on a busy machine says nothing
-const timeoutMs = 720_000;
+// a file or a group that hangs; how long one takes on a busy machine says nothing
+const timeoutMsOf = (files) => (files.length > 1 ? 1_200_000 : 720_000);
 // as many as e2e/testing/ports.ts keeps apart
 const jobsMax = 8;
 // another file starts when the CPUs were idle for this share of this time
@@ -41,7 +41,8 @@ function* testFiles(folder, suites) {
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 
 // With this variable, each start of Node.js takes three times as long. Only tests against real programs may need it, for registries.
-const authoritiesFor = (name) => (suiteOf(name) === 'peers' ? {} : { NODE_EXTRA_CA_CERTS: undefined });
+const authoritiesFor = (files) =>
+  files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined };
 
 /** Tells a test file apart from those that run beside it: see freePortBlock in e2e/testing/local-cluster.ts. */
 const forJob = (job) => ({ KUORUM_TEST_JOB: String(job) });
@@ -56,16 +57,16 @@ for (const [signal, exitCode] of Object.entries({ SIGINT: 130, SIGTERM: 143 })) 
   });
 }
 
-function run(name, program, job) {
+function run({ name, files, program }, job) {
   return new Promise((resolve) => {
-    const started = performance.now();
+    const [started, timeoutMs] = [performance.now(), timeoutMsOf(files)];
     const child = spawn(process.execPath, ['--enable-source-maps', program], {
       cwd: root,
       // tap's own limit of 30 s a file would fail what is merely slow on a busy machine
       env: {
         ...process.env,
         ...environment,
-        ...authoritiesFor(name),
+        ...authoritiesFor(files),
         TAP_TIMEOUT: String(timeoutMs / 1000),
         ...forJob(job),
       },
@@ -125,7 +126,7 @@ async function runAll(groups, jobs, start) {
   const jobsRunning = new Map();
   let room = true;
   for (const group of groups) {
-    const forMs = isEndToEnd(group.name) ? idleForClusterMs : idleForMs;
+    const forMs = group.files.some(isEndToEnd) ? idleForClusterMs : idleForMs;
     while (jobsRunning.size >= jobsAtLeast && !(room && jobsRunning.size < jobsAtMost))
       room = await Promise.race([cpusIdle(forMs), ...jobsRunning.values()]);
     let job = 0;
@@ -174,12 +175,13 @@ if (files.some(isEndToEnd)) {
 const compiled = await compileTests(root, files);
 const groups = groupTests(root, files, isEndToEnd).map((group) => ({
   name: nameOf(group),
+  files: group,
   program: programOf(group, compiled),
 }));
 const [rounds, jobs] = [Number(options.repeat), Number(options.jobs) || undefined];
 for (let round = 1; round <= rounds; round++) {
   if (rounds > 1) console.log(`round ${round} of ${rounds}`);
-  await runAll(groups, jobs, async ({ name, program }, job) => report(await run(name, program, job)));
+  await runAll(groups, jobs, async (group, job) => report(await run(group, job)));
 }
 if (total.cpuMs > 0) console.log(`${Math.round(total.cpuMs / 1000)} s of CPU time`);
 console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
