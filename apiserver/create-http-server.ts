@@ -1,4 +1,5 @@
 import type { Auth } from './auth.ts';
+import { sendStatus } from './endpoints/answer.ts';
 import type { EndpointServices } from './endpoints/resource-request.ts';
 import type { ChangeGate } from './change-gate.ts';
 import type { ApiServerMetrics } from './health/metrics.ts';
@@ -10,6 +11,7 @@ import type { Fairness } from './flowcontrol/fairness.ts';
 import type { Aggregator } from './aggregation/aggregator.ts';
 import type { ObjectStore } from './objects/object-store.ts';
 import type { Log } from '../base/log.ts';
+import { statusErrorOf } from './request/error-status.ts';
 import type { RequestContext } from './request/request-context.ts';
 import type { HttpReply } from './transport/http-reply.ts';
 import { dispatcher, catchUp } from './dispatch.ts';
@@ -20,7 +22,6 @@ import { discoveryRoutes } from './discovery/discovery-routes.ts';
 import { openApiRoutes } from './openapi/openapi-routes.ts';
 import { healthRoutes } from './health/health-routes.ts';
 import { versionRoutes } from './discovery/version.ts';
-import { refuse } from './endpoints/refuse.ts';
 import type { ApiServerOptions } from './server-options.ts';
 import { HttpServer } from './transport/http-server.ts';
 import { createMetricsApi } from './usage/create-metrics-api.ts';
@@ -43,6 +44,21 @@ export interface Routing {
   readonly objects: ObjectStore;
   readonly requestTimeoutMs: number;
   readonly log: Log;
+}
+
+/** Answers an error with a Status. The server's own errors also go to the log. */
+function refuse(ctx: RequestContext, error: unknown, log: Log): void {
+  const status = statusErrorOf(error);
+  if (status.reason === 'InternalError') {
+    log.error({ err: error, verb: ctx.info.verb, path: ctx.info.path, requestId: ctx.requestId }, 'request failed');
+  }
+  if (ctx.reply.sent) return;
+  try {
+    sendStatus(ctx, status.status);
+  } catch (failure) {
+    // no caller handles this error, so an exception would end the process
+    log.error({ err: failure, requestId: ctx.requestId }, 'could not send an error response');
+  }
 }
 
 /** Handles requests, and answers each one, also after an error. */

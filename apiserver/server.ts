@@ -5,7 +5,7 @@ import type { Aggregator } from './aggregation/aggregator.ts';
 import { authenticationConfigMapHook } from './aggregation/authentication-config-map.ts';
 import { createAggregator } from './aggregation/create-aggregator.ts';
 import { createAuth, type Auth } from './auth.ts';
-import { cachedNodePaths } from './cached-node-paths.ts';
+import { CachedNodePaths, type NodePaths } from './authorization/node-paths.ts';
 import { ChangeGate } from './change-gate.ts';
 import { startCompactor } from './bootstrap/compactor.ts';
 import { namespacesHook } from './bootstrap/namespaces.ts';
@@ -22,6 +22,8 @@ import { InternalObjectStore } from './objects/internal-object-store.ts';
 import type { ObjectStore } from './objects/object-store.ts';
 import { endpoints } from '../api/kinds/core/endpoints.ts';
 import { enablement, onlyEnabled } from './registry/enablement.ts';
+import { entries } from './registry/registry.ts';
+import { isStoredVersion } from './registry/resource-entry.ts';
 import { addedRanges } from './registry/service-addresses/added-ranges.ts';
 import { startElector } from './election/elector.ts';
 import { startAddressRepairer } from './registry/service-addresses/address-repairer.ts';
@@ -87,6 +89,15 @@ function createCatalog(storages: Storages, objects: () => ObjectStore, egress: E
   });
   return new ResourceCatalog(source);
 }
+
+/** Returns the Node authorizer's data: pods, volumes, attachments and slices from this server's caches. */
+const cachedNodePaths = (storages: Storages): NodePaths =>
+  new CachedNodePaths((resource) => {
+    const entry = entries.find((each) => each.info.resource === resource && isStoredVersion(each));
+    if (entry === undefined) return undefined;
+    const { store, reader } = storages.of(entry);
+    return { cache: store.cache, catchUp: () => reader.catchUp() };
+  });
 
 function createAuthFor(
   options: ApiServerOptions & { readonly egress: Egress },

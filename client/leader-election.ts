@@ -8,7 +8,7 @@ import type { Random } from '../base/random.ts';
 import { isAlreadyExists, isConflict, isNotFound, messageOf } from './api-errors.ts';
 import { looksEveryMs, restUnderWitness } from './lease-witness.ts';
 import type { LeaseWitness } from './lease-witness.ts';
-import { linkedAbort } from '../base/linked-abort.ts';
+import { linkedAbort } from '../base/abort.ts';
 import { leases, resourcePath } from './resources.ts';
 import type { KubeClient } from './types.ts';
 

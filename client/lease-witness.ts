@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import { linkedAbort } from '../base/linked-abort.ts';
+import { linkedAbort, untilAborted } from '../base/abort.ts';
 
 /**
  * Notices the end of a Lease's holder before the Lease expires, so that renewals can be rare:
@@ -37,10 +37,7 @@ export async function restUnderWitness(
     isCutOff = witness.isCutOff();
     if (isCutOff || slot() !== first || sinceMs > 2.5 * looksEveryMs) over.abort();
   });
-  await new Promise<void>((resolve) => {
-    if (over.signal.aborted) resolve();
-    else over.signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+  await untilAborted(over.signal);
   stopLooking();
   unlink();
   return isCutOff;

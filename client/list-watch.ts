@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import { sleep, systemClock } from '../base/clock.ts';
-import { linkedAbort } from '../base/linked-abort.ts';
+import { linkedAbort } from '../base/abort.ts';
 import { systemRandom } from '../base/random.ts';
 import type { Random } from '../base/random.ts';
 import { isExpired } from './api-errors.ts';

@@ -9,7 +9,7 @@ import type { CredentialSource } from './exec-credential.ts';
 import { NotSentError } from './http/http-exchange.ts';
 import type { HttpAnswer, HttpRequest } from './http/http-exchange.ts';
 import { identityHeaders } from './identity-headers.ts';
-import { linkedAbort } from '../base/linked-abort.ts';
+import { linkedAbort } from '../base/abort.ts';
 import { ServerConnection } from './http/server-connection.ts';
 import { ApiError } from './types.ts';
 import type { ClientConfig } from './types.ts';

@@ -5,7 +5,7 @@ import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { linkedAbort } from '../../base/linked-abort.ts';
+import { linkedAbort } from '../../base/abort.ts';
 import { startTimeout } from '../../base/time/timeout.ts';
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
 import { unbracketed, type Egress } from './egress.ts';

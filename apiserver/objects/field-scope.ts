@@ -1,5 +1,6 @@
 /** The facts about a resource that server-side apply needs. */
 import type { FieldScope } from '../../api/apply/field-manager.ts';
+import { setOf, type FieldSet } from '../../api/apply/field-set.ts';
 import { tableSchemaOf } from '../../api/apply/table-schema.ts';
 import type { TypedSchema } from '../../api/apply/typed-schema.ts';
 import { normalizeObject } from '../../api/codec/body.ts';
@@ -11,7 +12,6 @@ import { apiVersionOf, type GroupVersionKind } from '../../api/schema/schema.ts'
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { siblingsOf } from '../registry/registry.ts';
-import { resetFieldsOf } from '../registry/reset-fields.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { gvkOf } from '../registry/resource-names.ts';
 
@@ -55,6 +55,21 @@ function customSchemas({ spec }: CustomResourceDefinition): Map<string, TypedSch
       typedCustomSchema(schema?.openAPIV3Schema as SchemaProps | undefined),
     ]),
   );
+}
+
+const toPath = (path: string): string[] => path.split('.').map((name) => `f:${name}`);
+
+function pathsFor(entry: ResourceEntry, subresource: string): readonly string[] {
+  const own = entry.resetFields?.[subresource];
+  if (own !== undefined) return own;
+  if (subresource === '') return entry.hasStatus ? ['status'] : [];
+  return subresource === 'status' ? ['spec'] : [];
+}
+
+/** Fields that a request to this resource or subresource cannot change, so its manager does not own them. */
+function resetFieldsOf(entry: ResourceEntry, subresource: string): FieldSet | undefined {
+  const paths = pathsFor(entry, subresource);
+  return paths.length === 0 ? undefined : setOf(...paths.map(toPath));
 }
 
 function makeScope(entry: ResourceEntry, subresource: string): FieldScope {

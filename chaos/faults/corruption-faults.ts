@@ -17,7 +17,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { recordHeaderBytes, segmentHeaderBytes } from '../../raft/runtime/wal/record.ts';
 import { snapshotCount } from '../cluster/chaos-cluster.ts';
 import { StoreClient } from '../cluster/store-client.ts';
-import { bytesOf } from '../load/etcd-wire.ts';
+import { bytesOf } from '../../sim/check/wire.ts';
 import { arm } from './disk-faults.ts';
 import { NotNowError, othersThan, victimOf } from './injector.ts';
 import type { Inject, Injected, Strike } from './injector.ts';

@@ -6,7 +6,7 @@ import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import type { Activity } from './activity.ts';
 import { drawRequest, newMemory } from './draw-request.ts';
 import type { Memory } from './draw-request.ts';
-import { methodOf, responseOf, wireRequest } from './etcd-wire.ts';
+import { methods, responseOf, wireRequest } from '../../sim/check/wire.ts';
 import { outcomeOfError } from './outcome-of.ts';
 import type { Recorder } from './recorder.ts';
 import { StoreClient } from '../cluster/store-client.ts';
@@ -55,8 +55,8 @@ export async function perform(client: StoreClient, request: Request): Promise<Ou
     const answer =
       request.kind === 'lease-keep-alive'
         ? await keepAlive(client, message)
-        : await client.call(methodOf[request.kind], message, callTimeoutMs);
-    return { status: 'ok', response: responseOf(request, answer) };
+        : await client.call(methods[request.kind], message, callTimeoutMs);
+    return { status: 'ok', response: responseOf(request.kind, answer) };
   } catch (error) {
     return outcomeOfError(error);
   }

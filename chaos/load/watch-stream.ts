@@ -1,7 +1,7 @@
 import type { WatchRequest as WireRequest, WatchResponse as WireResponse } from '../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../wire/proto/load.ts';
 import type { WatchRequest, WatchResponse } from '../../sim/check/history.ts';
-import { bytesOf, eventOf } from './etcd-wire.ts';
+import { bytesOf, eventOf } from '../../sim/check/wire.ts';
 import type { StoreClient } from '../cluster/store-client.ts';
 
 export type WatchMessage = Omit<WatchResponse, 'time'>;
@@ -14,7 +14,7 @@ function messageOf(response: WireResponse): WatchMessage {
   }
   if (response.created) return { kind: 'created', revision };
   if (response.events.length === 0) return { kind: 'progress', revision };
-  const events = response.events.map(eventOf);
+  const events = response.events.map(({ type, kv, prevKv }) => eventOf({ type, kv: kv!, prevKv }));
   return { kind: 'events', revision, events, ...(response.fragment && { fragment: true }) };
 }
 

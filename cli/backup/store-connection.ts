@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
-import { linkedAbort } from '../../base/linked-abort.ts';
+import { linkedAbort } from '../../base/abort.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';

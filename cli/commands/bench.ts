@@ -1,5 +1,6 @@
 import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { print } from '../../base/print.ts';
 import { programPaths } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -127,17 +128,12 @@ export async function bench(flags: BenchFlags): Promise<void> {
   const options = benchOptionsOf(flags);
   const folder = flags.report === undefined ? undefined : reportFolder(flags.report);
   const progress = (line: string): void => void process.stderr.write(`${line}\n`);
-  const abort = new AbortController();
   // output to a closed terminal fails, but the clusters must still stop
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.on(name, () => {
-      progress('removing what the run has created');
-      abort.abort(new UserError(`interrupted by ${name}`, interrupted));
-    });
-  }
-  const result = await runBench({ ...options, signal: abort.signal, progress }).catch((error: unknown) => {
-    throw abort.signal.aborted ? abort.signal.reason : error;
+  const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name}`, interrupted));
+  signal.addEventListener('abort', () => progress('removing what the run has created'));
+  const result = await runBench({ ...options, signal, progress }).catch((error: unknown) => {
+    throw signal.aborted ? signal.reason : error;
   });
   const json = JSON.stringify(result, null, 2);
   print(flags.output === 'json' ? json : `\n${textReport(result)}`);

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { print } from '../../base/print.ts';
 import { systemRandom } from '../../base/random.ts';
 import { commandReport, verdictOf } from '../../chaos/command/command-report.ts';
@@ -140,18 +141,15 @@ async function chaosForUser(command: readonly string[], flags: ChaosFlags, signa
 }
 
 export async function chaos(command: readonly string[], flags: ChaosFlags): Promise<void> {
-  const abort = new AbortController();
   // output to a closed terminal fails, but the cluster must still stop
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.on(name, () =>
-      abort.abort(new UserError(`interrupted by ${name} before anything was checked`, couldNotRun)),
-    );
-  }
+  const signal = abortOnEndSignals(
+    (name) => new UserError(`interrupted by ${name} before anything was checked`, couldNotRun),
+  );
   if (command.length > 0 || (flags.dataDir !== undefined && hasCluster(flags.dataDir))) {
-    process.exit(await chaosForUser(command, flags, abort.signal).catch((error: unknown) => refuse(messageOf(error))));
+    process.exit(await chaosForUser(command, flags, signal).catch((error: unknown) => refuse(messageOf(error))));
   }
-  const options = optionsOf(flags, abort.signal);
+  const options = optionsOf(flags, signal);
   print(`${options.command}\nCluster data: ${options.dataDir}`);
   let outcome: ChaosOutcome;
   try {

@@ -1,5 +1,7 @@
 import type { Command } from 'commander';
 import type * as ClusterActions from './cluster-actions.ts';
+import { withKubeAccess } from '../choice/kube-access.ts';
+import type { TopFlags } from '../top/top.ts';
 import type { KubeconfigOptions } from './cluster-actions.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
 import { dataDirOf } from '../../cluster/files.ts';
@@ -8,7 +10,6 @@ import { withCluster } from '../choice/data-dir.ts';
 import type { DoctorOptions } from '../doctor/doctor.ts';
 import { examples, wholeNumber } from './describe-command.ts';
 import { registerLogs } from './logs-command.ts';
-import { registerTop } from './top-command.ts';
 
 interface Simple {
   readonly usage: string;
@@ -70,6 +71,19 @@ function registerUp(program: Command): void {
     up,
     'kuorum up\nkuorum up --replicas 5 --nodes 3 --detach\nkuorum up -f ci.yaml --data-dir /tmp/ci --port 7443 --detach',
   );
+}
+
+function registerTop(program: Command): void {
+  const top = withKubeAccess(withCluster(program.command('top [pods|nodes]')))
+    .description('show what pods or nodes use, and what they used in the last hour')
+    .option('-n, --namespace <name>', "the pods' namespace (default: that of the context)")
+    .option('-A, --all-namespaces', 'pods of all namespaces')
+    .option('--day', 'the last day instead of the last hour')
+    .option('-o, --output <format>', 'json (default: a table)')
+    .action(async (what: string | undefined, flags: TopFlags) =>
+      (await import('../top/top.ts')).top(what ?? 'pods', flags),
+    );
+  examples(top, 'kuorum top\nkuorum top pods -A --day\nkuorum top nodes');
 }
 
 function registerReading(program: Command): void {

@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { endSignals } from '../../base/system/end-signals.ts';
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
@@ -50,7 +51,7 @@ export function dashboardOpener({ kubeconfig, dataDir }: Layout): () => Promise<
 const untilEnded = (): { ended: Promise<void>; end: () => void } => {
   let end = (): void => {};
   const ended = new Promise<void>((resolve) => (end = resolve));
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, end);
+  for (const signal of endSignals) process.on(signal, end);
   return { ended, end };
 };
 

@@ -1,6 +1,8 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { untilAborted } from '../../base/abort.ts';
+import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -54,11 +56,6 @@ function introduce({ recordedAt, cluster, command, exitCode }: About, kubeconfig
   print('Ctrl-C ends it.');
 }
 
-const untilSignal = (): Promise<void> =>
-  new Promise((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => resolve());
-  });
-
 /** Opens a recording as a cluster, until the command or the user ends it. */
 export async function replay(file: string, command: readonly string[], options: ReplayOptions): Promise<void> {
   const temporary = mkdtempSync(join(tmpdir(), 'kuorum-replay-'));
@@ -75,7 +72,7 @@ export async function replay(file: string, command: readonly string[], options: 
     return;
   }
   const about = JSON.parse(readFileSync(join(folder, 'about.json'), 'utf8')) as About;
-  const interrupted = untilSignal();
+  const interrupted = untilAborted(abortOnEndSignals());
   const revision = await revisionOf(folder, at);
   const { kubeconfig } = await startReplayed({ folder, dataDir, about, port, revision });
   const [name, ...args] = command;

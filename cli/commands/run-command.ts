@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { endSignals } from '../../base/system/end-signals.ts';
 import { UserError } from '../../base/user-error.ts';
 
 /** The exit codes of shells. */
@@ -19,7 +20,7 @@ export function runCommand(name: string, args: readonly string[], kubeconfig: st
   return new Promise((resolve, reject) => {
     const command = spawn(name, args, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: kubeconfig } });
     let isInterrupted = false;
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    for (const signal of endSignals) {
       process.on(signal, () => {
         isInterrupted = true;
         // the terminal sends Ctrl-C to the command as well

@@ -1,4 +1,6 @@
 import { dirname } from 'node:path';
+import { untilAborted } from '../../base/abort.ts';
+import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
@@ -65,31 +67,17 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal): Promise<void>
   if (terminal) print('');
 }
 
-function untilInterrupted(): { signal: AbortSignal; name: () => string } {
-  const abort = new AbortController();
-  let received = '';
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.on(name, () => {
-      received = name;
-      abort.abort();
-    });
-  }
-  return { signal: abort.signal, name: () => received };
-}
-
-type Interrupted = ReturnType<typeof untilInterrupted>;
-
 interface Running {
   readonly cluster: Cluster;
-  readonly interrupted: Interrupted;
+  readonly interrupted: AbortSignal;
   /** true if the cluster ran before this command, which therefore does not stop it */
   readonly ranBefore: boolean;
   /** the faults of components; undefined if the user interrupted the start */
   readonly faults: readonly string[] | undefined;
 }
 
-async function stopAll(cluster: Cluster, { name }: Interrupted): Promise<void> {
-  print(`${name()}: stopping`);
+async function stopAll(cluster: Cluster, interrupted: AbortSignal): Promise<void> {
+  print(`${messageOf(interrupted.reason)}: stopping`);
   await current(cluster).stop();
   print('Stopped. The data is kept; `kuorum up` starts the cluster again.');
 }
@@ -97,11 +85,10 @@ async function stopAll(cluster: Cluster, { name }: Interrupted): Promise<void> {
 async function startAll(plan: Plan): Promise<Running> {
   const cluster = new Cluster(layoutOf(plan.wanted.config));
   const { ranBefore } = plan;
-  const interrupted = untilInterrupted();
+  const interrupted = abortOnEndSignals();
   printHeading(plan.wanted);
-  const starting = cluster.run(plan, { progress: printProgress, say: print, signal: interrupted.signal });
-  const aborted = new Promise<undefined>((done) => interrupted.signal.addEventListener('abort', () => done(undefined)));
-  const faults = await Promise.race([starting, aborted]);
+  const starting = cluster.run(plan, { progress: printProgress, say: print, signal: interrupted });
+  const faults = await Promise.race([starting, untilAborted(interrupted).then(() => undefined)]);
   if (faults === undefined) {
     starting.catch(() => {}); // the start fails because the components stop now
     if (!ranBefore) await stopAll(cluster, interrupted);
@@ -154,8 +141,8 @@ export async function up(options: UpOptions): Promise<void> {
   if (leavesRunning) print('The cluster was already running and stays up; `kuorum down` stops it');
   if (endsHere) process.exit(0);
   void notifyReady({ warn: (_fields, text) => print(text) });
-  await watchStatus(cluster, interrupted.signal);
-  if (!interrupted.signal.aborted) {
+  await watchStatus(cluster, interrupted);
+  if (!interrupted.aborted) {
     print('The cluster was stopped by another command');
     process.exit(0);
   }

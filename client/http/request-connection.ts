@@ -4,14 +4,12 @@ import { headerBytes } from '../../base/http/header-bytes.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Connection, streamIdMax } from '../../wire/http2/connection.ts';
 import type { ServedStream, StreamTable } from '../../wire/http2/connection.ts';
-import { errorCode, protocolError } from '../../wire/http2/frame.ts';
+import { errorCode, protocolError, StreamError } from '../../wire/http2/frame.ts';
 import type { ReceivingStream } from '../../wire/http2/frame-writer.ts';
 import type { DecodedBlock } from '../../wire/http2/head-cache.ts';
-import type { HeaderField } from '../../wire/http2/hpack.ts';
+import type { HeaderField, HeaderFields } from '../../wire/http2/hpack.ts';
 import { SendingStream } from '../../wire/http2/sending-stream.ts';
 import { AnswerBody } from './answer-body.ts';
-import { answerHead } from './answer-head.ts';
-import type { AnswerHead } from './answer-head.ts';
 import { NotSentError } from './http-exchange.ts';
 import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
 import { RequestWriter } from './request-writer.ts';
@@ -46,6 +44,24 @@ class Exchange extends SendingStream implements ServedStream, ReceivingStream {
     this.waiting?.fail(error);
     this.body.end(error);
   }
+}
+
+interface AnswerHead {
+  readonly statusCode: number;
+  /** by name in lower case; several values are joined by commas */
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** Reads the first header block of an answer. Throws StreamError if it has no status. */
+function answerHead(streamId: number, fields: HeaderFields): AnswerHead {
+  const headers: Record<string, string> = Object.create(null) as Record<string, string>;
+  for (let i = 0; i < fields.length; i += 2) {
+    const [name = '', value = ''] = [fields[i], fields[i + 1]];
+    headers[name] = name in headers ? `${headers[name]}, ${value}` : value;
+  }
+  const statusCode = Number(headers[':status']);
+  if (!Number.isInteger(statusCode)) throw new StreamError(streamId, errorCode.protocolError, 'an answer has a status');
+  return { statusCode, headers };
 }
 
 /** The requests of one connection, which handles many at the same time. */

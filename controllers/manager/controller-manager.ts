@@ -1,3 +1,4 @@
+import { untilAborted } from '../../base/abort.ts';
 import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -209,10 +210,7 @@ export async function runControllers(options: ControllersOptions, signal: AbortS
     },
   });
   const controllers: Controller[] = [];
-  const ended = new Promise<void>((resolve) => {
-    if (signal.aborted) resolve();
-    signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+  const ended = untilAborted(signal);
   try {
     for (const name of names) controllers.push(factories[name]?.(context(name)) as Controller);
     informers.start();

@@ -1,3 +1,4 @@
+import { untilAborted } from '../../base/abort.ts';
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import type { Namespace, Node, Pod } from '../../api/types/core-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
@@ -306,9 +307,8 @@ export async function runScheduler(options: SchedulingOptions, signal: AbortSign
   followDevices(factory, cache, claims, loop);
 
   factory.start();
-  const stopped = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
   try {
-    await Promise.race([factory.synced(), stopped]);
+    await Promise.race([factory.synced(), untilAborted(signal)]);
     if (!signal.aborted) await loop.run(signal);
   } finally {
     for (const extender of extenders) extender.close();

@@ -1,7 +1,8 @@
 import { parse } from 'yaml';
 import { decodeObject } from '../../api/codec/protobuf.ts';
 import { startTestServer, type TestServer } from '../../apiserver/testing/test-server.ts';
-import { namespace, validObjects } from './corpus.ts';
+import { allGroups } from '../kinds/all-groups.ts';
+import { readAnswers } from '../kinds/answers.ts';
 import { targetsOf, type Target } from './discovered.ts';
 import { RawClient, type RawAnswer } from './raw-client.ts';
 import { RequestSource, type FuzzRequest } from './requests.ts';
@@ -35,6 +36,23 @@ const tableForm = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const protobufForm = 'application/vnd.kubernetes.protobuf';
 const documentForm = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 const jsonOf = ({ body }: RawAnswer): Record<string, unknown> => JSON.parse(body.toString()) as Record<string, unknown>;
+
+const namespace = 'fuzz';
+
+/** Returns objects that a real kube-apiserver has accepted, by the path of their collection. */
+function validObjects(): Map<string, object[]> {
+  const found = new Map<string, object[]>();
+  for (const { name, cases } of allGroups) {
+    const answers = readAnswers(name);
+    for (const { title, method, path, body } of cases) {
+      if (method !== 'POST' || typeof body !== 'object' || body === null || answers.get(title)?.status !== 201)
+        continue;
+      const at = (path.split('?')[0] ?? '').replaceAll('{ns}', namespace);
+      found.set(at, [...(found.get(at) ?? []), body]);
+    }
+  }
+  return found;
+}
 
 /** A server with its fuzzer in one process, so that damage to the process shows, too. */
 export class FuzzSession {

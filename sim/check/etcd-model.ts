@@ -2,7 +2,6 @@ import { evaluate, inRange } from './evaluate.ts';
 import type { LeaseEndRequest, View } from './evaluate.ts';
 import { describeOperation, describeRequest } from './describe.ts';
 import { eventsDifference, resultDifference } from './difference.ts';
-import { hashText } from './hash.ts';
 import { noLease } from './history.ts';
 import type { Event, History, Key, Kv, LeaseName, Operation, Request, Response } from './history.ts';
 import { LeaseTimes } from './lease-times.ts';
@@ -12,6 +11,20 @@ import type { Model, Timed } from './linearizability.ts';
 export type ModelOperation = Operation | (Omit<Operation, 'request'> & { readonly request: LeaseEndRequest });
 
 type StateParts = Pick<EtcdState, 'revision' | 'compactRevision' | 'kvs' | 'leases' | 'trail' | 'before'>;
+
+/** Returns a hash of 52 bits, which fits a number. It joins two multiplicative hashes. */
+function hashText(text: string, seed = 0): number {
+  let a = 0xdeadbeef ^ seed;
+  let b = 0x41c6ce57 ^ seed;
+  for (let i = 0; i < text.length; i++) {
+    const c = text.charCodeAt(i);
+    a = Math.imul(a ^ c, 2654435761);
+    b = Math.imul(b ^ c, 1597334677);
+  }
+  a = Math.imul(a ^ (a >>> 16), 2246822507) ^ Math.imul(b ^ (b >>> 13), 3266489909);
+  b = Math.imul(b ^ (b >>> 16), 2246822507) ^ Math.imul(a ^ (a >>> 13), 3266489909);
+  return (b & 0xfffff) * 2 ** 32 + (a >>> 0);
+}
 
 /** An immutable state; each write makes a new one. The same changes lead to the same hash. */
 export class EtcdState implements View {

@@ -10,7 +10,7 @@ import type {
   WatchFilter,
   WatchRequest,
 } from '../check/history.ts';
-import type { Sorting } from './wire.ts';
+import type { Sorting } from '../check/wire.ts';
 
 /** A client's knowledge, from which it makes its requests. */
 export interface Knowledge {

@@ -7,8 +7,8 @@ import type { Recorder } from './recorder.ts';
 import { takeLock } from './take-lock.ts';
 import { isSorted } from './sorted.ts';
 import type { RunStats } from './stats.ts';
-import { isRefusal, message, methods, responseOf, stateErrorOf } from './wire.ts';
-import type { WireAnswer } from './wire.ts';
+import { isRefusal, methods, responseOf, stateErrorOf, wireRequest } from '../check/wire.ts';
+import type { WireAnswer } from '../check/wire.ts';
 
 export interface WorkloadOptions {
   /** the average time between two operations of a client */
@@ -176,7 +176,7 @@ export class WorkloadClient {
   #call({ request, sorting, physical }: Drawn, place: number): Promise<WireAnswer> {
     const hasShortTimeout = this.#random.next() < this.#options.shortTimeoutShare;
     const timeoutMs = hasShortTimeout ? 100 + this.#random.below(1500) : callTimeoutMs;
-    const body = request.kind === 'compact' ? { ...message(request), physical } : message(request, sorting);
+    const body = request.kind === 'compact' ? { ...wireRequest(request), physical } : wireRequest(request, sorting);
     const metadata: Record<string, string> = this.#random.next() < 0.1 ? { hasleader: 'true' } : {};
     return this.#client.call<WireAnswer>(place, methods[request.kind], body, { timeoutMs, metadata });
   }
@@ -198,7 +198,7 @@ export class WorkloadClient {
       const cancelTimeout = sim.after(keepAliveTimeoutMs, () =>
         settle(() => reject(callError('no answer to a keep-alive', 4, true))),
       );
-      stream.send(message(request));
+      stream.send(wireRequest(request));
     });
   }
 

@@ -1,13 +1,8 @@
+import { latin1Of } from '../../base/text/latin1.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, WriteOp } from '../../store/backend/backend.ts';
 import type { Life } from './event-queue.ts';
 import type { SimDisk } from './sim-disk.ts';
 
-/** Longer keys are converted by Buffer. */
-const shortKeyBytes = 64;
-const nameOf = (key: Uint8Array): string =>
-  key.length <= shortKeyBytes
-    ? String.fromCharCode.apply(null, key as unknown as number[])
-    : Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1');
 const bytesOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, 'latin1'));
 const entriesPerBatch = 256;
 
@@ -16,8 +11,8 @@ type Content = Map<string, Uint8Array>;
 type Undo = (string | Uint8Array | undefined)[];
 
 async function* sortedEntries(content: Content, range: EntryRange = {}): AsyncIterable<readonly BackendEntry[]> {
-  const from = range.gte === undefined ? '' : nameOf(range.gte);
-  const to = range.lt === undefined ? undefined : nameOf(range.lt);
+  const from = range.gte === undefined ? '' : latin1Of(range.gte);
+  const to = range.lt === undefined ? undefined : latin1Of(range.lt);
   const names: string[] = [];
   for (const name of content.keys()) if (name >= from && (to === undefined || name < to)) names.push(name);
   names.sort();
@@ -59,7 +54,7 @@ export class BackendStore {
       sync: () => this.#sync(life),
       get: async (key) => {
         await disk.pass(life, 'read');
-        return this.#content.get(nameOf(key));
+        return this.#content.get(latin1Of(key));
       },
       entries: (range) => sortedEntries(this.#share(), range),
       snapshot: () => this.#snapshot(),
@@ -94,7 +89,7 @@ export class BackendStore {
     const content = this.#own();
     const undo: Undo = [];
     for (const { key, value } of ops) {
-      const name = nameOf(key);
+      const name = latin1Of(key);
       const before = content.get(name);
       undo.push(name, before);
       // needs no copy, because callers never change a value after a write
@@ -114,7 +109,7 @@ export class BackendStore {
   #snapshot(): BackendSnapshot {
     const content = this.#share();
     return {
-      get: (key) => Promise.resolve(content.get(nameOf(key))),
+      get: (key) => Promise.resolve(content.get(latin1Of(key))),
       entries: (range) => sortedEntries(content, range),
       close: () => Promise.resolve(),
     };
@@ -126,7 +121,7 @@ export class BackendStore {
     for await (const batch of entries) {
       this.#disk.admitWrite(1, 'store');
       for (const { key, value } of batch) {
-        content.set(nameOf(key), new Uint8Array(value));
+        content.set(latin1Of(key), new Uint8Array(value));
         bytes += key.length + value.length;
       }
       await this.#disk.pass(life, 'write');

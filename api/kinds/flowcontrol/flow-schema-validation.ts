@@ -8,10 +8,10 @@ import type {
   PolicyRulesWithSubjects,
   ResourcePolicyRule,
   Subject,
+  FlowSchemaSpec,
 } from '../../types/flowcontrol-v1.ts';
 import { dnsLabel, dnsSubdomain, each } from '../../validation/field-checks.ts';
 import { validateConditions } from './conditions.ts';
-import { mandatoryFlowSchemas } from './flow-control-mandatory.ts';
 
 const precedenceMax = 10_000;
 
@@ -150,6 +150,24 @@ function validateSchemaSpec({ metadata, spec }: FlowSchema): FieldError[] {
   else errors.push(required(levelAt, 'must reference a priority level'));
   return [...errors, ...each(spec?.rules, 'spec.rules', validateRule)];
 }
+
+const schema = (level: string, matchingPrecedence: number, groups: readonly string[]): FlowSchemaSpec => ({
+  matchingPrecedence,
+  priorityLevelConfiguration: { name: level },
+  ...(level === 'exempt' ? {} : { distinguisherMethod: { type: 'ByUser' } }),
+  rules: [
+    {
+      subjects: groups.map((name): Subject => ({ kind: 'Group', group: { name } })),
+      resourceRules: [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'], clusterScope: true, namespaces: ['*'] }],
+      nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['*'] }],
+    },
+  ],
+});
+
+const mandatoryFlowSchemas: ReadonlyMap<string, FlowSchemaSpec> = new Map([
+  ['exempt', schema('exempt', 1, ['system:masters'])],
+  ['catch-all', schema('catch-all', 10_000, ['system:unauthenticated', 'system:authenticated'])],
+]);
 
 export function validateFlowSchema(schema: FlowSchema): FieldError[] {
   const errors = [...validateObjectMeta(schema.metadata, false, nameIsDnsSubdomain), ...validateSchemaSpec(schema)];

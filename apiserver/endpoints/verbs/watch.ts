@@ -1,3 +1,4 @@
+import { untilAborted } from '../../../base/abort.ts';
 import { systemRandom } from '../../../base/random.ts';
 import {
   newExpired,
@@ -48,10 +49,7 @@ export async function watch(request: ResourceRequest): Promise<void> {
   const socket = protocols && (await watchOverWebSocket(ctx, protocols, frames.isProtobuf));
   const reply = begin(request, options, frames, socket);
   if (reply === undefined) return;
-  await new Promise<void>((resolve) => {
-    if (reply.signal.aborted) resolve();
-    else reply.signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+  await untilAborted(reply.signal);
 }
 
 /**

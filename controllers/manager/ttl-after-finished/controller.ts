@@ -1,9 +1,20 @@
+import type { Job } from '../../../api/types/batch-v1.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import { jobs } from '../../../client/resources.ts';
 import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
-import { untilExpiryMs } from './plan.ts';
+
+/** The ms until the Job's TTL ends; undefined if the Job has not finished, or has no TTL. */
+function untilExpiryMs(job: Job, nowMs: number): number | undefined {
+  const { ttlSecondsAfterFinished } = job.spec ?? {};
+  if (ttlSecondsAfterFinished === undefined || job.metadata?.deletionTimestamp) return undefined;
+  const finished = job.status?.conditions?.find(
+    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
+  );
+  const finishedMs = Date.parse(finished?.lastTransitionTime ?? '');
+  return Number.isNaN(finishedMs) ? undefined : finishedMs + ttlSecondsAfterFinished * 1000 - nowMs;
+}
 
 /** Deletes finished Jobs and their dependents after ttlSecondsAfterFinished. */
 export function ttlAfterFinishedController(context: ControllerContext): Controller {

@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { isForbidden } from '../../../client/api-errors.ts';
 import type { Follower } from '../../../client/list-watch.ts';
@@ -8,7 +10,6 @@ import type { KindInfo } from '../../model/kinds.ts';
 import type { AnyObject } from '../../model/object.ts';
 import type { ApiAccess } from '../api-access.ts';
 import { Bell } from '../bell.ts';
-import { releaseMemoryLater } from '../release-memory.ts';
 import { followList } from '../follow-list.ts';
 import type { ClusterRecord } from './cluster-record.ts';
 import { oldestVersion } from './oldest-version.ts';
@@ -119,6 +120,23 @@ export interface FeedState {
   readonly hasPast: boolean;
   /** how many pods there are; 0 before the first answer */
   readonly pods: number;
+}
+
+/** V8 gives the room for new objects back only if few were made in the last seconds. */
+const quietMs = 10_000;
+
+/**
+ * Collects garbage once, a little later. The first lists of a large cluster leave tens of megabytes behind, which V8 keeps for as long as
+ * little else happens.
+ */
+function releaseMemoryLater(signal: AbortSignal): void {
+  const cancel = systemClock.after(quietMs, () => {
+    setFlagsFromString('--expose-gc');
+    const collect = runInNewContext('gc') as () => void;
+    setFlagsFromString('--no-expose-gc');
+    collect();
+  });
+  signal.addEventListener('abort', cancel, { once: true });
 }
 
 /** Watches all kinds that the user may see, and new ones as they are defined. */

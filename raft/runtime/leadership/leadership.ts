@@ -1,9 +1,8 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import type { LogIndex, NodeId, RawNodeApi, Ready, Term } from '../../core/types.ts';
+import type { LogIndex, NodeId, RawNodeApi, Ready, Term, ConfState } from '../../core/types.ts';
 import { ApplyWatch } from './apply-watch.ts';
 import { DiskWatch } from './disk-watch.ts';
-import { firstCampaignDelayMs } from './first-campaign.ts';
 import { LeaderHistory } from './leader-history.ts';
 import { RaftUnavailableError } from '../types.ts';
 import type { NodeStatus, RaftNodeOptions } from '../types.ts';
@@ -24,6 +23,24 @@ export interface LeadershipHost {
   /** calls the core, and then runs a turn if that created work */
   readonly enter: (action: () => void) => void;
   readonly status: () => NodeStatus;
+}
+
+/**
+ * The delay before the first campaign of a member that has reached a quorum and never heard of a leader; undefined
+ * without a quorum, or if the member is not a voter. The delay depends on the member's rank, so members do not split the vote. It
+ * never disturbs an existing leader: the member hears from it first, and others refuse the pre-vote.
+ */
+function firstCampaignDelayMs(
+  id: NodeId,
+  { voters, votersOutgoing }: ConfState,
+  heartbeatMs: number,
+  isUp: (peer: NodeId) => boolean,
+): number | undefined {
+  const rank = [...voters].sort().indexOf(id);
+  if (rank < 0) return undefined;
+  const reached = (half: readonly NodeId[]): boolean =>
+    half.length === 0 || half.filter((voter) => voter === id || isUp(voter)).length > half.length / 2;
+  return reached(voters) && reached(votersOutgoing) ? heartbeatMs * (0.5 + 1.5 * rank) : undefined;
 }
 
 /** Tracks the leader and the reason for its election, and starts elections that do not depend on the core's ticks. */

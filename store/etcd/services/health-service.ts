@@ -1,3 +1,4 @@
+import { untilAborted } from '../../../base/abort.ts';
 import { type Method, type ServerStream, GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type {
   HealthCheckRequest,
@@ -22,11 +23,7 @@ async function watch(statuses: ServingStatuses, stream: Stream, { service }: Hea
   };
   tell();
   const stop = statuses.onChange(tell);
-  const { signal } = stream;
-  await new Promise<void>((resolve) => {
-    if (signal.aborted) resolve();
-    else signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+  await untilAborted(stream.signal);
   stop();
 }
 

@@ -1,3 +1,4 @@
+import { untilAborted } from '../../../base/abort.ts';
 import type { Method, ServerStream } from '../../../wire/grpc/server.ts';
 import type { WatchCreateRequest, WatchRequest } from '../../../wire/proto/etcd-types.ts';
 import type { Access } from '../../auth/access.ts';
@@ -131,7 +132,7 @@ class WatchCall implements WatchOutlet {
       await this.#stream.drained();
     }
     // the client has finished its requests, but still reads
-    if (!this.#stream.signal.aborted && this.#byId.size > 0) await aborted(this.#stream.signal);
+    if (this.#byId.size > 0) await untilAborted(this.#stream.signal);
   }
 
   /** Checks permissions only when a watch starts. Running watches continue, as in etcd. */
@@ -247,10 +248,6 @@ const refusalCodes: Partial<Record<AuthErrorKind, string>> = {
   'auth-old-revision': 'InvalidArgument',
   'user-empty': 'InvalidArgument',
 };
-
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
-}
 
 export function watchMethods(context: MemberContext): Method[] {
   // shared by all streams, because an event often goes to watchers of several streams

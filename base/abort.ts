@@ -20,3 +20,9 @@ export function linkedAbort(signals: readonly (AbortSignal | undefined)[]): {
   }
   return { controller, unlink: () => undo.forEach((remove) => remove()) };
 }
+
+export const untilAborted = (signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    else signal.addEventListener('abort', () => resolve(), { once: true });
+  });

@@ -1,3 +1,4 @@
+import { latin1Of } from '../../base/text/latin1.ts';
 import type {
   Compare,
   CompareTarget,
@@ -11,7 +12,7 @@ import type {
   TxnStep,
   TxnStepResult,
   WatchRequest,
-} from '../check/history.ts';
+} from './history.ts';
 
 /**
  * Converts a history's requests to etcd's messages, and etcd's answers to a history's results. Absent fields are written as
@@ -25,14 +26,7 @@ export const bytesOf = (text: string): Uint8Array => {
   return bytes;
 };
 
-/** Up to this length, it is faster to build a text letter by letter. Longer texts would become chains of letters. */
-const shortMax = 32;
-export const textOf = (bytes: Uint8Array = new Uint8Array()): string => {
-  if (bytes.length > shortMax) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
-  let text = '';
-  for (let i = 0; i < bytes.length; i++) text += String.fromCharCode(bytes[i]!);
-  return text;
-};
+export const textOf = (bytes: Uint8Array = new Uint8Array()): string => latin1Of(bytes);
 
 /** The order of a range. The history does not record it, because it says nothing about the state. */
 export interface Sorting {
@@ -101,7 +95,7 @@ const stepFields = {
   delete: 'requestDeleteRange',
   txn: 'requestTxn',
 } as const;
-const stepMessage = (step: TxnStep): object => ({ [stepFields[step.kind]]: message(step) });
+const stepMessage = (step: TxnStep): object => ({ [stepFields[step.kind]]: wireRequest(step) });
 
 const txnMessage = ({ compare, success, failure }: TxnRequest): object => ({
   compare: compare.map(compareMessage),
@@ -110,7 +104,7 @@ const txnMessage = ({ compare, success, failure }: TxnRequest): object => ({
 });
 
 /** Returns the body of a request. */
-export function message(request: Request, sorting: Partial<Sorting> = {}): object {
+export function wireRequest(request: Request, sorting: Partial<Sorting> = {}): object {
   switch (request.kind) {
     case 'put': {
       const { key, value, lease = '0', prevKv, ignoreValue, ignoreLease } = request;
