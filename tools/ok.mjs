@@ -3,11 +3,13 @@
 import { spawn } from 'node:child_process';
 
 const checks = ['types', 'lint', 'format:check', 'layers', 'tidy'];
+// tsc and the linter are Go programs, whose garbage collector takes a good part of their time
+const env = { GOGC: '400', ...process.env };
 
 /** @returns whether it passed; its output is printed in one piece */
 function check(name) {
   const started = performance.now();
-  const child = spawn('npm', ['run', '--silent', name], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn('npm', ['run', '--silent', name], { stdio: ['ignore', 'pipe', 'pipe'], env });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
   return new Promise((resolve) => {

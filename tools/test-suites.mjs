@@ -7,7 +7,6 @@ export const quickEndToEnd = [
   'e2e/api/streams',
   'e2e/cli/help',
   'e2e/cli/manual',
-  'e2e/cli/package',
   'e2e/cli/up',
   'e2e/dashboard/dashboard',
   'e2e/etcd/etcd3-client',
@@ -57,6 +56,7 @@ export const longUnits = [
   'sim/simulator/wal-on-sim-disk',
   'store/backend/level-space',
   'store/etcd/auth/',
+  'store/etcd/backup/backup',
   'store/etcd/client-port/',
   'store/etcd/gateway/',
   'store/etcd/member/kill',
@@ -64,6 +64,7 @@ export const longUnits = [
   'store/etcd/verify/verify-directory',
   'store/mvcc/model',
   'tools/new-kind',
+  'wire/grpc/frames/grpc-server',
 ];
 
 /** These start whole clusters from `dist/`. */
