@@ -3,7 +3,7 @@ import type { CloudProvider, ProviderContext } from '../provider.ts';
 
 /** Each rack is a zone. */
 const racks: Readonly<Record<string, string>> = { 'node-1': 'rack-a', 'node-2': 'rack-b' };
-/** The network leads these addresses to the nodes. */
+/** The network routes these addresses to the nodes. */
 const pool = Array.from({ length: 50 }, (_, i) => `192.0.2.${i + 1}`);
 
 const keyOf = ({ metadata }: Service): string => `${metadata?.namespace}/${metadata?.name}`;
