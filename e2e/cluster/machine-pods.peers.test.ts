@@ -126,7 +126,7 @@ void t.test('pods on several machines', { skip: machinesLack(), timeout }, async
   });
 
   await step('API servers call a webhook on another machine', async (t) => {
-    const ca = await createCa('hook', 1);
+    const ca = await createCa('hook-ca', 1);
     const { cert, key } = await issueCertificate(
       ca,
       { commonName: 'hook', names: ['hook.default.svc'], usages: ['server'] },
