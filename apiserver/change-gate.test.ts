@@ -34,9 +34,18 @@ void t.test('the gate refuses changes that were decided before the store returne
   const { value } = await bookmark;
   t.equal(value?.type, 'BOOKMARK', 'watches without events learn the version, too');
   t.ok(Number(value?.object.metadata?.resourceVersion) >= written);
-  stopped.abort();
   t.equal(await create('open'), 201);
-  t.equal(await create('late', written - 1), 409);
+  const path = `/api/v1/secrets?watch=true&allowWatchBookmarks=true&resourceVersion=${version - 1}`;
+  let type: string | undefined;
+  void admin
+    .watch(path, stopped.signal)
+    .next()
+    .then(({ value }) => (type = value?.type));
+  for (const untilMs = Date.now() + 30_000; type === undefined && Date.now() < untilMs;) {
+    if ((await create('late', written - 1)) !== 409) t.fail('a late change is refused');
+  }
+  t.equal(type, 'BOOKMARK', 'a watch that begins after the restore learns the version when a late change is refused');
+  stopped.abort();
   t.equal(await create('current', written), 201);
 
   const someone = await server.clientFor('CN=someone');

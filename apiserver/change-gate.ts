@@ -62,7 +62,12 @@ export class ChangeGate {
 
   readonly stage: Stage = async (ctx, next) => {
     if (!changesObjects(ctx.info)) return next();
-    if (this.#isClosed || this.#isLate(ctx)) throw newRestored();
+    if (this.#isClosed) throw newRestored();
+    if (this.#isLate(ctx)) {
+      // a watch that was reconnecting when the gate opened has missed its bookmark, and the next regular one takes a minute
+      for (const cache of this.#storages.caches()) cache.announceProgress();
+      throw newRestored();
+    }
     this.#running++;
     try {
       await next();
