@@ -69,6 +69,8 @@ class Search {
   readonly #repetitions = new Map<string, Promise<void>>();
   /** symptoms that go away with time, by the type of fault */
   readonly #passing = new Set<string>();
+  /** symptoms that further clean runs have had */
+  readonly #byChance = new Set<string>();
   #isOver = false;
 
   constructor(settings: ShakeSettings, pool: RigPool, clean: Run[]) {
@@ -150,11 +152,10 @@ class Search {
     if (this.#passing.has(sort)) return this.#note(plan, 'passed');
     const recording = this.#settings.recordingOf(plan.id);
     const repeat = (): Promise<Run> => this.#trial({ faults: [plan.fault], isPatient: true, recording }, true);
-    const known = this.#reference.chance.size;
     let [run] = await Promise.all([repeat(), this.#runPatiently(first)]);
     if (run.alarm) await this.#runPatiently(run.alarm);
-    // a further clean run has shown more fields that differ by chance
-    if (run.alarm && this.#reference.chance.size > known) run = await repeat();
+    // a further clean run has had this symptom, too, and the reference allows it now
+    if (run.alarm?.differences.some((one) => this.#byChance.has(one.symptom))) run = await repeat();
     const [{ alarm }, isInjected] = [run, run.injected.length > 0];
     if (alarm !== undefined && isInjected && !this.#addTo(alarm.differences[0]!.symptom, plan)) {
       return this.#report(plan, alarm, recording);
@@ -170,9 +171,10 @@ class Search {
     if (first?.isFinal || first?.isBehind) return Promise.resolve();
     const { settleMs, patienceMs, ignored } = this.#settings;
     const run = async (): Promise<void> => {
-      const clean = await this.#trial({ lastStep: step }, true);
+      const clean = await this.#trial({ lastStep: step, isPatient: true }, true);
       const pauseMs = clean.steps[step]?.pauseMs ?? 0;
       if (pauseMs >= settleMs && settleMs < patienceMs[0]) throw new LateChange(pauseMs);
+      for (const { symptom } of clean.alarm?.differences ?? []) this.#byChance.add(symptom);
       this.#clean.push(clean);
       this.#reference = referenceOf(this.#clean, ignored);
     };

@@ -56,10 +56,12 @@ export class Rest {
 
   async tick(): Promise<void> {
     const beganMs = systemClock.monotonicMs();
-    await sleep(tickMsAfter(this.quietMs));
+    const [plannedMs, withCluster] = [tickMsAfter(this.quietMs), this.quietMs < clusterRestsMs];
+    await sleep(plannedMs);
     // if this process wakes late, it reads its sockets before it judges
     await setImmediate();
-    const tickMs = systemClock.monotonicMs() - beganMs;
+    // one look must not stand for all the time in which the cluster may still work
+    const tickMs = withCluster ? plannedMs : systemClock.monotonicMs() - beganMs;
     const { changes } = this.#history;
     const [before, now] = [this.#seen, { changes: changes.length, ...this.#traffic.counts }];
     this.#seen = now;
@@ -69,7 +71,7 @@ export class Rest {
       this.#traffic.forgetRequests();
     }
     const isActive = hasChanged || now.new > before.new;
-    const passedMs = tickMs * (isActive || this.#isBusy(this.quietMs < clusterRestsMs) ? busyShare : 1);
+    const passedMs = tickMs * (isActive || this.#isBusy(withCluster) ? busyShare : 1);
     this.totalMs += hasChanged ? tickMs / 4 : passedMs;
     if (isActive) return this.restart();
     const countedMs = this.quietMs + passedMs + requestMs * (now.repeated - before.repeated);

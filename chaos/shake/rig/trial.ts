@@ -86,7 +86,7 @@ export class Trial {
 
   async run(): Promise<Run> {
     const { history, operator, scenario } = this.#rig;
-    const { lastStep = scenario.steps.length, recording, reference } = this.#options;
+    const { lastStep = scenario.steps.length, recording, reference, faults } = this.#options;
     const beganMs = systemClock.monotonicMs();
     await this.#rig.reset();
     this.#connect();
@@ -94,11 +94,11 @@ export class Trial {
     let alarm: Run['alarm'];
     try {
       this.#start();
-      for (let step = 0; step <= lastStep && alarm === undefined; step++) {
+      for (let step = 0; step <= lastStep && !(alarm && faults); step++) {
         const differences = await this.#step(step);
         this.#revisions.push(history.revision);
         steps.push(differences && this.#outcome());
-        if (differences?.length) alarm = { step, differences };
+        if (differences?.length) alarm = { step, differences: [...(alarm?.differences ?? []), ...differences] };
       }
       const listens = !reference && listensOnFixedPort(operator.pids);
       if (alarm && recording) await this.#rig.record(recording);
@@ -274,7 +274,7 @@ export class Trial {
         history.changes.length > changesLimit ||
         (rest.quietMs >= 2 * quickMs && (fault?.type === 'down' || this.#isUp()));
       const hasRested = await this.#until(() => (injector.isLasting ? isFaultOver() : isAtRest()));
-      if (!injector.isLasting) return isWaitingForLate ? [] : hasRested ? differences() : [this.#neverRests()];
+      if (!injector.isLasting) return hasRested ? differences() : [this.#neverRests()];
       await injector.end();
       rest.restart();
     }
