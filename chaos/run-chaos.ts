@@ -84,7 +84,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosOutcome> {
   });
   let outcome: ChaosOutcome;
   try {
-    outcome = await torment(options, cluster, startedAt);
+    outcome = await runAndCheck(options, cluster, startedAt);
   } finally {
     await cluster.close();
   }
@@ -93,7 +93,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosOutcome> {
   return { result: { ...result, violations: [...result.violations, ...left] }, checked };
 }
 
-async function torment(options: ChaosOptions, cluster: ChaosCluster, startedAt: string): Promise<ChaosOutcome> {
+async function runAndCheck(options: ChaosOptions, cluster: ChaosCluster, startedAt: string): Promise<ChaosOutcome> {
   const { seed, durationMs, clients, periodMs, auth, progress, signal } = options;
   const named = scenarioOf(options.scenario);
   const scenario = options.mixWith === undefined ? named : withVersionChanges(named);
@@ -104,7 +104,7 @@ async function torment(options: ChaosOptions, cluster: ChaosCluster, startedAt: 
   const sampler = new Sampler(cluster, nowMs, (name) => {
     if (signal.aborted || cluster.isExpectedDown(name)) return;
     found.push(
-      plain('Process')(`${name} ended by itself at ${(nowMs() / 1000).toFixed(1)} s: ${cluster.lastWords(name)}`),
+      plain('Process')(`${name} ended by itself at ${(nowMs() / 1000).toFixed(1)} s: ${cluster.logTail(name)}`),
     );
     cluster.start(name);
   });

@@ -12,7 +12,7 @@ const folder = mkdtempSync(join(tmpdir(), 'kuorum-chaos-test-'));
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));
 
 /** A run of the short scenario in folders of its own, which finds nothing. */
-async function torment(t: Test, duration: string): Promise<RunResult> {
+async function shortRun(t: Test, duration: string): Promise<RunResult> {
   const [report, dataDir] = [join(folder, `report-${duration}`), join(folder, `data-${duration}`)];
   mkdirSync(dataDir);
   const args = [
@@ -46,8 +46,8 @@ async function torment(t: Test, duration: string): Promise<RunResult> {
 
 void t.test('kuorum chaos: kills, pauses and partitions violate no guarantee, and the report lists them', async (t) => {
   // what is killed must be back before the next is: on a busy machine few faults fit into a short time
-  let result = await torment(t, '22s');
-  if (result.faults.length < 3) result = await torment(t, '150s');
+  let result = await shortRun(t, '22s');
+  if (result.faults.length < 3) result = await shortRun(t, '150s');
   t.ok(result.faults.length >= 3, `${result.faults.length} faults`);
   t.ok(result.faults.some(({ leaderHit }) => leaderHit));
   t.ok(result.leaderChanges >= 1);

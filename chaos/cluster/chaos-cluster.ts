@@ -240,7 +240,7 @@ export class ChaosCluster {
   }
 
   /** Returns the component's last log lines of this run. */
-  lastWords(name: string, lines = 3): string {
+  logTail(name: string, lines = 3): string {
     return this.#cluster.lastLines(name, lines).join('\n');
   }
 

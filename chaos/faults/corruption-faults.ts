@@ -122,7 +122,7 @@ async function healDamaged({ cluster }: Strike, victim: string, file: string, { 
   cluster.start(victim);
   cluster.expectEnd(victim);
   const refused = await cluster.ended(victim, isNeeded ? refusalMs : acceptanceMs);
-  const words = cluster.lastWords(victim, 20);
+  const words = cluster.logTail(victim, 20);
   if (existsSync(file)) undo();
   if (!refused) {
     cluster.forgiveEnd(victim);

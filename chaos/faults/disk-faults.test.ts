@@ -15,7 +15,7 @@ function clusterOf(hits: number, ends: boolean) {
     faultHits: () => Promise.resolve(3 + (armed ? hits : 0)),
     ended: () => Promise.resolve(ends),
     isRunning: () => !ends,
-    lastWords: () => 'ENOSPC: no space left on device',
+    logTail: () => 'ENOSPC: no space left on device',
     kill: () => Promise.resolve(void done.push('killed')),
     start: () => void done.push('started'),
   };
@@ -25,7 +25,7 @@ function clusterOf(hits: number, ends: boolean) {
 const cases: Readonly<Record<string, [hits: number, ends: boolean, problem: RegExp | undefined, done: string[]]>> = {
   'ends with its reason': [1, true, undefined, ['started']],
   'wrote nothing meanwhile': [0, false, undefined, ['forgiven']],
-  'goes on as if nothing had been': [2, false, /replica-1 went on after ENOSPC at /, ['killed', 'started']],
+  'keeps running after the error': [2, false, /replica-1 went on after ENOSPC at /, ['killed', 'started']],
 };
 
 for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {

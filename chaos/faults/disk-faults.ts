@@ -44,7 +44,7 @@ const refusing =
     let ended = await cluster.ended(victim, diskTimeoutMs);
     const isHit = !ended && (await cluster.faultHits(victim, point).catch(() => hitsBefore)) > hitsBefore;
     if (isHit) ended = await cluster.ended(victim, diskTimeoutMs); // the write may have failed just now
-    const words = cluster.lastWords(victim, 20);
+    const words = cluster.logTail(victim, 20);
     return {
       detail: `${code} at ${point}`,
       heal: async () => {

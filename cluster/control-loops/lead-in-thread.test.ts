@@ -30,7 +30,7 @@ void t.test('leadInThread resolves when the thread has stopped at the end of its
 });
 
 void t.test(
-  'leadInThread ends a thread that computes on after its term, and this process goes on meanwhile',
+  'leadInThread ends a thread that is still busy after its term, and this process keeps running',
   async (t) => {
     const term = new AbortController();
     const led = lead('computes', term.signal, 300);

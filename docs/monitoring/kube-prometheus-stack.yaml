@@ -3,7 +3,7 @@
 # Each replica serves the metrics of its parts. The Service kuorum-replicas in kube-system names all replicas.
 kubeApiServer:
   serviceMonitor:
-    enabled: false # the Service kubernetes leads to any of the replicas; see below
+    enabled: false # the Service kubernetes routes to any of the replicas; see below
 kubeControllerManager:
   service:
     enabled: false
