@@ -5,6 +5,7 @@ import type { ResourceCatalog } from '../registry/catalog.ts';
 import { entries } from '../registry/registry.ts';
 import { isStoredVersion, type ResourceEntry } from '../registry/resource-entry.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
+import { CreateFence } from '../storage/create-fence.ts';
 import { FreshRevision } from '../storage/fresh-revision.ts';
 import { LatestVersions } from '../storage/latest-versions.ts';
 import { ListReader } from '../storage/list-reader.ts';
@@ -35,11 +36,13 @@ export class Storages {
     this.prefix = keyPrefixOf(etcdPrefix);
     const fresh = new FreshRevision(client, `${this.prefix}health`);
     const latest = new LatestVersions(client);
+    const fence = new CreateFence(client, `${this.prefix}create-fence`);
     this.#make = (path, codec) => {
       const prefix = `${this.prefix}${path}/`;
       const cache = new WatchCache({ client, prefix, clock, log, ...(codec && { codec }) });
       // Versions of custom resources share their keys, but not their caches, because each has its own form.
-      const store = new ResourceStore(client, cache, codec === undefined ? latest : new LatestVersions(client), codec);
+      const versions = codec === undefined ? latest : new LatestVersions(client);
+      const store = new ResourceStore(client, cache, versions, fence, codec);
       return { prefix, store, reader: new ListReader(client, cache, fresh, codec) };
     };
     for (const { storage: path } of entries) {

@@ -1,4 +1,8 @@
-import t from 'tap';
+import t, { type Test } from 'tap';
+import { systemClock } from '../../base/clock.ts';
+import { silentLog } from '../../base/log.ts';
+import { Storages } from '../objects/storages.ts';
+import { entries } from '../registry/registry.ts';
 import { commit } from './commit.ts';
 import { EtcdError, type EtcdClient } from './etcd-client.ts';
 import { MemoryEtcd } from './memory-etcd.ts';
@@ -82,4 +86,52 @@ void t.test('commit reports an unknown outcome', async (t) => {
   };
   const error = await commit(dying, { key: '/k', expected: 0, value: value('1') }).catch((e: unknown) => e);
   t.equal((error as EtcdError).kind, 'unknown-outcome');
+});
+
+/** The ConfigMaps of an API server whose first write gets no answer. `lose` gets that write, and may execute it at any time. */
+async function storeLosing(t: Test, etcd: MemoryEtcd, lose: (write: () => Promise<unknown>) => Promise<void>) {
+  const client = etcd.client();
+  let writes = 0;
+  const write: EtcdClient['write'] = async (request) => {
+    if (writes++ > 0) return client.write(request);
+    await lose(() => client.write(request));
+    throw new EtcdError('unknown-outcome', 'connection lost');
+  };
+  const storages = new Storages({ ...client, write }, '/registry', systemClock, silentLog);
+  const { store } = storages.of(entries.find(({ storage }) => storage === 'configmaps')!);
+  store.cache.start();
+  t.teardown(() => storages.stop());
+  await store.cache.waitFor(0, 60_000);
+  return store;
+}
+
+const key = '/registry/configmaps/default/a';
+const object = { metadata: { name: 'a', namespace: 'default', uid: 'first' } };
+
+void t.test('a creation that arrives after its repetition and a deletion does not bring the object back', async (t) => {
+  const late: (() => Promise<unknown>)[] = [];
+  const store = await storeLosing(t, new MemoryEtcd(), async (write) => void late.push(write));
+  t.equal((await store.create(key, object))?.object.metadata?.uid, 'first');
+  await store.update(key, () => ({ object: 'delete' }));
+  await late[0]!();
+  t.equal(await store.read(key), undefined);
+});
+
+void t.test('a creation without an answer is not repeated after another client has deleted the object', async (t) => {
+  const etcd = new MemoryEtcd();
+  const store = await storeLosing(t, etcd, async (write) => {
+    await write();
+    await etcd.client().write({ guards: [], operations: [{ delete: { key } }] });
+  });
+  t.equal((await store.create(key, object))?.object.metadata?.uid, 'first');
+  t.equal(await store.read(key), undefined);
+});
+
+void t.test('a creation follows the fence of another API server, and still finds a name taken', async (t) => {
+  const etcd = new MemoryEtcd();
+  const other = await storeLosing(t, etcd, async () => {});
+  await other.create(key, object);
+  const store = await storeLosing(t, etcd, async () => {});
+  t.equal(await store.create(key, { metadata: { ...object.metadata, uid: 'second' } }), undefined);
+  t.ok(await other.create(`${key}2`, object));
 });

@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import type { CreateFence } from './create-fence.ts';
 import {
   EtcdError,
   type EtcdClient,
@@ -20,6 +21,13 @@ export interface Commit {
   readonly operations?: readonly Operation[];
 }
 
+/** What a commit needs if the object must not exist. */
+export interface Creation {
+  readonly fence: CreateFence;
+  /** returns the revision up to `revision` at which this object was created, also if it is gone again */
+  find(revision: number): Promise<number | undefined>;
+}
+
 export type CommitResult =
   | { readonly done: true; readonly revision: number }
   | {
@@ -36,24 +44,30 @@ const historyStepsMax = 16;
 
 /**
  * Executes a commit exactly once. After a lost answer, it sends the same guarded write again. Either that succeeds, or
- * its guard fails, and the key's history shows if the first one had succeeded.
+ * its guard fails, and the key's history shows if the first one had succeeded. A creation's guard can hold twice, so it first ends
+ * the earlier write, and looks if that had succeeded.
  */
-export async function commit(client: EtcdClient, change: Commit): Promise<CommitResult> {
+export async function commit(client: EtcdClient, change: Commit, creation?: Creation): Promise<CommitResult> {
   const { key, expected, value, lease } = change;
   const own: Operation = value === undefined ? { delete: { key } } : { put: { key, value, lease } };
-  const write = {
-    guards: [{ key, modRevision: expected }, ...(change.guards ?? [])],
-    operations: [own, ...(change.operations ?? [])],
-  };
+  const guards = [{ key, modRevision: expected }, ...(change.guards ?? [])];
+  const operations = [own, ...(change.operations ?? [])];
   const deadlineMs = systemClock.monotonicMs() + commitTimeoutMs;
   let doubtful = false;
   for (;;) {
     try {
-      const result = await client.write(write);
+      if (doubtful && creation !== undefined) {
+        const created = await creation.find(await creation.fence.raise());
+        if (created !== undefined) return { done: true, revision: created };
+        doubtful = false;
+      }
+      const fenced = creation?.fence.guard;
+      const result = await client.write({ guards: fenced ? [...guards, fenced] : guards, operations });
       if (result.succeeded) return { done: true, revision: result.revision };
+      if (fenced && creation.fence.follow(fenced, result.current.at(-1))) continue;
       const earlier = doubtful ? await revisionOfOwn(client, change, result) : undefined;
       if (earlier !== undefined) return { done: true, revision: earlier };
-      return { done: false, current: result.current[0], guarded: result.current.slice(1) };
+      return { done: false, current: result.current[0], guarded: result.current.slice(1, guards.length) };
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       const late = systemClock.monotonicMs() >= deadlineMs;

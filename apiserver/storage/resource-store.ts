@@ -1,7 +1,16 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { CachedObject } from './cached-object.ts';
-import { commit } from './commit.ts';
-import { noLease, UnreadableError, type EtcdClient, type Guard, type KeyValue, type Operation } from './etcd-client.ts';
+import { commit, type Creation } from './commit.ts';
+import type { CreateFence } from './create-fence.ts';
+import {
+  EtcdError,
+  noLease,
+  UnreadableError,
+  type EtcdClient,
+  type Guard,
+  type KeyValue,
+  type Operation,
+} from './etcd-client.ts';
 import { decodeAll } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { encodeForStore } from './stored-json.ts';
@@ -29,14 +38,18 @@ export interface ChangeResult {
   readonly deleted: boolean;
 }
 
+const cacheLagMsMax = 5000;
+
 /** Writes objects of one resource. Each write compares the object's revision. The callers create the error messages. */
 export class ResourceStore {
   readonly cache: WatchCache;
   readonly #client: EtcdClient;
   readonly #latest: LatestVersions;
+  readonly #fence: CreateFence;
   readonly #codec: ObjectCodec | undefined;
 
-  constructor(client: EtcdClient, cache: WatchCache, latest: LatestVersions, codec?: ObjectCodec) {
+  constructor(client: EtcdClient, cache: WatchCache, latest: LatestVersions, fence: CreateFence, codec?: ObjectCodec) {
+    this.#fence = fence;
     this.#client = client;
     this.#latest = latest;
     this.#codec = codec;
@@ -84,10 +97,24 @@ export class ResourceStore {
   ): Promise<CachedObject | undefined> {
     const value = await this.#encode(object);
     const { guards, operations } = reserved;
-    const result = await commit(this.#client, { key, expected: 0, value, lease, guards, operations });
+    const creation = this.#creation(key, object);
+    const result = await commit(this.#client, { key, expected: 0, value, lease, guards, operations }, creation);
     if (result.done) return this.#written(key, object, value, result.revision, lease);
     if (result.current === undefined) reserved.onTaken?.(result.guarded);
     return undefined;
+  }
+
+  /** Recognizes the object by its uid among the cache's events from now on. */
+  #creation(key: string, { metadata }: KubeObject): Creation {
+    const { cache } = this;
+    const before = cache.revision;
+    const find = async (revision: number): Promise<number | undefined> => {
+      const events = (await cache.waitFor(revision, cacheLagMsMax)) ? cache.since(before) : undefined;
+      if (events === undefined) throw new EtcdError('unknown-outcome', `the creation of ${key} got no answer`);
+      return events.find(({ current }) => current.key === key && current.object.metadata?.uid === metadata?.uid)
+        ?.revision;
+    };
+    return { fence: this.#fence, find };
   }
 
   /**
@@ -146,7 +173,8 @@ export class ResourceStore {
     const expected = current?.modRevision ?? 0;
     const lease = ownLease ?? current?.lease ?? noLease;
     const value = object === 'delete' ? undefined : await this.#encode(object);
-    const result = await commit(this.#client, { key, expected, value, lease, guards, operations });
+    const creation = current === undefined && object !== 'delete' ? this.#creation(key, object) : undefined;
+    const result = await commit(this.#client, { key, expected, value, lease, guards, operations }, creation);
     if (!result.done) {
       if ((result.current?.modRevision ?? 0) === expected) onTaken?.(result.guarded);
       return { current: result.current && (await this.#decode(result.current)) };

@@ -17,7 +17,7 @@ export const leasesPrefix = '/registry/leases/';
 
 /** These say which parts of the cluster run now. */
 const alwaysCurrent: readonly RegExp[] = [
-  /^\/registry\/masterleases\//,
+  /^\/registry\/(masterleases\/|create-fence$)/,
   /^\/registry\/leases\/(kube-node-lease|kube-system)\//,
   /^\/registry\/(services\/endpoints|endpointslices)\/default\/kubernetes$/,
 ];

@@ -1,0 +1,33 @@
+import type { EtcdClient, Guard, KeyValue } from './etcd-client.ts';
+
+/**
+ * Ends creations that are still on their way to the store. Their guard "the key does not exist" holds again after a deletion, so one
+ * that a slow member passes on late would bring the object back. Each creation therefore also requires the revision of the fence's key.
+ */
+export class CreateFence {
+  readonly #client: EtcdClient;
+  /** may be outdated, because all API servers share the key */
+  guard: Guard;
+
+  constructor(client: EtcdClient, key: string) {
+    this.#client = client;
+    this.guard = { key, modRevision: 0 };
+  }
+
+  /** Takes the key as a failed write has found it. Returns true if that write's guard was outdated. */
+  follow(used: Guard, found: KeyValue | undefined): boolean {
+    this.guard = { ...used, modRevision: found?.modRevision ?? 0 };
+    return this.guard.modRevision !== used.modRevision;
+  }
+
+  /** Resolves with a revision after which no earlier creation can succeed. */
+  async raise(): Promise<number> {
+    const { key } = this.guard;
+    const { revision } = await this.#client.write({
+      guards: [],
+      operations: [{ put: { key, value: Buffer.alloc(0) } }],
+    });
+    this.guard = { key, modRevision: revision };
+    return revision;
+  }
+}
