@@ -45,4 +45,11 @@ export { beginStart, endStart } from './start/start-one.ts';
 export type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from './status/cluster-status.ts';
 export { describeMember } from './status/describe.ts';
 export { checkData, checkPorts, checkProcesses, checkRanges, checkRuntime } from './status/findings.ts';
-export { answeringMachines, awaitedMachines, machineWith, mayAnswer } from './processes/other-machines.ts';
+export {
+  answeringMachines,
+  awaitedMachines,
+  awaitedText,
+  machineWith,
+  mayAnswer,
+  refuseElsewhere,
+} from './processes/other-machines.ts';

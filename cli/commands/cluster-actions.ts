@@ -11,7 +11,7 @@ import {
   healingsOf,
   isInFleet,
   isRejoining,
-  machineWith,
+  refuseElsewhere,
   mergeKubeconfig,
   missingMajority,
   noteStarted,
@@ -31,8 +31,7 @@ async function componentNamed(cluster: Cluster, target: string): Promise<string>
   }
   const name = /^\d+$/.test(target) ? `replica-${target}` : target;
   const { layout } = cluster;
-  const machine = machineWith(layout, name);
-  if (machine !== undefined) throw new UserError(`${name} is on the machine ${machine.name}. Run the command there`);
+  refuseElsewhere(layout, name);
   const components = ownComponents(layout);
   if (!components.includes(name) && !isInFleet(layout, name)) {
     throw new UserError(`unknown component "${target}". Choose one of leader, ${components.join(', ')}`);

@@ -1,7 +1,14 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/message-of.ts';
-import { exportSettingsOf, nodeNotes, runtimeNoteOf, serviceUrlOf, awaitedMachines } from '../../cluster/cluster.ts';
+import {
+  exportSettingsOf,
+  nodeNotes,
+  runtimeNoteOf,
+  serviceUrlOf,
+  awaitedMachines,
+  awaitedText,
+} from '../../cluster/cluster.ts';
 import { type Layout, hasOwnStore } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -21,9 +28,6 @@ function logsLine({ config }: Layout): string[] {
     return [pc.yellow(`Logs are not sent: ${messageOf(error)}`)];
   }
 }
-
-export const awaitedText = (machines: readonly string[]): string =>
-  `the cluster has no majority without ${machines.join(' or ')}, which this machine does not reach`;
 
 /** Returns the message of `up` when the cluster is ready: the kubeconfig's path, and commands to try. */
 export function greeting(layout: Layout, ms: number): string {

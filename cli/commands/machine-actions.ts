@@ -7,6 +7,7 @@ import {
   Cluster,
   answeringMachines,
   awaitedMachines,
+  awaitedText,
   folderToStart,
   wantedFor,
   withClusterFolder,
@@ -18,7 +19,7 @@ import { componentOptionsOf } from '../../cluster/process.ts';
 import { ask, canAsk } from '../ask.ts';
 import { changeCluster, notice } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
-import { awaitedText, commandName } from './greeting.ts';
+import { commandName } from './greeting.ts';
 import { printProgress } from './plan-text.ts';
 import { deleteCluster } from './reset.ts';
 
@@ -77,7 +78,10 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
     const existing = findState(dataDir);
     const table = existing?.config.machines;
     const isInviter = ({ key }: { key: string }): boolean => key === token.key && key !== table?.own;
-    if (existing && table && ownMachine(table) && table.machines.some(isInviter)) return existing;
+    if (existing && table && ownMachine(table) && table.machines.some(isInviter)) {
+      if (!token.isReplica || existing.replicas.length > 0) return existing;
+      throw new UserError('this machine is in the cluster without a replica. Run `kuorum leave`, and then join again');
+    }
     if (existing !== undefined) {
       const cure = 'Delete it with `kuorum reset`, or choose another folder with --data-dir';
       const what =
@@ -108,22 +112,37 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   print(`  ${pc.cyan(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`)}`);
 }
 
+function printLostClaims(claims: readonly string[]): void {
+  if (claims.length === 0) return;
+  print(
+    pc.yellow(`The volumes of ${claims.join(', ')} are gone. Delete these claims and their pods to get empty ones`),
+  );
+}
+
 export async function remove(dataDir: string, name: string): Promise<void> {
-  const gone = await machines.removeOther(loadState(dataDir), name);
+  const layout = loadState(dataDir);
+  const claims = await machines.claimsOn(layout, name.toLowerCase());
+  const gone = await machines.removeOther(layout, name);
   const parts = [...gone.replicas.map((n) => `replica-${n}`), ...gone.nodes.map((n) => `node-${n}`)];
   print(
     `Removed ${gone.name}${parts.length > 0 ? ` with ${parts.join(', ')}` : ''}. ${await lossesOnceSettled(dataDir)}`,
   );
+  printLostClaims(claims);
 }
 
 export async function leave(place: ClusterPlace, yes: boolean): Promise<void> {
   const { folder } = findFolder(place, 'project');
   const layout = loadState(dataBehind(folder));
-  if (!yes && canAsk() && layout.config.machines !== undefined) {
-    const answer = await ask(`Leave the cluster ${layout.config.name}, and delete the volumes on this machine? [y/N] `);
+  const own = layout.config.machines && ownMachine(layout.config.machines);
+  const claims = own ? await machines.claimsOn(layout, own.name) : [];
+  const loss = claims.length > 0 ? `the volumes of ${claims.join(', ')}` : "this machine's data";
+  if (!yes && own) {
+    if (!canAsk()) throw new UserError(`leaving deletes ${loss}. Add --yes to confirm that`);
+    const answer = await ask(`Leave the cluster ${layout.config.name}, and delete ${loss}? [y/N] `);
     if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was changed');
   }
   await machines.leaveCluster(layout, print);
   await deleteCluster(folder, false);
   print(`This machine has left ${layout.config.name}, and its data is deleted`);
+  printLostClaims(claims);
 }

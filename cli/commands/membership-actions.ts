@@ -8,6 +8,7 @@ import {
   hexId,
   joinReplica,
   machineWith,
+  refuseElsewhere,
   mayAnswer,
   memberOf,
   refuseWorker,
@@ -25,8 +26,7 @@ function replicaNamed(layout: Layout, target: string): ReplicaPlace {
   const replica = layout.replicas.find((r) => r.name === name);
   if (replica !== undefined) return replica;
   refuseWorker(layout);
-  const machine = machineWith(layout, name);
-  if (machine !== undefined) throw new UserError(`${name} is on the machine ${machine.name}. Run the command there`);
+  refuseElsewhere(layout, name);
   const known = layout.replicas.map((r) => r.name).join(', ');
   throw new UserError(`unknown replica "${target}". Choose one of ${known}`);
 }

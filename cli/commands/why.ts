@@ -5,6 +5,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient } from '../../client/types.ts';
+import { awaitedMachines, awaitedText } from '../../cluster/cluster.ts';
 import { someOf } from '../../dashboard/model/causes/cluster-view.ts';
 import { kindId } from '../../dashboard/model/kinds.ts';
 import type { ObjectLink } from '../../dashboard/model/object.ts';
@@ -75,9 +76,10 @@ function summary(
 /** Returns the problems of the replicas, if `kuorum up` runs the cluster on this machine. */
 async function ownProblems(flags: WhyFlags, server: string | undefined): Promise<Scope['more']> {
   const own = folderCluster(flags);
-  return own !== undefined && own.balancerUrl === server
-    ? replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas)
-    : [];
+  if (own === undefined || own.balancerUrl !== server) return [];
+  const awaited = awaitedMachines(own);
+  if (awaited.length > 0) throw new UserError(`${awaitedText(awaited)}. See \`kuorum status\``);
+  return replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
 }
 
 async function report(target: string | undefined, flags: WhyFlags): Promise<number> {

@@ -43,7 +43,12 @@ export function replicasOf(
 ): ReplicasView {
   const newest = Math.max(0, ...status.replicas.map(({ revision }) => revision ?? 0));
   return {
-    replicas: status.replicas.map((replica) => viewOf(replica, newest, isCutOff(replica.name))),
+    replicas: status.replicas.map((replica) => {
+      const other = status.machines?.find(
+        ({ state, replicas }) => state !== 'this machine' && replicas.includes(replica.name),
+      );
+      return { ...viewOf(replica, newest, isCutOff(replica.name)), ...(other && { machine: other.name }) };
+    }),
     elections: electionsOf(status),
     holders: status.leaders ?? {},
     actions,

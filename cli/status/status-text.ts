@@ -76,7 +76,8 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
     ({ name }) => !elsewhere.includes(name),
   );
   const stopped = all.filter(({ stopReason }) => stopReason !== null);
-  if (stopped.length === 0) return [];
+  const isRemoved = machines.length > 0 && !machines.some(({ state }) => state === 'this machine');
+  if (stopped.length === 0 || isRemoved) return [];
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
   // a start does not help these, and `damageLines` has their advice
   const startable = stopped.filter(({ name }) => !replicas.find((each) => each.name === name)?.damage?.repair);
@@ -123,6 +124,7 @@ export function statusText(status: ClusterStatus): string {
   const { fleet } = status;
   // a fleet has thousands of nodes, so show only those with problems
   const shown = fleet === undefined ? status.nodes : status.nodes.filter(isTroubled).slice(0, troubledMax);
+  const unreached = (status.machines ?? []).flatMap(({ state, nodes }) => (state === 'unreachable' ? nodes : []));
   const nodeRows = [
     ['NODE', 'READY', 'RUNTIME', 'PROCESS', 'PID', 'MEMORY'],
     ...(fleet ? [fleetRow(fleet, status.nodes)] : []),
@@ -130,7 +132,7 @@ export function statusText(status: ClusterStatus): string {
       node.name,
       orDash(node.ready),
       orDash(node.runtime),
-      node.state,
+      unreached.includes(node.name) ? 'unreachable' : node.state,
       orDash(node.pid),
       node.residentBytes === 0 ? '-' : mebibytes(node.residentBytes),
     ]),

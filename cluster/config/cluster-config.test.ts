@@ -41,7 +41,7 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
   'IPv4 in the form of IPv6': ['network: {podCidr: "::ffff:10.1.0.0/112"}', /network\.podCidr must be an IPv4 range/],
   'a shared port that is none': ['network: {sharedPorts: [5432, 70000]}', /sharedPorts must be a list of TCP ports/],
   'the nameserver’s port among the shared ones': ['network: {sharedPorts: 53}', /sharedPorts cannot have 53/],
-  'a scalar for a group': ['nodes: 3', /^c\.yaml:1: nodes must be a map with keys of its own$/],
+  'a scalar for a group': ['nodes: 3', /^c\.yaml:1: nodes must be a map with keys such as count$/],
   'a list as the whole file': ['- a\n- b', /expected keys with values/],
   'broken YAML': ['replicas: [3\nport: 1', /^c\.yaml:2: /],
   'a key given twice': ['port: 7000\nport: 8000', /^c\.yaml:2: Map keys must be unique/],

@@ -75,7 +75,8 @@ function readLevel(map: YAMLMap | undefined, schema: SchemaLevel, at: string, re
     const node = map?.items.find((pair) => nameOf(pair.key, known) === key)?.value as Node | undefined;
     const empty = node === undefined || node === null || (isScalar(node) && node.value === null);
     if (!isRule(entry)) {
-      if (!empty && !isMap(node)) refuse(reading, node, `${at}${key} must be a map with keys of its own`);
+      if (!empty && !isMap(node))
+        refuse(reading, node, `${at}${key} must be a map with keys such as ${Object.keys(entry)[0]}`);
       return [key, readLevel(empty ? undefined : (node as YAMLMap), entry, `${at}${key}.`, reading)];
     }
     if (empty) return [key, entry.fallback];

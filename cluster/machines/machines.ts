@@ -5,3 +5,4 @@ export { joinCluster } from './join.ts';
 export { leaveCluster, removeOther } from './remove-machine.ts';
 export { nextVoterChange } from './table-changes.ts';
 export { forgetArchives, shareArchive } from './shared-images.ts';
+export { claimsOn } from './claims-on.ts';

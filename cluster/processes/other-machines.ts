@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
+import { UserError } from '../../base/user-error.ts';
 import { isMajority, isVoting, linkName, otherMachines } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
@@ -33,6 +34,11 @@ export const machineWith = ({ config }: Layout, component: string): Machine | un
       nodes.some((number) => component === `node-${number}`),
   );
 
+export function refuseElsewhere(layout: Layout, component: string): void {
+  const machine = machineWith(layout, component);
+  if (machine) throw new UserError(`${component} is on the machine ${machine.name}. Run the command there`);
+}
+
 /** True if the replica runs here, or if its machine answers. */
 export function mayAnswer(layout: Layout, replica: string): boolean {
   const machine = machineWith(layout, replica);
@@ -48,6 +54,9 @@ export function awaitedMachines(layout: Layout): string[] {
   if (isMajority(machines, answers)) return [];
   return machines.machines.filter((machine) => isVoting(machine) && !answers(machine)).map(({ name }) => name);
 }
+
+export const awaitedText = (machines: readonly string[]): string =>
+  `the cluster has no majority without ${machines.join(' or ')}, which this machine does not reach`;
 
 export const linkReadiness = (layout: Layout): string | undefined =>
   answeringMachines(layout).length > 0 ? undefined : 'its ports are not open yet';

@@ -4,6 +4,7 @@ import { clusterStatus } from './cluster-status.ts';
 import { componentsOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { portAdvice, takenPorts } from '../processes/ports.ts';
+import { awaitedMachines, awaitedText } from '../processes/other-machines.ts';
 import { everyComponent, stateOf, stopReasonOf } from '../processes/processes.ts';
 import { prefersOci } from '../layout/node-network.ts';
 import { checkIpv6 } from '../config/check-kernel.ts';
@@ -102,6 +103,9 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     }
   }
   if (running > 0) {
+    const awaited = awaitedMachines(layout);
+    if (awaited.length > 0)
+      findings.push(fault('machines', awaitedText(awaited), 'Check that they run, and the network'));
     const { replicas } = await clusterStatus(layout);
     for (const { name, problems } of replicas)
       for (const problem of problems)

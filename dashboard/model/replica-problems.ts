@@ -6,9 +6,9 @@ import type { ReplicaView } from './replicas.ts';
 /** The `kind` in links to replicas, which are no objects of the API. */
 export const replicaKind = 'replicas';
 
-function causeOf({ name, health, notes, isCutOff }: ReplicaView): Cause | undefined {
+function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause | undefined {
   const why = notes.join('; ');
-  const command = (verb: string): string => `Run \`kuorum ${verb} ${name}\`.`;
+  const command = (verb: string): string => `Run \`kuorum ${verb} ${name}\`${machine ? ` on ${machine}` : ''}.`;
   if (health === 'stopped') {
     return { id: health, level: 'bad', what: 'does not run', why: `It was ${why}.`, advice: command('start') };
   }
@@ -26,7 +26,10 @@ function causeOf({ name, health, notes, isCutOff }: ReplicaView): Cause | undefi
     return { id: health, level: 'bad', what: 'is paused', why: 'It takes no requests.', advice: command('resume') };
   }
   if (health === 'unreachable') {
-    return { id: health, level: 'bad', what: 'does not answer', why, advice: `${command('logs')} It may say why.` };
+    const advice = machine
+      ? `Check whether the machine ${machine} runs, and its network. If it is gone, run \`kuorum machine remove ${machine}\`.`
+      : `${command('logs')} It may say why.`;
+    return { id: health, level: 'bad', what: 'does not answer', why, advice };
   }
   return health === 'healthy'
     ? undefined

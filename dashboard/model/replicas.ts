@@ -11,6 +11,8 @@ export interface ReplicaView {
   readonly storeBytes: number | null;
   /** it gets no messages from the others */
   readonly isCutOff: boolean;
+  /** set if it is on another machine */
+  readonly machine?: string | undefined;
   /** why it does not run, or what it complains about */
   readonly notes: readonly string[];
 }

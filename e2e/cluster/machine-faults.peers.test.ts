@@ -71,6 +71,8 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     t.equal(await d.ok('ls "$(dirname "$(kuorum kubeconfig --path)")"/pki | grep -E "ca\\.|sa\\.|etcd"'), 'ca.crt');
     t.equal(await c.ok('kubectl get --raw /api/v1/nodes/node-2/proxy/healthz'), 'ok');
     t.match((await d.run('kuorum invite')).stderr, /only a machine with a replica can invite/);
+    t.match((await d.run(await a.ok('kuorum invite --replica'))).stderr, /without a replica. Run `kuorum leave`/);
+    t.match((await d.run('kuorum logs replica-1')).stderr, /replica-1 is on the machine a/);
     t.match((await a.run('kuorum scale --replicas 5')).stderr, /does not work on a cluster of several machines/);
   });
 
@@ -107,6 +109,8 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     c.address = '198.51.100.23';
     for (const machine of [d, c, b]) await machine.boot();
     t.match(await d.ok('kuorum up --detach'), /Started, but the cluster has no majority/);
+    t.match((await d.run('kuorum why')).stderr, /no majority without a or b or c/);
+    t.match((await d.run('kuorum doctor')).stdout, /no majority without a or b or c/);
     await c.ok('kuorum up --detach');
     await b.ok('kuorum up --detach');
     await write(d);
@@ -129,7 +133,8 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
   });
 
   await step('a machine leaves', async (t) => {
-    t.match(await a.ok('kuorum leave'), /has left/);
+    t.match((await a.run('kuorum leave')).stderr, /leaving deletes this machine's data. Add --yes/);
+    t.match(await a.ok('kuorum leave --yes'), /has left/);
     t.equal(await filesOf(a), '');
     t.notMatch(await b.ok('kuorum status'), /^a /m);
   });

@@ -177,7 +177,8 @@ void t.test('pods on several machines', { skip: machinesLack(), timeout }, async
     await b.ok('kuorum kill link && kuorum start link');
     a.changeAddress('198.51.100.21');
     t.match(await a.until(get('a', 'b:8080/cgi-bin/me'), /\d/), /^10\./);
-    await d.ok('kuorum leave');
+    await d.ok('kuorum leave --yes');
+    t.match((await c.run('kuorum leave')).stderr, /leaving deletes the volumes of default\/data\./);
   });
 
   await step('the rest of the guide works', (t) => play(t, guide.slice(leaving)));

@@ -23,10 +23,13 @@ const nodeFaults: Readonly<Record<string, readonly [what: string, advice: string
 export function nodeCause(node: AnyObject): Cause | undefined {
   const ready = conditionOf(node, 'Ready');
   if (ready?.status === 'Unknown') {
+    const machine = node.metadata?.labels?.['kuorum.dev/machine'];
     return bad(
       'does not answer',
       'The cluster has not heard from this node for a while. Its pods start on other nodes after five minutes.',
-      `Check whether the machine runs, and its network. In Kuorum, run \`kuorum start ${nameOf(node)}\`.`,
+      machine === undefined
+        ? `Check whether the machine runs, and its network. In Kuorum, run \`kuorum start ${nameOf(node)}\`.`
+        : `Check whether the machine ${machine} runs, and its network. Run \`kuorum status\` there.`,
     );
   }
   if (ready?.status !== 'True')

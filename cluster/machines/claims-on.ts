@@ -1,0 +1,30 @@
+import type { Node, PersistentVolume } from '../../api/types/core-v1.ts';
+import { sharedVolumesLabel } from '../../api/volumes/local-volumes.ts';
+import { nodes, persistentVolumes } from '../../client/resources.ts';
+import { machineLabel } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import { adminClient } from '../pki/admin-client.ts';
+import { awaitedMachines } from '../processes/other-machines.ts';
+
+/** Returns the claims whose volumes are folders of this machine, as `namespace/name`. None if the API does not answer. */
+export async function claimsOn(layout: Layout, machine: string): Promise<string[]> {
+  if (layout.config.machines === undefined || awaitedMachines(layout).length > 0) return [];
+  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-machine');
+  try {
+    const own = (await client.resource<Node>(nodes).list()).items.filter(
+      ({ metadata }) => metadata?.labels?.[machineLabel] === machine,
+    );
+    const disks = new Set(own.map(({ metadata }) => metadata?.labels?.[sharedVolumesLabel]));
+    const { items } = await client.resource<PersistentVolume>(persistentVolumes).list();
+    return items.flatMap(({ spec: { claimRef, nodeAffinity } = {} }) => {
+      const [{ key, values = [] } = {}] = nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions ?? [];
+      return claimRef && key === sharedVolumesLabel && disks.has(values[0])
+        ? `${claimRef.namespace}/${claimRef.name}`
+        : [];
+    });
+  } catch {
+    return []; // the removal reports the cause
+  } finally {
+    await client.close();
+  }
+}
