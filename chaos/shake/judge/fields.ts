@@ -17,6 +17,7 @@ const bookkeepingOf: Readonly<Record<string, RegExp>> = {
   Service: /^(spec\.clusterIPs|spec\.healthCheckNodePort|status)$|\.nodePort$/,
   Deployment: /^status\.conditions.*\.message$/,
   PersistentVolumeClaim: /^status\.(?!phase)|^metadata\.annotations\.(pv|volume(\.beta)?)\.kubernetes\.io\//,
+  ControllerRevision: /^revision$/,
   CustomResourceDefinition: /^status$|\.schema$/,
 };
 

@@ -78,6 +78,16 @@ for (const [name, [first, second, got, texts, acts = []]] of Object.entries(case
   });
 }
 
+void t.test('differencesOf does not ask for an object of a missed step that has a successor', async (t) => {
+  const [old, current] = [object('Job', 'migrate-1'), object('Job', 'migrate-2')];
+  const clean = runOf([old, secret('x')]);
+  const run = { ...clean, steps: [...clean.steps, runOf([old, current, secret('x')]).steps[1]] };
+  const texts = (from: number): string[] =>
+    differencesOf(referenceOf([run, run], []), { from, to: 2 }, [current], runOf([current])).map(({ text }) => text);
+  t.strictSame(texts(1), ['Secret a is never made']);
+  t.strictSame(texts(2), ['Job migrate-1 is never made', 'Secret a is never made']);
+});
+
 void t.test('fieldsOf names the elements of a list by their key, and replaces times', async (t) => {
   const fields = fieldsOf(shop({ conditions: [{ type: 'Ready', at: '2026-01-02T03:04:05Z' }] }));
   t.strictSame(Object.fromEntries(fields), {

@@ -4,7 +4,7 @@ import type { Act, Difference, Run } from '../run.ts';
 import type { Fields } from './fields.ts';
 import { isIgnored } from './ignored.ts';
 import type { Ignored } from './ignored.ts';
-import { idOf, namedOf, namingOf, stateOf } from './state.ts';
+import { commonStart, idOf, namedOf, namingOf, stateOf } from './state.ts';
 import type { Naming, State } from './state.ts';
 
 /** The operator's behaviour without faults. */
@@ -142,6 +142,17 @@ export interface StepRange {
   readonly to: number;
 }
 
+/**
+ * True if an object belongs to a state that the operator has not seen, and the last step has made its successor. An operator that misses
+ * version 1 rightly makes only `migrate-2`, and not `migrate-1`.
+ */
+function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string): boolean {
+  const [before, missed, last] = [from - 1, to - 1, to].map((step) => states[step]?.[0]);
+  if (before === undefined || before.has(id) || missed?.has(id) !== true) return false;
+  const isSibling = (other: string): boolean => commonStart(id, other).length > id.lastIndexOf('/') + 1;
+  return [...(last?.keys() ?? [])].some((other) => !missed.has(other) && isSibling(other));
+}
+
 /** Returns how a run differs from the reference at the end of a step, the likeliest cause first. */
 export function differencesOf(
   reference: Reference,
@@ -155,7 +166,7 @@ export function differencesOf(
   const made = new Set(created.map((named) => idOf(named, naming)));
   const ids = new Set([state, ...samples].flatMap((one) => [...one.keys()]));
   const found = [...ids].flatMap((id) => {
-    if (isIgnored(ignored, id)) return [];
+    if (isIgnored(ignored, id) || (!made.has(id) && isSuperseded(reference, steps, id))) return [];
     const got = state.get(id) ?? [];
     const groups = samples.map((sample) => sample.get(id) ?? []);
     const wanted = groups.find(({ length }) => length === got.length);

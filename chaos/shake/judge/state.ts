@@ -59,7 +59,7 @@ export const idOf = ({ kind, namespace, name }: Named, naming = noNaming): strin
   `${kind} ${namespace === '' || namespace === 'default' ? '' : `${namespace}/`}${nameIn(naming, name)}`;
 
 /** Returns the words that two names begin with: `backup-` for `backup-x7k2` and `backup-xq91`. */
-function commonStart(a: string, b: string): string {
+export function commonStart(a: string, b: string): string {
   let length = 0;
   while (length < a.length && a[length] === b[length]) length++;
   return a.slice(0, length).replace(/[^.-]*$/, '');

@@ -55,6 +55,8 @@ export class Traffic {
   readonly failedWrites = new Set<string>();
   /** the number of requests that are new since `forgetRequests`, and of repeated ones */
   readonly counts = { new: 0, repeated: 0 };
+  /** such as `get /version` */
+  lastRequest: string | undefined;
   readonly #history: History;
   /** the messages by request; undefined for a read that was refused once, as probes are */
   readonly #refusals = new Map<string, string | undefined>();
@@ -105,8 +107,9 @@ export class Traffic {
 
   noteRequest(request: Request): void {
     const { info, resource, url } = request;
-    if (this.#isAside(request)) return;
     const id = `${info.verb} ${info.path}`;
+    this.lastRequest = id;
+    if (this.#isAside(request)) return;
     this.counts[this.#seen.has(id) ? 'repeated' : 'new']++;
     if (this.#seen.size < requestsMax) this.#seen.add(id);
     if (info.isResourceRequest) this.#seen.add('objects');

@@ -239,7 +239,12 @@ export class Trial {
       const { failures } = operator;
       if (!reference && failures.length >= failuresMax) throw this.#refusal(`the operator ${failures[0]}`);
       if (!reference && !this.#hasStarted && this.#rest.quietMs > patienceMs[0]) {
-        throw this.#refusal('the operator asks the API for nothing; it must use the file that KUBECONFIG names');
+        const { lastRequest } = this.#traffic;
+        throw this.#refusal(
+          lastRequest === undefined
+            ? 'the operator asks the API for nothing; it must use the file that KUBECONFIG names'
+            : `the operator does not begin its work; its last request is ${lastRequest}`,
+        );
       }
       if (isDone()) return true;
     }
