@@ -46,6 +46,7 @@ const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
     negativeScore,
   ],
   [/should enable privileged commands/, 'needs dummy network devices in the kernel'],
+  [/local block volume should support online expansion/, 'needs CAP_SYS_RESOURCE to expand a mounted ext4'],
   [/should propagate mounts within defined scopes/, chosen('no process has the name `kubelet`')],
   [/should check kube-proxy urls/, chosen('the proxy in the nodes of `kuorum up` has no ports for health and metrics')],
   [
