@@ -1,4 +1,5 @@
 import t from 'tap';
+import { sleep } from '../base/clock.ts';
 import { changeGatePath } from './change-gate.ts';
 import { startTestServer } from './testing/test-server.ts';
 
@@ -36,15 +37,14 @@ void t.test('the gate refuses changes that were decided before the store returne
   t.ok(Number(value?.object.metadata?.resourceVersion) >= written);
   t.equal(await create('open'), 201);
   const path = `/api/v1/secrets?watch=true&allowWatchBookmarks=true&resourceVersion=${version - 1}`;
-  let type: string | undefined;
-  void admin
-    .watch(path, stopped.signal)
-    .next()
-    .then(({ value }) => (type = value?.type));
-  for (const untilMs = Date.now() + 30_000; type === undefined && Date.now() < untilMs;) {
+  const announced = admin.watch(path, stopped.signal).next();
+  let event;
+  const untilMs = Date.now() + 30_000; // a regular bookmark comes after a minute
+  do {
     if ((await create('late', written - 1)) !== 409) t.fail('a late change is refused');
-  }
-  t.equal(type, 'BOOKMARK', 'a watch that begins after the restore learns the version when a late change is refused');
+    event = await Promise.race([announced, sleep(20)]);
+  } while (event === undefined && Date.now() < untilMs);
+  t.equal(event?.value?.type, 'BOOKMARK', 'a watch that begins after the restore learns the version, too');
   stopped.abort();
   t.equal(await create('current', written), 201);
 

@@ -94,11 +94,12 @@ export class Trial {
     let alarm: Run['alarm'];
     try {
       this.#start();
-      for (let step = 0; step <= lastStep && !(alarm && faults); step++) {
+      for (let step = 0; step <= lastStep; step++) {
         const differences = await this.#step(step);
         this.#revisions.push(history.revision);
         steps.push(differences && this.#outcome());
         if (differences?.length) alarm = { step, differences: [...(alarm?.differences ?? []), ...differences] };
+        if (alarm && faults) break;
       }
       const listens = !reference && listensOnFixedPort(operator.pids);
       if (alarm && recording) await this.#rig.record(recording);
