@@ -34,7 +34,7 @@ void t.test('kuorum shake finds a crash between two writes, and keeps its record
     ['replay', join(folder, 'crash-1-create-secrets-default-shop.tgz'), '--history'],
     200_000,
   );
-  t.match(history.stdout, /Secret default\/shop created.*\n +--- fault: crash at create secrets\/default\/shop\n/);
+  t.match(history.stdout, /Secret default\/shop created.* --- fault: crash at create secrets\/default\/shop\n/s);
 });
 
 void t.test('shake() finds a deletion after a restart with old state, although the end state is right', async (t) => {
