@@ -28,7 +28,7 @@ const errorOf = ({ code, details }: StatusObject): GrpcError =>
     : new GrpcError(code as number as GrpcCode, details);
 
 async function connect(url: string, tls: ClientTls | undefined) {
-  const { default: grpc } = await import('@grpc/grpc-js');
+  const grpc = await import('@grpc/grpc-js');
   const path = unixPathOf(url);
   if (path !== undefined) {
     return { grpc, client: new grpc.Client(`unix:${path}`, grpc.credentials.createInsecure(), channelOptions) };
