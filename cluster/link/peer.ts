@@ -8,6 +8,8 @@ import { openingMs } from './port.ts';
 
 /** A machine is silent after this many ticks without a message. Ticks, unlike time, do not pass while this process is held up. */
 export const silentTicks = 5;
+/** Each silence costs new handshakes, which would keep a busy machine silent. So the limit doubles after each short one, up to this. */
+const silentTicksMax = 4 * silentTicks;
 /** Streams outlast shorter silences. client-go gives a silent connection up after the same time. */
 const giveUpMs = 30_000;
 const pauseTicksMax = 10;
@@ -57,6 +59,9 @@ export class Peer {
   #epoch = newSecret();
   #otherEpoch: unknown;
   #isUp = false;
+  #silentTicks = silentTicks;
+  #isSilent = false;
+  #upTicks = 0;
   #downTicks = 0;
   #dialAtTick = 0;
   #isDialing = false;
@@ -78,7 +83,10 @@ export class Peer {
       else this.#send(channel, {});
     }
     this.#review();
-    if (this.#isUp) return;
+    if (this.#isUp) {
+      if (++this.#upTicks % giveUpTicks === 0) this.#silentTicks = Math.max(silentTicks, this.#silentTicks / 2);
+      return;
+    }
     if (++this.#downTicks === giveUpTicks) {
       this.#epoch = newSecret();
       this.#endStreams();
@@ -128,7 +136,7 @@ export class Peer {
   }
 
   #live(): Channel[] {
-    return [...this.#channels].filter(({ missedTicks }) => missedTicks < silentTicks);
+    return [...this.#channels].filter(({ missedTicks }) => missedTicks < this.#silentTicks);
   }
 
   #send({ socket }: Channel, message: object): void {
@@ -152,11 +160,13 @@ export class Peer {
   #review(): void {
     const isUp = this.#live().length > 0;
     if (isUp === this.#isUp) return;
-    [this.#isUp, this.#downTicks, this.#dialAtTick, this.#trouble] = [isUp, 0, 0, ''];
+    if (this.#isSilent && this.#downTicks < 2 * this.#silentTicks) {
+      this.#silentTicks = Math.min(silentTicksMax, 2 * this.#silentTicks);
+    }
+    this.#isSilent = !isUp && this.#channels.size > 0;
+    [this.#isUp, this.#upTicks, this.#downTicks, this.#dialAtTick, this.#trouble] = [isUp, 0, 0, 0, ''];
     if (!isUp) for (const waiting of this.#callBacks.values()) waiting(undefined);
-    this.#options.onChange(
-      isUp ? undefined : this.#channels.size > 0 ? 'it is silent' : 'it has closed the connection',
-    );
+    this.#options.onChange(isUp ? undefined : this.#isSilent ? 'it is silent' : 'it has closed the connection');
   }
 
   async #dial(): Promise<void> {

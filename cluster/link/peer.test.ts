@@ -1,0 +1,37 @@
+import { PassThrough, Duplex } from 'node:stream';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
+import t from 'tap';
+import { sendMessage } from './messages.ts';
+import { Peer } from './peer.ts';
+
+void t.test('a machine gets more time after short silences, and less again after a calm', async (t) => {
+  const arriving = new PassThrough();
+  const socket = Duplex.from({ readable: arriving, writable: new PassThrough().resume() }).on('error', () => {});
+  const peer = new Peer({
+    tickMs: 1000,
+    dial: () => new Promise(() => {}),
+    news: () => ({}),
+    onNews: () => {},
+    serve: () => {},
+    onChange: () => {},
+  });
+  t.teardown(() => peer.stop());
+  peer.accept(socket as TLSSocket, { service: 'channel', epoch: 'e' });
+  const ping = async (): Promise<void> => {
+    sendMessage(arriving as never, {});
+    for (let i = 0; i < 5; i++) await turn();
+  };
+  const ticksUntilSilent = async (): Promise<number> => {
+    let ticks = 0;
+    for (; peer.isUp; ticks++) peer.tick();
+    await ping();
+    return ticks;
+  };
+  for (const expected of [5, 10, 20, 20]) t.equal(await ticksUntilSilent(), expected);
+  for (let i = 0; i < 60; i++) {
+    peer.tick();
+    await ping();
+  }
+  t.equal(await ticksUntilSilent(), 5);
+});
