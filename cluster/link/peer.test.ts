@@ -19,7 +19,7 @@ void t.test('a machine gets more time after short silences, and less again after
   t.teardown(() => peer.stop());
   peer.accept(socket as TLSSocket, { service: 'channel', epoch: 'e' });
   const ping = async (): Promise<void> => {
-    sendMessage(arriving as never, {});
+    sendMessage(arriving, {});
     for (let i = 0; i < 5; i++) await turn();
   };
   const ticksUntilSilent = async (): Promise<number> => {

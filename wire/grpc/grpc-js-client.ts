@@ -28,7 +28,9 @@ const errorOf = ({ code, details }: StatusObject): GrpcError =>
     : new GrpcError(code as number as GrpcCode, details);
 
 async function connect(url: string, tls: ClientTls | undefined) {
-  const grpc = await import('@grpc/grpc-js');
+  const loaded = await import('@grpc/grpc-js');
+  // tsx gives only the named exports of this CommonJS module, and a bundle with several chunks only the default one
+  const grpc = 'Client' in (loaded as object) ? loaded : loaded.default;
   const path = unixPathOf(url);
   if (path !== undefined) {
     return { grpc, client: new grpc.Client(`unix:${path}`, grpc.credentials.createInsecure(), channelOptions) };
