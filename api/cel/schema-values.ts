@@ -12,7 +12,7 @@ import {
   type ScalarShape,
   type Shape,
 } from './schema-shape.ts';
-import { parseDuration, parseTimestamp } from './time-text.ts';
+import { parseSchemaDuration, parseTimestamp } from './time-text.ts';
 import { ArrayList, CelList, CelMap, type CelValue } from './values.ts';
 
 const describe = (value: unknown): string => {
@@ -36,7 +36,7 @@ const textValue = (shape: ScalarShape, text: string): CelValue => {
   const bad = (what: string): EvaluationError => new EvaluationError(`Invalid ${what} ${text}`);
   switch (shape.kind) {
     case 'duration': {
-      const duration = parseDuration(text);
+      const duration = parseSchemaDuration(text);
       if (duration === undefined) throw bad('duration');
       return duration;
     }

@@ -33,6 +33,28 @@ export const parseDuration = (text: string): CelDuration | undefined => {
   return rest === '' ? undefined : checkedDuration(sign === '-' ? -nanos : nanos);
 };
 
+const hour = units['h']!;
+const unitWords: readonly (readonly [RegExp, bigint])[] = [
+  [/^(ns$|nano)/, 1n],
+  [/^([u\u00b5]s$|micro)/, units['us']!],
+  [/^(ms$|milli)/, units['ms']!],
+  [/^(s$|sec)/, units['s']!],
+  [/^(m$|min)/, units['m']!],
+  [/^(hr?$|hour)/, hour],
+  [/^(d$|day)/, 24n * hour],
+  [/^(wk?$|week)/, 168n * hour],
+];
+
+/** Parses a field with OpenAPI's format `duration`, which may also be `7d` or `1 hour 5 minutes`. */
+export const parseSchemaDuration = (text: string): CelDuration | undefined => {
+  const plain = parseDuration(text);
+  if (plain !== undefined) return plain;
+  const parts = [...text.toLowerCase().matchAll(/(?<!\d)(\d{1,19})\s*([a-z\u00b5]+)/g)].flatMap(([, count, word]) =>
+    unitWords.filter(([pattern]) => pattern.test(word!)).map(([, unit]) => BigInt(count!) * unit),
+  );
+  return parts.length === 0 ? undefined : checkedDuration(parts.reduce((sum, nanos) => sum + nanos));
+};
+
 const timestampPattern = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:[.,](\d+))?([Zz]|[+-]\d{2}:\d{2})$/;
 
 const daysIn = (year: number, month: number): number => new Date(Date.UTC(2000 + (year % 400), month, 0)).getUTCDate();

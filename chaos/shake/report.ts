@@ -43,7 +43,7 @@ export function junitReport({ findings, plans, durationMs }: ShakeResult): strin
   const cases = plans.map(({ id, text, outcome, durationMs: ms }) => {
     const finding = findings.find((one) => one.plans.includes(id));
     const body = finding
-      ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.text, ...findingDetails(finding)].join('\n'))}</failure>`
+      ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.plans[0] === id ? finding.text : `It has the same symptom as this plan: ${finding.text}`, ...findingDetails(finding)].join('\n'))}</failure>`
       : outcome === 'passed'
         ? ''
         : `<skipped message="${outcome}"/>`;

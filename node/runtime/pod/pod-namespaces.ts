@@ -30,12 +30,17 @@ export function checkSysctls(names: readonly string[], own: readonly PodNamespac
 /** Sets the sysctls of its arguments. The kernel's own message would name neither the sysctl nor the value. */
 const prepare = readFileSync(new URL('./set-sysctls.sh', import.meta.url), 'utf8');
 
-/**
- * Lets all users listen on low ports and open ping sockets, as containerd 2 does. `?` marks settings that may fail.
- */
-function defaultSysctls(gids: readonly IdRange[]): string[] {
-  const last = Math.min(2 ** 31 - 1, Math.max(...gids.map(({ first, count }) => first + count - 1)));
-  return ['?net/ipv4/ip_unprivileged_port_start', '0', '?net/ipv4/ping_group_range', `0 ${last}`];
+const pingGroups = 'net/ipv4/ping_group_range';
+/** Lets all users listen on low ports and open ping sockets, as containerd 2 does. `?` marks settings that may fail. */
+const defaultSysctls = [
+  ['?net/ipv4/ip_unprivileged_port_start', '0'],
+  [`?${pingGroups}`, `0 ${2 ** 31 - 1}`],
+] as const;
+
+/** Ends a range of groups at the last one that exists, because the kernel refuses others. */
+function withinGroups(range: string, gids: readonly IdRange[]): string {
+  const last = Math.max(...gids.map(({ first, count }) => first + count - 1));
+  return range.replace(/(?<=\s)\d+(?=\s*$)/, (end) => String(Math.min(Number(end), last)));
 }
 
 export interface NamespaceSettings {
@@ -50,12 +55,14 @@ export async function makeNamespaces(folder: string, settings: NamespaceSettings
   const { own, sysctls, ids } = settings;
   checkSysctls(Object.keys(sysctls), own);
   await mkdir(folder, { recursive: true });
-  const values = Object.entries(sysctls).flatMap(([name, value]) => [
-    name.replace(/[./]/g, (mark) => (mark === '.' ? '/' : '.')),
-    value,
-  ]);
+  const wanted = Object.entries(sysctls).map(
+    ([name, value]) => [name.replace(/[./]/g, (mark) => (mark === '.' ? '/' : '.')), value] as const,
+  );
   const gids = ids === undefined ? (await ownIds()).gids : [{ first: 0, count: ids.count }];
-  if (own.includes('network')) values.unshift(...defaultSysctls(gids));
+  const values = [...(own.includes('network') ? defaultSysctls : []), ...wanted].flatMap(([path, value]) => [
+    path,
+    path.endsWith(pingGroups) ? withinGroups(value, gids) : value,
+  ]);
   if (ids !== undefined) {
     await makeOwnedNamespaces(folder, ids, own, prepare, values);
     return;
