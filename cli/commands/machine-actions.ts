@@ -143,6 +143,6 @@ export async function leave(place: ClusterPlace, yes: boolean): Promise<void> {
   }
   await machines.leaveCluster(layout, print);
   await deleteCluster(folder, false);
-  print(`This machine has left ${layout.config.name}, and its data is deleted`);
   printLostClaims(claims);
+  print(`This machine has left ${layout.config.name}, and its data is deleted`);
 }
