@@ -21,7 +21,7 @@ export interface Commit {
   readonly operations?: readonly Operation[];
 }
 
-/** What a commit needs if the object must not exist. */
+/** Lets a commit repeat the creation of an object safely. */
 export interface Creation {
   readonly fence: CreateFence;
   /** returns the revision up to `revision` at which this object was created, also if it is gone again */
