@@ -6,8 +6,7 @@ import { openArchive } from './archive-files.ts';
 import { imagesIn } from './archive-images.ts';
 import { digestOf, hexOf, isDigest } from './digest.ts';
 import { eachAtMost } from './each-at-most.ts';
-import { builtInParts, builtInRegistry, helloImage, isHello, helloName } from './hello/hello-image.ts';
-import type { ImageMount } from './hello/machine-files.ts';
+import { builtInConfig, builtInRegistry, helloImage, isHello, helloName } from './hello/hello-image.ts';
 import type { ImageContent } from './image-content.ts';
 import { GroupedChanges } from './grouped-changes.ts';
 import { ImageError, asImageError } from './image-error.ts';
@@ -42,10 +41,8 @@ export interface StoredImage {
   readonly config: ImageConfig;
   /** true if a container of any node or cluster uses the image. Only `list` sets this, because it reads all containers */
   readonly isInUse?: boolean;
-  /** True for an image that is part of Kuorum, which `prune` keeps. */
+  /** True for an image that is part of Kuorum, which `prune` keeps. Its containers need `machineFiles`. */
   readonly isBuiltIn: boolean;
-  /** files of the machine for each container, read-only */
-  readonly mounts: readonly ImageMount[];
 }
 
 export interface ImageStoreOptions {
@@ -283,17 +280,16 @@ export class ImageStore {
     const sizes = await Promise.all(distinct.map((diffId) => this.#layers.sizeOf(diffId)));
     if (sizes.includes(undefined)) return undefined;
     const names = records.filter(({ image, name }) => image === id && !isDigest(name)).map(({ name }) => name);
-    const builtIn = await builtInParts(id, config, this.#nodeName);
+    const builtIn = builtInConfig(id, config, this.#nodeName);
     return {
       id,
       names: names.filter((name) => !name.includes('@')).sort(),
       digests: names.filter((name) => name.includes('@')).sort(),
       sizeBytes: sizes.reduce<number>((sum, size) => sum + (size ?? 0), bytes.length),
       layers: distinct.map((diffId) => this.#layers.filesOf(diffId)),
-      config: builtIn?.config ?? config,
+      config: builtIn ?? config,
       ...(used !== undefined && { isInUse: used.has(id) }),
       isBuiltIn: builtIn !== undefined,
-      mounts: builtIn?.mounts ?? [],
     };
   }
 

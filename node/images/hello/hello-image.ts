@@ -9,8 +9,6 @@ import type { ImageConfig } from '../manifest.ts';
 import { nameOf } from '../reference.ts';
 import type { ImageReference } from '../reference.ts';
 import { tarOf } from '../tar-archive.ts';
-import { machineFiles } from './machine-files.ts';
-import type { ImageMount } from './machine-files.ts';
 import { helloPage } from './page.ts';
 import { serveHello } from './serve-hello.ts';
 
@@ -74,21 +72,14 @@ function makeHello(tag: string): BuiltInImage {
   return { id: digestOf(bytes), label, names: [label], config: bytes, openLayer };
 }
 
-let files: Promise<ImageMount[]> | undefined;
-
-/** Returns this machine's files for a container of the built-in image. Undefined for other images. */
-export async function builtInParts(
-  id: string,
-  config: ImageConfig,
-  nodeName = hostname(),
-): Promise<{ config: ImageConfig; mounts: readonly ImageMount[] } | undefined> {
+/** Returns the config of the built-in image on this machine. Undefined for other images. */
+export function builtInConfig(id: string, config: ImageConfig, nodeName = hostname()): ImageConfig | undefined {
   const tag = config.Labels?.[tagLabel];
   if (typeof tag !== 'string') return undefined;
   const own = helloImage({ registry: builtInRegistry, repository: 'hello', tag, digest: undefined });
   // other images may have the label, but get no files of this machine
   if (own.id !== id) return undefined;
-  files ??= machineFiles();
   const path = `PATH=${dirname(process.execPath)}:/usr/local/bin:/usr/bin:/bin`;
   const environment = [...(config.Env ?? []), path, `NODE_NAME=${nodeName}`];
-  return { config: { ...config, Entrypoint: [process.execPath, program], Env: environment }, mounts: await files };
+  return { ...config, Entrypoint: [process.execPath, program], Env: environment };
 }

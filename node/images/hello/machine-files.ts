@@ -4,7 +4,7 @@ import { dirname, join, normalize } from 'node:path';
 import { promisify } from 'node:util';
 
 /** A file of this machine, which containers of an image can read. */
-export interface ImageMount {
+interface ImageMount {
   readonly source: string;
   readonly destination: string;
 }
@@ -37,8 +37,12 @@ export function librariesIn(output: string): string[] {
   return [...new Set(paths.map((path) => normalize(path)))];
 }
 
+let files: Promise<ImageMount[]> | undefined;
+
 /** Returns this machine's Node.js and a few tools with their libraries. All but the tools keep their paths, where the loader looks for them. */
-export async function machineFiles(program = process.execPath): Promise<ImageMount[]> {
+export const machineFiles = (): Promise<ImageMount[]> => (files ??= findFiles(process.execPath));
+
+async function findFiles(program: string): Promise<ImageMount[]> {
   const found = (await Promise.all(tools.map(findTool))).filter((tool) => tool !== undefined);
   const programs = [program, ...found.map(({ source }) => source)];
   // ldd fails if one program is linked statically, but still lists the others' libraries

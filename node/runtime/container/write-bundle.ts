@@ -11,6 +11,7 @@ import { processUser } from '../bundle/process-user.ts';
 import type { OciResources, OciSeccomp, OciSpec, OciUser } from '../bundle/spec.ts';
 import { userHere } from '../bundle/user-here.ts';
 import { isWhole } from '../id-ranges.ts';
+import { machineFiles } from '../../images/hello/machine-files.ts';
 import type { StoredImage } from '../../images/image-store.ts';
 import type { Images } from '../images.ts';
 import type { Shortcomings } from '../shortcomings.ts';
@@ -106,7 +107,7 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
   await inheritFolders(rootPath, image.layers);
   const passwd = await textInRoot(rootPath, '/etc/passwd');
   const group = await textInRoot(rootPath, '/etc/group');
-  const ofImage = image.mounts.map(({ source, destination }): Mount => ({
+  const ofImage = (image.isBuiltIn ? await machineFiles() : []).map(({ source, destination }): Mount => ({
     hostPath: source,
     containerPath: destination,
     readonly: true,

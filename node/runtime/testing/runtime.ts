@@ -23,7 +23,6 @@ export function imagesOf(layer: string, images: Readonly<Record<string, ImageCon
     sizeBytes: 2_000_000,
     isInUse: false,
     isBuiltIn: false,
-    mounts: [],
     layers: [layer],
     config,
   }));
