@@ -12,7 +12,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
-import { OneATurn } from '../../base/time/slices.ts';
+import { SharedTurns } from '../../base/time/slices.ts';
 import { localApiServices, managedLabel } from './local-api-services.ts';
 import { ApiProxy } from './proxy.ts';
 import { RemoteConnections, userHeaders } from './remote-connections.ts';
@@ -144,10 +144,10 @@ export class Aggregator {
     const present = await store.list(group, resource);
     const names = new Set(present.map(({ metadata }) => metadata?.name));
     const missing = [...wanted].filter(([name]) => !names.has(name));
-    const turns = new OneATurn();
+    const turns = new SharedTurns();
     await Promise.all(
       missing.map(async ([, object]) => {
-        await turns.next();
+        await turns.begin();
         await store.ensure(group, resource, object as unknown as KubeObject);
       }),
     );

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Features } from '../../api/schema/features.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { PostStartHook } from '../bootstrap/post-start-hook.ts';
-import { OneATurn } from '../../base/time/slices.ts';
+import { SharedTurns } from '../../base/time/slices.ts';
 import { bootstrapData } from './bootstrap-objects.generated.ts';
 import { completedDefault } from './complete-defaults.ts';
 import { withFeaturePolicy } from './feature-policy.ts';
@@ -111,10 +111,10 @@ async function seed(
     if (present === undefined) await store.ensure(group, resource, object);
     else if (group === rbacGroup) await complete(present, object);
   };
-  const turns = new OneATurn();
+  const turns = new SharedTurns();
   const worker = async (): Promise<void> => {
     for (let object = queue.shift(); object !== undefined; object = queue.shift()) {
-      await turns.next();
+      await turns.begin();
       await write(object);
     }
   };
