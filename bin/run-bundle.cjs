@@ -69,7 +69,15 @@ const codeFor = (argv) => (componentCommands.includes(argv[2]) && argv[3] !== 'f
  * roles keeps the code that it has run.
  */
 const isRehearsal = process.env.KUORUM_REHEARSAL !== undefined;
-const rehearsedRoles = ['up', 'component-replica', 'component-node', 'component-front', 'controllers', 'scheduler'];
+const rehearsedRoles = [
+  'up',
+  'component-replica',
+  'component-node',
+  'component-front',
+  'controllers',
+  'scheduler',
+  'host-cluster',
+];
 
 const firstLineMax = 200;
 

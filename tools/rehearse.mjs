@@ -27,6 +27,9 @@ export function rehearse() {
   try {
     kuorum('up --detach --port 0 --replicas 1 --nodes 1 --runtime simulated');
     kuorum('down');
+    const library = JSON.stringify(join(root, 'dist', 'library.cjs'));
+    const script = `require(${library}).startCluster().then((cluster) => cluster.stop())`;
+    spawnSync(process.execPath, ['-e', script], { cwd: home, env, timeout, stdio: 'ignore' });
   } finally {
     rmSync(home, { recursive: true, force: true });
   }
