@@ -17,6 +17,8 @@ export interface Write extends Named {
   readonly subresource: string;
   /** true if it names a resourceVersion, so that the API may answer with a conflict */
   readonly isConditional: boolean;
+  /** the fields that it has changed; none if the object is new or gone */
+  readonly paths: readonly string[];
 }
 
 /** Something that must not happen more often than without a fault, even if the state looks right afterwards. */

@@ -6,7 +6,7 @@ import type { ShakeFinding, ShakePlan, ShakeResult } from '../../library/shake-t
 import type { Ignored } from './judge/ignored.ts';
 import { plansOf, sharingRun } from './judge/plans.ts';
 import type { Plan } from './judge/plans.ts';
-import { referenceOf } from './judge/reference.ts';
+import { referenceOf, uncompared } from './judge/reference.ts';
 import type { Reference } from './judge/reference.ts';
 import { RigPool, ownNetwork } from './rig-pool.ts';
 import type { RigOptions } from './rig/rig.ts';
@@ -85,6 +85,7 @@ class Search {
   async run(jobs: number, untilMs: number): Promise<void> {
     const { note, onPlan } = this.#settings;
     const all = this.#plans.length;
+    for (const line of uncompared(this.#reference)) note(line);
     note(
       `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} without faults; ${counted(all, 'plan')}, ${jobs} at a time`,
     );
@@ -231,11 +232,10 @@ export async function shake(settings: ShakeSettings): Promise<ShakeResult> {
   const searchAll = async (): Promise<void> => {
     const others = await startRigs(pool, settings);
     for (let { settleMs } = settings; ;) {
-      const first = await pool.run({ settleMs, patienceMs });
-      // the clean runs must have two clusters, to show the fields in which clusters differ
-      if (others.length > 0) await Promise.race(others);
-      const second = await pool.run({ settleMs, patienceMs, model: first.steps });
-      search = new Search({ ...settings, settleMs }, pool, [first, second]);
+      const clean = (): Promise<Run> => pool.run({ settleMs, patienceMs });
+      // two clusters show the fields in which clusters differ
+      const runs = await Promise.all([clean(), others.length > 0 ? Promise.race(others).then(clean) : clean()]);
+      search = new Search({ ...settings, settleMs }, pool, runs);
       try {
         return await search.run(others.length + 1, beganMs + timeMs);
       } catch (error) {

@@ -18,10 +18,7 @@ export function registerShakeCommand(program: Command): void {
       'run only this plan, or all that begin with it, such as crash or crash:2; may be repeated',
       (id, ids?: readonly string[]) => [...(ids ?? []), id],
     )
-    .option(
-      '--jobs <n>',
-      'number of plans that run side by side (default: one more than the idle processors, from 2 to 8)',
-    )
+    .option('--jobs <n>', 'number of plans that run side by side (default: one more than the processors, at most 8)')
     .option('--ignore <file>', 'fields that are not compared, in lines such as "Database status.attempts"')
     .option(
       '--service-account <name>',

@@ -1,5 +1,5 @@
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
-import { availableParallelism, loadavg, tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { counted } from '../../base/text/counted.ts';
@@ -80,9 +80,7 @@ async function settingsOf(
   const note = (text: string): void => say(pc.dim(text));
   const patienceMs = patience === undefined ? undefined : timeOf('--patience', patience, 100, dayMs);
   // plans mostly wait. Without /proc, a busy machine cannot be told from a quiet operator
-  const jobsDefault = hasProc
-    ? Math.min(jobsDefaultMax, Math.max(2, Math.round(availableParallelism() + 1 - loadavg()[0]!)))
-    : 1;
+  const jobsDefault = hasProc ? Math.min(jobsDefaultMax, availableParallelism() + 1) : 1;
   return {
     command,
     controllers: flags.controllers,

@@ -104,7 +104,10 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
   const { kind, metadata } = object;
   const name = `${metadata?.namespace ? `${metadata.namespace}/` : ''}${metadata?.name}`;
   const actor = by === undefined || verb === 'was there' ? '' : ` by ${by}`;
-  const line = `${time.slice(11, 19).padEnd(8)}  ${String(revision).padStart(6)}  ${kind} ${name} ${verb}${actor}`;
+  // the write that removes the last finalizer is stored as a deletion
+  const finalizers = (verb === 'deleted' && metadata?.finalizers?.join(', ')) || '';
+  const what = `${kind} ${name} ${verb}${actor}${finalizers && `, on the removal of ${finalizers} from its finalizers`}`;
+  const line = `${time.slice(11, 19).padEnd(8)}  ${String(revision).padStart(6)}  ${what}`;
   if (!isDetailed || verb !== 'changed' || before === undefined) return line;
   const fields = fieldChanges(withoutNoise(before), withoutNoise(object));
   const more = fields.length > fieldsMax ? [`… and ${fields.length - fieldsMax} more fields`] : [];

@@ -4,7 +4,7 @@ import type { Act, Fault, Run, Write } from '../run.ts';
 import { fieldsOf } from './fields.ts';
 import { parseIgnored } from './ignored.ts';
 import { plansOf, sharingRun } from './plans.ts';
-import { differencesOf, referenceOf } from './reference.ts';
+import { differencesOf, referenceOf, uncompared } from './reference.ts';
 import { namedOf, noNaming } from './state.ts';
 import { unhealthy } from './unhealthy.ts';
 
@@ -118,6 +118,7 @@ void t.test('plansOf has only faults that are possible for this client', async (
       resource: 'shops',
       subresource: '',
       isConditional,
+      paths: [],
     };
     const run = runOf([], { writes: [write], electsLeader, watched: [{ resource: 'shops', kind: 'Shop', allowsOld }] });
     const plans = plansOf([run, run], [{ name: '01-apply.yaml', action: 'apply', objects: [] }], noNaming);
@@ -126,6 +127,33 @@ void t.test('plansOf has only faults that are possible for this client', async (
   const always = ['crash', 'down', 'lost', 'missed', 'refused', 'stale', 'throttled'];
   t.strictSame(types(false, false, false), always);
   t.strictSame(types(true, true, true), [...always, 'conflict', 'old-state', 'second-leader'].sort());
+});
+
+void t.test('a plan names the field that its write changes', async (t) => {
+  const patch = { ...namedOf(shop({})), step: 1, verb: 'patch', resource: 'shops', subresource: '' };
+  const changes = [['metadata.finalizers'], ['status.observedGeneration', 'spec.size', 'spec.color']];
+  const run = runOf([], { writes: changes.map((paths) => ({ ...patch, isConditional: false, paths })) });
+  t.strictSame(
+    plansOf([run, run], [], noNaming).flatMap(({ fault, text }) => (fault.type === 'crash' ? [text] : [])),
+    [
+      'after a crash that follows the patch of Shop a (metadata.finalizers)',
+      'after a crash that follows the second patch of Shop a (spec.size, …)',
+    ],
+  );
+});
+
+void t.test('uncompared names the fields that differ between clean runs, except passwords', async (t) => {
+  const lines = (...runs: KubeObject[][]): string[] =>
+    uncompared(
+      referenceOf(
+        runs.map((objects) => runOf(objects)),
+        [],
+      ),
+    );
+  t.strictSame(lines([secret('a')], [secret('b')]), []);
+  t.strictSame(lines([secret('a'), shop({ size: 1 })], [secret('b'), shop({ size: 2 })]).slice(1), [
+    '  Shop a status.size',
+  ]);
 });
 
 void t.test('sharingRun joins the first plan with others of its type in other steps', async (t) => {

@@ -23,7 +23,7 @@ const lagStepsMax = 3;
 const sharingMax = 6;
 
 /** Names a write in a way that is equal in all runs. */
-export const writeId = (write: Omit<Write, 'kind' | 'isConditional'>, naming: Naming): string =>
+export const writeId = (write: Omit<Write, 'kind' | 'isConditional' | 'paths'>, naming: Naming): string =>
   `${write.step}:${write.verb}:${[write.resource, write.namespace, nameIn(naming, write.name), write.subresource].filter(Boolean).join('/')}`;
 
 const writeFaults: Readonly<Record<WriteFault, { readonly rank: number; text(write: string): string }>> = {
@@ -38,7 +38,11 @@ const writeFaults: Readonly<Record<WriteFault, { readonly rank: number; text(wri
 function writeText(write: Write, occurrence: number, naming: Naming): string {
   const noun = { create: 'creation', delete: 'deletion', deletecollection: 'deletion' }[write.verb] ?? write.verb;
   const words = [['', '', 'second', 'third', 'fourth'][occurrence], write.subresource, noun].filter(Boolean);
-  return `the ${words.join(' ')} of ${idOf(write, naming)}`;
+  // two updates of one object differ in what they change
+  const [first, ...more] =
+    noun === 'deletion' ? [] : write.paths.filter((path) => path !== 'status.observedGeneration');
+  const fields = first === undefined ? '' : ` (${first}${more.length > 0 ? ', …' : ''})`;
+  return `the ${words.join(' ')} of ${idOf(write, naming)}${fields}`;
 }
 
 function writePlans(run: Run, naming: Naming): Ranked[] {

@@ -24,6 +24,7 @@ export interface Reference {
 }
 
 const textMax = 100;
+const uncomparedMax = 5;
 
 /** Returns the values of a field in all objects of one id. */
 const valuesOf = (group: readonly Fields[], path: string): string[] =>
@@ -62,6 +63,16 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
   for (const [id, path] of outcomes.flatMap(({ restless }) => restless)) chance.set(`${id} ${path}`, 'presence');
   const reactionMs = Math.max(0, ...outcomes.map((outcome) => outcome.reactionMs));
   return { naming, written, states, chance, acts: runs.map(({ acts }) => acts), ignored, reactionMs };
+}
+
+/** Returns lines about the fields that differ by chance, because a race in the operator looks the same. Passwords are no surprise. */
+export function uncompared({ chance }: Reference): string[] {
+  const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\./.test(key));
+  const more = fields.length - uncomparedMax;
+  const lines = [...fields.slice(0, uncomparedMax), ...(more > 0 ? [`… and ${more} more`] : [])];
+  return lines.length === 0
+    ? []
+    : ['not compared, since they differ without faults:', ...lines.map((one) => `  ${one}`)];
 }
 
 function shown(id: string, path: string, values: readonly string[]): string {

@@ -52,6 +52,11 @@ export class Injector {
     return this.#end !== undefined;
   }
 
+  /** True if the operator starts again only when the fault ends. */
+  get keepsDown(): boolean {
+    return this.isLasting && ['down', 'crash'].includes(this.#fault!.type);
+  }
+
   /** True if the fault goes on in the next step. */
   outlasts(step: number): boolean {
     return this.isLasting && this.#fault !== undefined && 'lastStep' in this.#fault && step < this.#fault.lastStep;
@@ -121,10 +126,13 @@ export class Injector {
     if (type === 'crash' || type === 'lost') {
       const { answer, hasChanged } = await send();
       if (!hasChanged || this.#isInjected) return answer;
-      this.#begin();
-      if (type === 'lost') return storeTimeout;
+      if (type === 'lost') {
+        this.#begin();
+        return storeTimeout;
+      }
+      // a kubelet takes longer to start it again than the cluster's controllers take to act on the write
+      this.#begin(() => stage.start());
       await stage.kill();
-      stage.start();
       return undefined;
     }
     if (type === 'second-leader') {

@@ -6,7 +6,7 @@ import type { Change, History } from './history.ts';
 import type { Answer, Request } from './proxy.ts';
 
 /** A write before it is known what it changes. */
-export type Attempt = Omit<Write, 'kind'> & {
+export type Attempt = Omit<Write, 'kind' | 'paths'> & {
   /** the key of its object in the store, if that exists */
   readonly key: string | undefined;
 };
@@ -158,7 +158,8 @@ export class Traffic {
     });
     for (const change of changes) this.#own.add(change);
     const [first] = changes;
-    if (first !== undefined) this.writes.push({ ...attempt, kind: (first.after ?? first.before)?.kind ?? '' });
+    if (first !== undefined)
+      this.writes.push({ ...attempt, kind: (first.after ?? first.before)?.kind ?? '', paths: first.paths });
     return { answer, hasChanged: first !== undefined };
   }
 

@@ -20,8 +20,6 @@ export interface TrialOptions {
   readonly reference?: Reference;
   /** in the order of their steps */
   readonly faults?: readonly Fault[];
-  /** for the second clean run: the steps of the first, which show how long the operator pauses */
-  readonly model?: Run['steps'];
   /** the quiet time after which a step is over, if its state is not the expected one */
   readonly settleMs: number;
   /** the quiet time for a state that seems wrong; the second one if a write has failed, since retries have long timers */
@@ -40,8 +38,6 @@ const shortMs = 150;
 const startedMs = 1500;
 /** The limit of the time until its first request, and of a step that never comes to rest. */
 const stepMsMax = 60_000;
-/** The least quiet time that ends a step of the second clean run. */
-const modelledMs = 400;
 const restartDelayMs = 300;
 const failuresMax = 3;
 /** A lasting fault ends after so many changes, even if the operator does not rest. */
@@ -278,7 +274,7 @@ export class Trial {
       const changesLimit = history.changes.length + lastingChangesMax;
       const isFaultOver = (): boolean =>
         history.changes.length > changesLimit ||
-        (rest.quietMs >= 2 * quickMs && (fault?.type === 'down' || this.#isUp()));
+        (injector.keepsDown ? rest.quietMs >= shortMs : rest.quietMs >= 2 * quickMs && this.#isUp());
       const hasRested = await this.#until(() => (injector.isLasting ? isFaultOver() : isAtRest()));
       if (!injector.isLasting) return hasRested ? differences() : [this.#neverRests()];
       await injector.end();
@@ -289,9 +285,7 @@ export class Trial {
   /** Waits for the end of a step of the reference. Throws if it is unhealthy. */
   async #settleClean(): Promise<Difference[]> {
     const [{ history, scenario }, traffic, rest] = [this.#rig, this.#traffic, this.#rest];
-    const { settleMs, patienceMs, lastStep, model } = this.#options;
-    const known = model?.[traffic.step];
-    const knownMs = known ? modelledMs + 2 * known.pauseMs : Infinity;
+    const { settleMs, patienceMs, lastStep } = this.#options;
     const problems = (): string[] => {
       const isLast = traffic.step === scenario.steps.length && lastStep === undefined;
       const isIdle = isLast && traffic.writes.length === 0;
@@ -305,8 +299,7 @@ export class Trial {
     const hasRested = await this.#until(() => {
       const isWatching = this.#rig.proxy.watchedResources.size > 0;
       const usualMs = traffic.step === 0 && isWatching ? Math.min(startedMs, settleMs) : settleMs;
-      const isAsKnown = isWatching && rest.quietMs >= knownMs && history.objects.length === known?.objects.length;
-      if (!this.#hasStarted || (rest.quietMs < usualMs && !isAsKnown)) return false;
+      if (!this.#hasStarted || rest.quietMs < usualMs) return false;
       // an operator that polls may not have looked yet
       return rest.quietMs >= patienceMs[0] || ((isWatching || traffic.hasAsked) && problems().length === 0);
     });
