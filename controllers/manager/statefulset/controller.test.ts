@@ -2,6 +2,7 @@ import t from 'tap';
 import type { ControllerRevision, StatefulSet } from '../../../api/types/apps-v1.ts';
 import { controllerRevisions, persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { eventually } from '../../../client/testing/eventually.ts';
+import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 
 void t.test('a StatefulSet comes up, rolls, rolls back to the same revision, and shrinks', async (test) => {
@@ -46,4 +47,24 @@ void t.test('a StatefulSet comes up, rolls, rolls back to the same revision, and
   patch(statefulSets, 'web', { spec: { replicas: 1 } });
   await eventually('smaller', () => names().join() === 'web-0');
   test.equal(claims().length, 2, 'the claims stay');
+});
+
+void t.test('a new claim gets its owner although the cache of claims lags behind', async (test) => {
+  const controllers = ['statefulset-controller'];
+  const { server, create, list } = await startCluster(test, { controllers, leaderElect: false });
+  const path = '/api/v1/persistentvolumeclaims';
+  await eventually('watched', () => server.requests.some((one) => one.includes(path) && one.includes('watch=true')));
+  server.intercept = (_method, asked) => (asked === path ? new FakeStatus(500, 'InternalError', 'down') : undefined);
+  server.dropWatches();
+  const spec = {
+    replicas: 1,
+    selector: { matchLabels: { app: 'web' } },
+    template: template('web:1'),
+    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Retain' },
+  };
+  create(statefulSets, { metadata: { name: 'web' }, spec });
+  const owners = () => list(persistentVolumeClaims)[0]?.metadata?.ownerReferences;
+  await eventually('owned', () => owners() !== undefined);
+  test.hasStrict(owners(), [{ kind: 'StatefulSet', name: 'web' }]);
 });

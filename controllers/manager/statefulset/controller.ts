@@ -2,7 +2,7 @@ import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../../api/types/apps-v1.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
+import { ifFound, isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import type { Lister, ResourceClient } from '../../../client/types.ts';
@@ -149,11 +149,14 @@ class Members {
   }
 
   async #keepClaimOwners(set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
-    for (const { metadata } of memberClaims(set, ordinal)) {
-      const claim = this.#claims.get(metadata?.name ?? '', set.metadata?.namespace);
+    const deletes = Object.values(set.spec?.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete');
+    for (const { metadata: { name = '', namespace } = {} } of memberClaims(set, ordinal)) {
+      // the cache may lack a new claim, whose arrival starts no sync
+      const claim =
+        this.#claims.get(name, namespace) ??
+        (deletes ? await ifFound(this.#claimClient.get(name, namespace)) : undefined);
       if (claim === undefined) continue;
-      const policy = Object.values(set.spec?.persistentVolumeClaimRetentionPolicy ?? {});
-      if (policy.includes('Delete') && hasOtherController(set, pod, claim)) {
+      if (deletes && hasOtherController(set, pod, claim)) {
         const message = `PersistentVolumeClaim ${nameOf(claim)} has another controller, so the retention policy is ignored for it`;
         this.#recorder.event(statefulSets, set, 'Warning', 'ConflictingController', message);
       }
