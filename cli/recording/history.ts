@@ -85,6 +85,10 @@ export function isNamed({ kind = '', metadata }: KubeObject, target: string): bo
 
 /** These change all the time, or belong to every cluster. */
 const noisyKinds = new Set(['Lease', 'Event', 'APIService', 'ServiceCIDR', 'IPAddress']);
+const isHeartbeat = ({ before = {}, object, verb }: ObjectChange): boolean =>
+  object.kind === 'Node' &&
+  verb === 'changed' &&
+  fieldChanges(withoutNoise(before), withoutNoise(object)).every((line) => line.includes('.lastHeartbeatTime: '));
 const isNoise = ({ object: { kind = '', metadata }, verb, by }: ObjectChange): boolean =>
   verb === 'was there' ||
   noisyKinds.has(kind) ||
@@ -125,7 +129,7 @@ export function* historyText(backup: BackupFile, target?: string, marks = ''): G
   }
   let isFound = target === undefined;
   for (const change of changesIn(backup)) {
-    if (target === undefined ? isNoise(change) : !isNamed(change.object, target)) continue;
+    if (target === undefined ? isNoise(change) || isHeartbeat(change) : !isNamed(change.object, target)) continue;
     isFound = true;
     yield* marksBefore(change.revision);
     yield changeText(change, target !== undefined);

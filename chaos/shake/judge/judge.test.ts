@@ -5,6 +5,7 @@ import { fieldsOf } from './fields.ts';
 import { parseIgnored } from './ignored.ts';
 import { plansOf, sharingRun } from './plans.ts';
 import { differencesOf, referenceOf, uncompared } from './reference.ts';
+import type { StepRange } from './reference.ts';
 import { namedOf, noNaming } from './state.ts';
 import { unhealthy } from './unhealthy.ts';
 
@@ -70,7 +71,7 @@ for (const [name, [first, second, got, texts, acts = []]] of Object.entries(case
   void t.test(`differencesOf: ${name}`, async (t) => {
     const ignored = parseIgnored(['# comment', '', 'shop status.tries\r'], 'ignore.txt');
     const reference = referenceOf([runOf(first), runOf(second)], ignored);
-    const found = differencesOf(reference, { from: 1, to: 1 }, got, runOf(got, { acts }));
+    const found = differencesOf(reference, [{ from: 1, to: 1 }], got, runOf(got, { acts }));
     t.strictSame(
       found.map(({ text }) => text),
       texts,
@@ -81,11 +82,13 @@ for (const [name, [first, second, got, texts, acts = []]] of Object.entries(case
 void t.test('differencesOf does not ask for an object of a missed step that has a successor', async (t) => {
   const [old, current] = [object('Job', 'migrate-1'), object('Job', 'migrate-2')];
   const clean = runOf([old, secret('x')]);
-  const run = { ...clean, steps: [...clean.steps, runOf([old, current, secret('x')]).steps[1]] };
-  const texts = (from: number): string[] =>
-    differencesOf(referenceOf([run, run], []), { from, to: 2 }, [current], runOf([current])).map(({ text }) => text);
-  t.strictSame(texts(1), ['Secret a is never made']);
-  t.strictSame(texts(2), ['Job migrate-1 is never made', 'Secret a is never made']);
+  const later = runOf([old, current, secret('x')]).steps[1];
+  const run = { ...clean, steps: [...clean.steps, later, later] };
+  const texts = (...ranges: StepRange[]): string[] =>
+    differencesOf(referenceOf([run, run], []), ranges, [current], runOf([current])).map(({ text }) => text);
+  t.strictSame(texts({ from: 1, to: 2 }), ['Secret a is never made']);
+  t.strictSame(texts({ from: 1, to: 2 }, { from: 3, to: 3 }), ['Secret a is never made'], 'nor in later steps');
+  t.strictSame(texts({ from: 2, to: 2 }), ['Job migrate-1 is never made', 'Secret a is never made']);
 });
 
 void t.test('fieldsOf names the elements of a list by their key, and replaces times', async (t) => {

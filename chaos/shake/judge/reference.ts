@@ -164,20 +164,21 @@ function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string
   return [...(last?.keys() ?? [])].some((other) => !missed.has(other) && isSibling(other));
 }
 
-/** Returns how a run differs from the reference at the end of a step, the likeliest cause first. */
+/** Returns how a run differs from the reference at the end of a step, the likeliest cause first. `ranges` ends with that step's. */
 export function differencesOf(
   reference: Reference,
-  steps: StepRange,
+  ranges: readonly StepRange[],
   objects: readonly KubeObject[],
   { acts, created }: Pick<Run, 'acts' | 'created'>,
 ): Difference[] {
   const { naming, written, ignored } = reference;
+  const steps = ranges.at(-1)!;
   const state = stateOf(objects, naming, written);
   const samples = reference.states[steps.to] ?? [];
   const made = new Set(created.map((named) => idOf(named, naming)));
   const ids = new Set([state, ...samples].flatMap((one) => [...one.keys()]));
   const found = [...ids].flatMap((id) => {
-    if (isIgnored(ignored, id) || (!made.has(id) && isSuperseded(reference, steps, id))) return [];
+    if (isIgnored(ignored, id) || (!made.has(id) && ranges.some((one) => isSuperseded(reference, one, id)))) return [];
     const got = state.get(id) ?? [];
     const groups = samples.map((sample) => sample.get(id) ?? []);
     const wanted = groups.find(({ length }) => length === got.length);

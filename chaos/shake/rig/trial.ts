@@ -3,7 +3,7 @@ import { grouped } from '../../../base/grouped.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { differencesOf } from '../judge/reference.ts';
-import type { Reference } from '../judge/reference.ts';
+import type { Reference, StepRange } from '../judge/reference.ts';
 import { idOf, isLock, namedOf, noNaming } from '../judge/state.ts';
 import { unhealthy } from '../judge/unhealthy.ts';
 import type { Difference, Fault, Run, StepOutcome } from '../run.ts';
@@ -54,7 +54,7 @@ export class Trial {
   /** counts starts and kills, so that a late restart can see that it is no longer wanted */
   #life = 0;
   #hasStarted = false;
-  #comparedFrom = 0;
+  readonly #compared: StepRange[] = [];
   /** the resources that the operator watched at the end of the last step */
   #watched: readonly string[] = [];
   #reactionMs: number | undefined;
@@ -187,10 +187,10 @@ export class Trial {
       await this.#until(() => this.#rest.quietMs >= shortMs);
       return undefined;
     }
+    this.#compared.push({ from: (this.#compared.at(-1)?.to ?? -1) + 1, to: number });
     let differences = await this.#settle();
     this.#watched = [...this.#rig.proxy.watchedResources];
     while (differences.length === 0 && (await injector.afterStep(number))) differences = await this.#settle();
-    this.#comparedFrom = number + 1;
     return differences;
   }
 
@@ -254,12 +254,11 @@ export class Trial {
     const [{ history }, traffic, injector, rest] = [this.#rig, this.#traffic, this.#injector, this.#rest];
     const quickMs = Math.min(settleMs, shortMs + 1.5 * reference.reactionMs);
     const isWaitingForLate = fault === undefined && traffic.step === lastStep;
-    const range = { from: this.#comparedFrom, to: traffic.step };
     let judged = { changes: -1, differences: [] as Difference[] };
     const differences = (): Difference[] => {
       const changes = history.changes.length;
       if (judged.changes !== changes)
-        judged = { changes, differences: differencesOf(reference, range, history.objects, traffic) };
+        judged = { changes, differences: differencesOf(reference, this.#compared, history.objects, traffic) };
       return judged.differences;
     };
     const isAtRest = (): boolean => {
