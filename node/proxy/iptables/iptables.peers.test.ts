@@ -7,19 +7,20 @@ import { play, playsNot } from '../testing/play-in-namespaces.ts';
 t.setTimeout(400_000); // for a file that hangs; busy machines are slow
 
 /** nft can do more: its rules know which endpoint a UDP flow has, and which pods have no route. Undefined is left to chance. */
-const less = (family: string): Readonly<Record<string, string | undefined>> => ({
+const less: Readonly<Record<string, string | undefined>> = {
   'and all others stay': undefined,
   'connections to a pod that is gone end': 'silence',
   'also those from other nodes': 'silence',
-  'new ones fail at once': family === 'IPv4' ? 'EHOSTUNREACH' : 'silence',
-});
+  // Linux reports a missing route at most once a second, and the two connections above may have used that up
+  'new ones fail at once': undefined,
+};
 
 const skip = playsNot || lacking('iptables-restore');
 
 void t.test('connections to Services reach their endpoints by rules of iptables', { skip }, async (t) => {
   const seen = (await play('play.ts', 'iptables')) as Record<string, Record<string, string>>;
   for (const [family, answers] of Object.entries(expected)) {
-    for (const [name, answer] of Object.entries({ ...answers, ...less(family) })) {
+    for (const [name, answer] of Object.entries({ ...answers, ...less })) {
       if (answer !== undefined) t.equal(seen[family]?.[name], answer, `${family}: ${name}`);
     }
   }
