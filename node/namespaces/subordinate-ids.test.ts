@@ -1,5 +1,5 @@
 import t from 'tap';
-import { idMap, subordinateIds } from './subordinate-ids.ts';
+import { idMap, ownIds, subordinateIds } from './subordinate-ids.ts';
 
 const file = 'ann:100000:65536\n1002:200000:65536\nmax:300000:1\nann:400000:65536\n';
 const cases: Readonly<Record<string, [string[], object | undefined]>> = {
@@ -38,4 +38,14 @@ void t.test('idMap begins a further range at a multiple of its size', (t) => {
     [65_536, 400_000, 65_536],
   ]);
   t.end();
+});
+
+const skip = process.geteuid?.() !== 0 && 'only root can become another user';
+void t.test('ownIds works for a user that /etc/passwd lacks', { skip }, async (t) => {
+  process.seteuid!(54_321);
+  try {
+    t.strictSame(ownIds(), { uid: 54_321, gid: process.getegid!(), uids: undefined, gids: undefined });
+  } finally {
+    process.seteuid!(0);
+  }
 });

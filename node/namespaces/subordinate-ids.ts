@@ -47,9 +47,18 @@ function textOf(path: string): string {
   }
 }
 
+/** Empty for a user that /etc/passwd lacks, as in many containers of CI. `newuidmap` refuses such a user. */
+function ownNames(): string[] {
+  try {
+    const { username, uid } = userInfo();
+    return [username, String(uid)];
+  } catch {
+    return [];
+  }
+}
+
 export function ownIds(): OwnIds {
-  const { uid, gid, username } = userInfo();
-  const names = [username, String(uid)];
+  const [uid, gid, names] = [process.geteuid!(), process.getegid!(), ownNames()];
   // some systems give each user such ids, but not the programs that map them
   const files = isInstalled('newuidmap') ? ['/etc/subuid', '/etc/subgid'] : [];
   const [uids, gids] = files.map((path) => subordinateIds(textOf(path), names));
