@@ -35,6 +35,8 @@ export interface Measured {
   readonly latencyAtPerSecond?: number | undefined;
   readonly p50Ms?: number;
   readonly p99Ms?: number;
+  /** the number of calls behind these two */
+  readonly latencyCalls?: number;
   /** CPU time for a call, of all servers together */
   readonly cpuUs?: number | undefined;
   readonly leaderCpuUs?: number | undefined;
@@ -54,7 +56,8 @@ const loadShareMax = 0.8;
 
 export const rounded = (value: number): number => Number(value.toPrecision(value >= 1000 ? 5 : 3));
 
-const latencyOf = ({ latencies }: Generated): Pick<Measured, 'p50Ms' | 'p99Ms'> => ({
+const latencyOf = ({ latencies, calls }: Generated): Pick<Measured, 'p50Ms' | 'p99Ms' | 'latencyCalls'> => ({
+  latencyCalls: calls,
   p50Ms: rounded(latencies.percentile(0.5)),
   p99Ms: rounded(latencies.percentile(0.99)),
 });

@@ -32,7 +32,7 @@ void t.test('the text has the figures, the ratio, the dip, and the reasons for m
     'warm puts, 128 in flight ≥ 15,000 91.5 1.25 8 2,000',
     'warm gets, 128 in flight failed - - - -',
     'warm puts, 128 in flight ≥ 15,000 6,000 2.50',
-    '██_▅█ acknowledged puts in each 100 ms',
+    '██_▅█ acknowledged puts in each 100 ms (_ none, █ all)',
     'Writes resumed after 31 ms. Of 4,000 acknowledged puts none is lost; 2 other puts failed.',
     '≥: the generator was the limit, because it was busy all the time. The servers may be faster.',
     'Failed: gets, 128 in flight (kuorum, 3 replicas): <b>refused</b>',

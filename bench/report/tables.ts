@@ -73,13 +73,17 @@ export const failoverTitle = (failover: BenchResult['failovers'][number]): strin
 /** Returns the sentences below the tables. */
 export function notesOf({ measurements, notes }: BenchResult): string[] {
   const isLimited = measurements.some(({ isGeneratorLimit }) => isGeneratorLimit === true);
+  const few = new Set(measurements.filter(({ latencyCalls = 100 }) => latencyCalls < 100).map(workloadName));
   return [
     'CPU: of all servers for one call. p50, p99: from the intended start of each call, at the rate in the last column (max: the highest).',
     ...(measurements.some(({ isCold }) => isCold)
-      ? ['cold: the first calls after a start, before Node.js has compiled the hot code.']
+      ? ["cold: the first calls after a start, when Node.js has not yet compiled Kuorum's hot code."]
       : []),
     ...(isLimited
       ? ['≥: the generator was the limit, because it was busy all the time. The servers may be faster.']
+      : []),
+    ...(few.size > 0
+      ? [`p99 is the slowest of fewer than 100 calls for: ${[...few].join('; ')}. A longer --duration gives more.`]
       : []),
     ...notes,
     ...measurements.flatMap((one) =>

@@ -15,7 +15,7 @@ function failoverPicture({ rates, perSecond, killedAtMs, bucketMs }: BenchResult
   const level = (rate: number): string =>
     rate === 0 ? '_' : levels[Math.round(Math.min(1, rate / perSecond) * (levels.length - 1))]!;
   const mark = `${' '.repeat(Math.round(killedAtMs / bucketMs))}^ kill -9`;
-  return `${rates.map(level).join('')}  acknowledged puts in each ${bucketMs} ms\n${mark}`;
+  return `${rates.map(level).join('')}  acknowledged puts in each ${bucketMs} ms (_ none, █ all)\n${mark}`;
 }
 
 export const textReport = (result: BenchResult): string =>

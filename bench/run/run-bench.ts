@@ -38,29 +38,20 @@ export const versionOf = (program: string): string =>
 
 /** Returns what a reader must know about this run's machine and programs. */
 function circumstances({ storeSizes, clusterSizes, etcd }: BenchOptions): string[] {
-  const [load = 0] = loadavg();
   const isInMemory = storeSizes.length + clusterSizes.length > 0 && statfsSync(tmpdir()).type === tmpfsMagic;
   return [
     etcd !== undefined && `${versionOf(etcd)} (${etcd})`,
     clusterSizes.length > 0 && 'The pods of a temporary cluster are simulated: no process starts.',
     isInMemory && `${tmpdir()} is in memory, so writes wait for no disk. Set TMPDIR to a folder on a disk.`,
-    load > availableParallelism() / 2 &&
-      `The machine was busy before the run (load ${load.toFixed(1)}), which lowers the figures.`,
   ].filter((note) => note !== false);
 }
 
-/** Runs all measurements of `kuorum bench`. It leaves no process, folder, key or object behind, also if the signal aborts. */
-export async function runBench(options: BenchOptions): Promise<BenchResult> {
-  const { command, durationMs, storeSizes, clusterSizes, etcd, store, cluster, image, progress } = options;
-  // only a store that has just started is cold
-  const warmStore = store === undefined ? [] : storeWorkloads.filter(({ isCold }) => !isCold);
-  const warmApi = cluster === undefined ? [] : apiWorkloads.filter(({ isCold }) => !isCold);
-  const own =
-    storeSizes.length * (etcd === undefined ? 1 : 2) * storeWorkloads.length +
-    clusterSizes.length * apiWorkloads.length;
-  const run = new BenchRun(options, own + warmStore.length + warmApi.length);
-  const startedAt = rfc3339(systemClock.nowMs());
-  run.notes.push(...circumstances(options));
+// only servers that have just started are cold
+const warmStore = storeWorkloads.filter(({ isCold }) => !isCold);
+const warmApi = apiWorkloads.filter(({ isCold }) => !isCold);
+
+async function measureAll(run: BenchRun, options: BenchOptions): Promise<void> {
+  const { storeSizes, clusterSizes, etcd, store, cluster, image, progress } = options;
   if (storeSizes.length > 0) await warmGenerator();
   for (const replicas of storeSizes) {
     const killsLeader = options.killsLeader && replicas > 1;
@@ -79,6 +70,27 @@ export async function runBench(options: BenchOptions): Promise<BenchResult> {
     const side = { api: 'kubernetes', target: cluster.servers[0]! } as const;
     await measureApi(run, { config: cluster, image, usage: () => Promise.resolve({}) }, side, warmApi);
   }
+}
+
+/** Runs all measurements of `kuorum bench`, or those until the signal aborts. It leaves no process, folder, key or object behind. */
+export async function runBench(options: BenchOptions): Promise<BenchResult> {
+  const { command, durationMs, storeSizes, clusterSizes, etcd, store, cluster, signal, progress } = options;
+  const own =
+    storeSizes.length * (etcd === undefined ? 1 : 2) * storeWorkloads.length +
+    clusterSizes.length * apiWorkloads.length;
+  const run = new BenchRun(options, own + (store ? warmStore.length : 0) + (cluster ? warmApi.length : 0));
   const { measurements, failovers, notes } = run;
+  const startedAt = rfc3339(systemClock.nowMs());
+  const [load = 0] = loadavg();
+  const busy = `The machine is busy at the start (load ${load.toFixed(1)}), which lowers the figures and lengthens the run.`;
+  notes.push(...circumstances(options));
+  if (load > availableParallelism() / 2) {
+    notes.push(busy);
+    progress(busy);
+  }
+  await measureAll(run, options).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+    notes.push('The run was interrupted, so the later measurements are missing.');
+  });
   return { command, version, startedAt, machine: thisMachine(), durationMs, measurements, failovers, notes };
 }

@@ -132,9 +132,8 @@ export async function bench(flags: BenchFlags): Promise<void> {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name}`, interrupted));
   signal.addEventListener('abort', () => progress('removing what the run has created'));
-  const result = await runBench({ ...options, signal, progress }).catch((error: unknown) => {
-    throw signal.aborted ? signal.reason : error;
-  });
+  const result = await runBench({ ...options, signal, progress });
+  if (result.measurements.length === 0) signal.throwIfAborted();
   const json = JSON.stringify(result, null, 2);
   print(flags.output === 'json' ? json : `\n${textReport(result)}`);
   if (folder !== undefined) {
@@ -142,6 +141,7 @@ export async function bench(flags: BenchFlags): Promise<void> {
     writeFileSync(join(folder, 'report.json'), `${json}\n`);
     progress(`Report: ${join(folder, 'report.html')}`);
   }
+  signal.throwIfAborted();
   const hasFailed =
     result.measurements.some(({ error }) => error !== undefined) ||
     result.failovers.some(({ lost, outageMs }) => lost > 0 || outageMs === undefined);

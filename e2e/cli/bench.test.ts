@@ -1,7 +1,10 @@
 /** `kuorum bench` with very short phases. The figures depend on the machine, so the tests only look for them. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import t from 'tap';
 import type { Test } from 'tap';
 import type { BenchResult } from '../../bench/report/bench-result.ts';
@@ -47,6 +50,17 @@ void t.test('a temporary store loses nothing with its leader, and only the repor
   );
   t.strictSame(readdirSync(folder), ['out']);
   t.equal(readFileSync(join(folder, 'out', 'report.html'), 'utf8').match(/<svg /g)?.length, 4);
+});
+
+void t.test('an interrupted run prints the measurements so far', async (t) => {
+  const { command, args, env } = kuorumProgram(['bench', '--duration=100ms', '--replicas=1', '-o', 'json']);
+  const child = spawn(command, args, { env: { ...process.env, ...env } });
+  child.stderr.on('data', (line: Buffer) => line.includes('[ 1/') && child.kill('SIGINT'));
+  const [stdout, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
+  const { measurements, notes } = JSON.parse(stdout) as BenchResult;
+  t.equal(code, 130);
+  t.ok(measurements[0]!.latencyCalls! > 0);
+  t.match(notes.at(-1), /^The run was interrupted/);
 });
 
 void t.test("somebody else's store and cluster keep their own data, and none of the benchmark's", async (t) => {
