@@ -34,6 +34,8 @@ async function startWithPools(t: Test): Promise<TestServer> {
     });
     if (status >= 300) throw new Error(`${method} ${path}: ${text}`);
   };
+  const labels = { 'resource.kubernetes.io/admin-access': 'true' };
+  await send('PATCH', '/api/v1/namespaces/default', { metadata: { labels } });
   for (const slice of slices) await send('POST', `${api}/v1/resourceslices`, slice);
   for (const rule of rules) await send('POST', `${api}/v1/devicetaintrules`, rule);
   const path = `${api}/v1/namespaces/default/resourceclaims`;
