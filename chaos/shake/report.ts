@@ -5,14 +5,14 @@ import type { ShakeFinding, ShakePlan, ShakeResult } from '../../library/shake-t
 
 const differencesMax = 8;
 
-/** The lines below a finding's sentence. */
-export function findingDetails({ step, differences, recording, repeat }: ShakeFinding): string[] {
+/** The lines below a finding's sentence. `program` is how the user calls Kuorum. */
+export function findingDetails({ step, differences, recording, repeat }: ShakeFinding, program: string): string[] {
   const more = differences.length - differencesMax;
   return [
     `Differences after ${step}:`,
     ...differences.slice(0, differencesMax).map((text) => `  ${text}`),
     ...(more > 0 ? [`  … and ${more} more`] : []),
-    `Look:    kuorum replay ${shellQuote(recording)} --history`,
+    `Look:    ${program} replay ${shellQuote(recording)} --history`,
     `Repeat:  ${repeat}`,
   ];
 }
@@ -28,7 +28,7 @@ export function summary({ findings, plans, durationMs }: ShakeResult): string {
   const rest = `${left} of ${all} did not run${open}`;
   const none = left === 0 ? 'No findings.' : `No findings so far, but ${rest}.`;
   return [
-    `${all} in ${Math.round(durationMs / 1000)} s, a median of ${median} each: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
+    `${left > 0 ? `${plans.length - left} of ` : ''}${all} in ${Math.round(durationMs / 1000)} s, a median of ${median} each: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
     findings.length === 0 ? none : `${counted(findings.length, 'finding')}:`,
     ...findings.map(({ text, plans: ids }, index) => `  ${index + 1}. ${text} (${counted(ids.length, 'plan')})`),
     ...(left > 0 && findings.length > 0 ? [`There may be more: ${rest}.`] : []),
@@ -39,11 +39,11 @@ export function summary({ findings, plans, durationMs }: ShakeResult): string {
 const xml = (text: string): string => escapeText(text).replace(/[^\P{Cc}\n\t]/gu, '?');
 
 /** Returns a test case for each plan. */
-export function junitReport({ findings, plans, durationMs }: ShakeResult): string {
+export function junitReport({ findings, plans, durationMs }: ShakeResult, program: string): string {
   const cases = plans.map(({ id, text, outcome, durationMs: ms }) => {
     const finding = findings.find((one) => one.plans.includes(id));
     const body = finding
-      ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.plans[0] === id ? finding.text : `It has the same symptom as this plan: ${finding.text}`, ...findingDetails(finding)].join('\n'))}</failure>`
+      ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.plans[0] === id ? finding.text : `It has the same symptom as this plan: ${finding.text}`, ...findingDetails(finding, program)].join('\n'))}</failure>`
       : outcome === 'passed'
         ? ''
         : `<skipped message="${outcome}"/>`;

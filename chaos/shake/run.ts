@@ -17,7 +17,7 @@ export interface Write extends Named {
   readonly subresource: string;
   /** true if it names a resourceVersion, so that the API may answer with a conflict */
   readonly isConditional: boolean;
-  /** the fields that it has changed; none if the object is new or gone */
+  /** the fields that it has changed; none if the object is new */
   readonly paths: readonly string[];
 }
 

@@ -87,7 +87,7 @@ class Search {
     const all = this.#plans.length;
     for (const line of uncompared(this.#reference)) note(line);
     note(
-      `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} without faults; ${counted(all, 'plan')}, ${jobs} at a time`,
+      `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} without faults; ${counted(all, 'plan')}, ${Math.min(jobs, all)} at a time`,
     );
     const beganMs = systemClock.monotonicMs();
     const alarms: Promise<void>[] = [];

@@ -20,6 +20,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { colors as pc } from '../colors.ts';
 import { couldNotRun, refuse, timeOf, wholeNumber } from './fault-flags.ts';
+import { commandName } from './greeting.ts';
 
 export interface ChaosFlags {
   readonly scenario?: string;
@@ -136,7 +137,8 @@ async function chaosForUser(command: readonly string[], flags: ChaosFlags, signa
     writeFileSync(join(report, 'report.json'), `${JSON.stringify(result, null, 1)}\n`);
     print(`Report: ${resolve(report, 'report.html')}`);
   }
-  if (result.recording !== undefined) print(`To look into the cluster: kuorum replay ${shellQuote(result.recording)}`);
+  if (result.recording !== undefined)
+    print(`To look into the cluster: ${commandName()} replay ${shellQuote(result.recording)}`);
   return result.isInterrupted ? couldNotRun : result.problems.length > 0 ? 1 : 0;
 }
 

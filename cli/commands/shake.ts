@@ -16,6 +16,7 @@ import type { ShakeSettings } from '../../chaos/shake/shake.ts';
 import { readScenario } from '../../chaos/shake/steps.ts';
 import { colors as pc } from '../colors.ts';
 import { couldNotRun, timeOf, wholeNumber } from './fault-flags.ts';
+import { commandName } from './greeting.ts';
 
 export interface ShakeFlags {
   readonly steps: string;
@@ -69,7 +70,7 @@ function repeatOf(command: readonly string[], flags: ShakeFlags, plan: string): 
     plan,
   });
   const args = given.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
-  return ['kuorum', 'shake', ...args, '--', ...command].map(shellQuote).join(' ');
+  return [commandName(), ...['shake', ...args, '--', ...command].map(shellQuote)].join(' ');
 }
 
 async function settingsOf(
@@ -95,7 +96,14 @@ async function settingsOf(
     note,
     onPlan: progressLines(),
     onFinding: (finding) =>
-      say(['', pc.red(`✗ ${finding.text}`), ...findingDetails(finding).map((line) => `  ${line}`), ''].join('\n')),
+      say(
+        [
+          '',
+          pc.red(`✗ ${finding.text}`),
+          ...findingDetails(finding, commandName()).map((line) => `  ${line}`),
+          '',
+        ].join('\n'),
+      ),
   };
 }
 
@@ -114,7 +122,7 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
   try {
     const result = await shake({ ...settings, signal, recordingOf });
     say(summary(result));
-    if (junit !== undefined) writeFileSync(junit, junitReport(result));
+    if (junit !== undefined) writeFileSync(junit, junitReport(result, commandName()));
     if (json !== undefined) writeFileSync(json, `${JSON.stringify(result, null, 2)}\n`);
     return result.findings.length > 0 ? 1 : signal.aborted ? couldNotRun : 0;
   } finally {

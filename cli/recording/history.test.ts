@@ -25,5 +25,8 @@ void t.test("a history of all objects leaves out nodes' heartbeats", async (t) =
     metadata: { name: 'a' },
     status: { conditions: [{ type: 'Ready', status, lastHeartbeatTime }] },
   });
-  t.strictSame(linesOf(node('True', '1'), node('True', '2'), node('False', '3')), ['Node a created', 'Node a changed']);
+  t.strictSame(linesOf(node('True', '1'), node('True', '2'), node('False', '3')), [
+    'Node a created',
+    'Node a changed: status.conditions[Ready].status, status.conditions[Ready].lastHeartbeatTime',
+  ]);
 });

@@ -96,6 +96,7 @@ const isNoise = ({ object: { kind = '', metadata }, verb, by }: ObjectChange): b
   ['kubernetes', 'kube-root-ca.crt'].includes(metadata?.name ?? '') ||
   (verb === 'created' && by === 'kube-apiserver');
 const fieldsMax = 20;
+const pathsMax = 2;
 const unshown = ['resourceVersion', 'managedFields', 'generation'];
 
 function withoutNoise({ metadata, ...rest }: KubeObject): object {
@@ -103,7 +104,7 @@ function withoutNoise({ metadata, ...rest }: KubeObject): object {
   return { metadata: Object.fromEntries(shown), ...rest };
 }
 
-/** `04:37:10  318  Deployment shop/web changed by kubectl`, and below it the fields if `isDetailed`. */
+/** `04:37:10  318  Deployment shop/web changed by kubectl: spec.replicas`. With `isDetailed`, the fields and their values stand below it. */
 export function changeText({ revision, time, verb, object, before, by }: ObjectChange, isDetailed: boolean): string {
   const { kind, metadata } = object;
   const name = `${metadata?.namespace ? `${metadata.namespace}/` : ''}${metadata?.name}`;
@@ -112,14 +113,17 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
   const finalizers = (verb === 'deleted' && metadata?.finalizers?.join(', ')) || '';
   const what = `${kind} ${name} ${verb}${actor}${finalizers && `, on the removal of ${finalizers} from its finalizers`}`;
   const line = `${time.slice(11, 19).padEnd(8)}  ${String(revision).padStart(6)}  ${what}`;
-  if (!isDetailed || verb !== 'changed' || before === undefined) return line;
+  if (verb !== 'changed' || before === undefined) return line;
   const fields = fieldChanges(withoutNoise(before), withoutNoise(object));
+  const paths = fields.slice(0, pathsMax).map((field) => field.slice(0, field.indexOf(': ')));
+  if (!isDetailed)
+    return paths.length === 0 ? line : `${line}: ${paths.join(', ')}${fields.length > pathsMax ? ', …' : ''}`;
   const more = fields.length > fieldsMax ? [`… and ${fields.length - fieldsMax} more fields`] : [];
   return [line, ...[...fields.slice(0, fieldsMax), ...more].map((field) => `${' '.repeat(18)}${field}`)].join('\n');
 }
 
 /**
- * Yields the lines about one object, or about all without their fields. `marks` has lines such as `318 fault: crash`, whose texts follow the
+ * Yields the lines about one object, or about all without their values. `marks` has lines such as `318 fault: crash`, whose texts follow the
  * change of that revision.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {

@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
 import { descendantsOf, signalAll } from '../../cluster/process-tree.ts';
 
 export interface OperatorOptions {
@@ -13,6 +12,21 @@ export interface OperatorOptions {
 }
 
 const logCharactersMax = 2 * 1024 * 1024;
+
+/** Our own marks, and the frames of stacks in JavaScript, Java, Go and Python, which would push the error's text out. */
+const noise = /^(\s*$|--- kuorum shake|\s+at |\t\S+\.go:\d|\S+\.\S+\(.*\)$|\s+File ")/;
+
+/** Returns the last lines of a log that tell something. Lines that differ only in numbers stand once. */
+export function lastLines(log: string, count: number): string[] {
+  const lines = log.split('\n').map((line) => line.slice(0, 400));
+  const bySort = new Map(
+    lines
+      .filter((line) => !noise.test(line))
+      .slice(-200)
+      .map((line) => [line.replace(/\d+/g, ''), line]),
+  );
+  return [...bySort.values()].slice(-count);
+}
 
 /** The operator's process, with all that it starts. */
 export class Operator {
@@ -68,13 +82,8 @@ export class Operator {
     this.#write(`--- kuorum shake: ${text}\n`);
   }
 
-  lastLines(count: number): string[] {
-    const lines = this.#log.split('\n').filter((line) => line.trim() !== '' && !line.startsWith('--- kuorum shake'));
-    return lines.slice(-count).map((line) => line.slice(0, 400));
-  }
-
-  saveLog(file: string): void {
-    writeFileSync(file, this.#log);
+  get log(): string {
+    return this.#log;
   }
 
   forget(): void {

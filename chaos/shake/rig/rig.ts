@@ -140,7 +140,7 @@ export class Rig {
   }
 
   async record(file: string): Promise<void> {
-    this.operator.saveLog(join(this.#layout.logDir, 'operator.log'));
+    writeFileSync(join(this.#layout.logDir, 'operator.log'), this.operator.log);
     writeFileSync(join(this.#layout.logDir, 'marks.log'), this.#marks.join(''));
     await this.#cluster.record(file);
   }

@@ -158,9 +158,11 @@ export class Traffic {
     });
     for (const change of changes) this.#own.add(change);
     const [first] = changes;
-    if (first !== undefined)
-      this.writes.push({ ...attempt, kind: (first.after ?? first.before)?.kind ?? '', paths: first.paths });
-    return { answer, hasChanged: first !== undefined };
+    if (first === undefined) return { answer, hasChanged: false };
+    // an update ends an object by removing its last finalizer
+    const paths = first.after === undefined ? ['metadata.finalizers'] : first.paths;
+    this.writes.push({ ...attempt, kind: (first.after ?? first.before)?.kind ?? '', paths });
+    return { answer, hasChanged: true };
   }
 
   /** True for events, reviews and leader election, which never stop. */

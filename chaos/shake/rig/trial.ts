@@ -11,6 +11,7 @@ import type { Step } from '../steps.ts';
 import { Injector } from './faults.ts';
 import { changesMax } from './history.ts';
 import { listensOnFixedPort } from '../../cluster/process-tree.ts';
+import { lastLines } from './operator.ts';
 import { Rest } from './rest.ts';
 import type { Rig } from './rig.ts';
 import { Traffic } from './traffic.ts';
@@ -299,6 +300,8 @@ export class Trial {
       const isWatching = this.#rig.proxy.watchedResources.size > 0;
       const usualMs = traffic.step === 0 && isWatching ? Math.min(startedMs, settleMs) : settleMs;
       if (!this.#hasStarted || rest.quietMs < usualMs) return false;
+      // waiting brings no rights
+      if (traffic.refusals.some((text) => /: 403 .* cannot /.test(text))) return true;
       // an operator that polls may not have looked yet
       return rest.quietMs >= patienceMs[0] || ((isWatching || traffic.hasAsked) && problems().length === 0);
     });
@@ -315,7 +318,7 @@ export class Trial {
   }
 
   #refusal(what: string, reasons: readonly string[] = []): UserError {
-    const output = this.#rig.operator.lastLines(10);
+    const output = lastLines(this.#rig.operator.log, 12);
     const lines = [
       ...reasons.slice(0, 8),
       ...(output.length > 0 ? ['its last output:', ...output.map((line) => `  ${line}`)] : []),
