@@ -65,9 +65,9 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
   return { naming, written, states, chance, acts: runs.map(({ acts }) => acts), ignored, reactionMs };
 }
 
-/** Returns lines about the fields that differ by chance, because a race in the operator looks the same. Passwords are no surprise. */
+/** Returns lines about the fields that differ by chance, because a race in the operator looks the same. Passwords and certificates are no surprise. */
 export function uncompared({ chance }: Reference): string[] {
-  const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\./.test(key));
+  const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\.|\.caBundle$/.test(key));
   const more = fields.length - uncomparedMax;
   const lines = [...fields.slice(0, uncomparedMax), ...(more > 0 ? [`… and ${more} more`] : [])];
   return lines.length === 0
