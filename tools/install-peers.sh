@@ -145,13 +145,14 @@ GO
   go_build "$work/effective-uid" effective-uid .
 }
 
-# Debian 12 has a runc that cannot map the ids of mounts. This one has no seccomp, which would need a library.
+# Debian 12 has a runc that cannot map the ids of mounts.
 install_runc() {
   local name=runc-${runc_release%.*}
   [ -x "$bin/$name" ] && return
   have cc || { say "no C compiler here: without $name"; return; }
+  install_debian libseccomp-dev pkg-config
   say "building $name"
-  GOBIN=$work/$name nice -n 19 go install -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' "github.com/opencontainers/runc@v$runc_release"
+  GOBIN=$work/$name nice -n 19 go install -tags seccomp -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' "github.com/opencontainers/runc@v$runc_release"
   mv "$work/$name/runc" "$bin/$name"
 }
 
