@@ -131,8 +131,9 @@ export class Injector {
         return storeTimeout;
       }
       // a kubelet takes longer to start it again than the cluster's controllers take to act on the write
-      this.#begin(() => stage.start());
-      await stage.kill();
+      const killed = stage.kill();
+      this.#begin(() => killed.then(() => stage.start()));
+      await killed;
       return undefined;
     }
     if (type === 'second-leader') {
