@@ -85,16 +85,14 @@ export function isNamed({ kind = '', metadata }: KubeObject, target: string): bo
 
 /** These change all the time, or belong to every cluster. */
 const noisyKinds = new Set(['Lease', 'Event', 'APIService', 'ServiceCIDR', 'IPAddress']);
-const isHeartbeat = ({ before = {}, object, verb }: ObjectChange): boolean =>
-  object.kind === 'Node' &&
-  verb === 'changed' &&
-  fieldChanges(withoutNoise(before), withoutNoise(object)).every((line) => line.includes('.lastHeartbeatTime: '));
-const isNoise = ({ object: { kind = '', metadata }, verb, by }: ObjectChange): boolean =>
+const isHeartbeat = (line: string): boolean => line.includes('.lastHeartbeatTime: ');
+const isNoise = ({ object, object: { kind = '', metadata }, before, verb, by }: ObjectChange): boolean =>
   verb === 'was there' ||
   noisyKinds.has(kind) ||
   metadata?.namespace?.startsWith('kube-') === true ||
   ['kubernetes', 'kube-root-ca.crt'].includes(metadata?.name ?? '') ||
-  (verb === 'created' && by === 'kube-apiserver');
+  (verb === 'created' && by === 'kube-apiserver') ||
+  (verb === 'changed' && kind === 'Node' && shownChanges(before!, object).every(isHeartbeat));
 const fieldsMax = 20;
 const pathsMax = 2;
 const unshown = ['resourceVersion', 'managedFields', 'generation'];
@@ -103,6 +101,9 @@ function withoutNoise({ metadata, ...rest }: KubeObject): object {
   const shown = Object.entries(metadata ?? {}).filter(([field]) => !unshown.includes(field));
   return { metadata: Object.fromEntries(shown), ...rest };
 }
+
+const shownChanges = (before: KubeObject, after: KubeObject): string[] =>
+  fieldChanges(withoutNoise(before), withoutNoise(after));
 
 /** `04:37:10  318  Deployment shop/web changed by kubectl: spec.replicas`. With `isDetailed`, the fields and their values stand below it. */
 export function changeText({ revision, time, verb, object, before, by }: ObjectChange, isDetailed: boolean): string {
@@ -114,10 +115,11 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
   const what = `${kind} ${name} ${verb}${actor}${finalizers && `, on the removal of ${finalizers} from its finalizers`}`;
   const line = `${time.slice(11, 19).padEnd(8)}  ${String(revision).padStart(6)}  ${what}`;
   if (verb !== 'changed' || before === undefined) return line;
-  const fields = fieldChanges(withoutNoise(before), withoutNoise(object));
-  const paths = fields.slice(0, pathsMax).map((field) => field.slice(0, field.indexOf(': ')));
-  if (!isDetailed)
+  const fields = shownChanges(before, object);
+  if (!isDetailed) {
+    const paths = fields.slice(0, pathsMax).map((field) => field.slice(0, field.indexOf(': ')));
     return paths.length === 0 ? line : `${line}: ${paths.join(', ')}${fields.length > pathsMax ? ', …' : ''}`;
+  }
   const more = fields.length > fieldsMax ? [`… and ${fields.length - fieldsMax} more fields`] : [];
   return [line, ...[...fields.slice(0, fieldsMax), ...more].map((field) => `${' '.repeat(18)}${field}`)].join('\n');
 }
@@ -133,7 +135,7 @@ export function* historyText(backup: BackupFile, target?: string, marks = ''): G
   }
   let isFound = target === undefined;
   for (const change of changesIn(backup)) {
-    if (target === undefined ? isNoise(change) || isHeartbeat(change) : !isNamed(change.object, target)) continue;
+    if (target === undefined ? isNoise(change) : !isNamed(change.object, target)) continue;
     isFound = true;
     yield* marksBefore(change.revision);
     yield changeText(change, target !== undefined);

@@ -77,10 +77,7 @@ export class Injector {
       stage.proxy.hold(() => true);
       this.#begin(() => stage.proxy.expire());
     }
-    if (fault.type === 'down') {
-      this.#begin(() => stage.start());
-      await stage.kill();
-    }
+    if (fault.type === 'down') await this.#takeDown();
   }
 
   /** Resolves with true if a fault has begun, so that the step must come to rest again. */
@@ -131,9 +128,7 @@ export class Injector {
         return storeTimeout;
       }
       // a kubelet takes longer to start it again than the cluster's controllers take to act on the write
-      const killed = stage.kill();
-      this.#begin(() => killed.then(() => stage.start()));
-      await killed;
+      await this.#takeDown();
       return undefined;
     }
     if (type === 'second-leader') {
@@ -161,6 +156,13 @@ export class Injector {
     const [fault, { oldLists }] = [this.#fault, this.#stage.traffic];
     if (fault?.type !== 'old-state' || this.#oldRevision === undefined) return false;
     return fault.of === undefined ? oldLists.has(resource) : fault.of.resource === resource;
+  }
+
+  /** Kills the operator until the fault ends. */
+  #takeDown(): Promise<void> {
+    const killed = this.#stage.kill();
+    this.#begin(() => killed.then(() => this.#stage.start()));
+    return killed;
   }
 
   #lag(resource: string): void {
