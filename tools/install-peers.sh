@@ -20,6 +20,8 @@ runc_release=1.4.1
 collector_release=0.165.0
 debian_packages=(etcd-server etcd-client nghttp2-client containerd runc umoci docker-registry busybox-static containernetworking-plugins
   iptables nftables iproute2 curl bind9-dnsutils netcat-openbsd dnsperf libcap2-bin redis-server uidmap zstd e2fsprogs wget socat iperf stress)
+# for all suites but `peers`
+ci_packages=(etcd-server etcd-client runc uidmap nftables iptables iproute2 busybox-static chromium curl e2fsprogs faketime nghttp2-client)
 
 say() { echo "peers: $*"; }
 have() { command -v "$1" >/dev/null; }
@@ -170,6 +172,14 @@ install_traefik() {
   cp "$work/traefik/bin/traefik" "$bin/traefik"
 }
 
+# Debian's kubectl is too old for the tests.
+install_any_kubectl() {
+  have kubectl || [ -x "$bin/kubectl" ] && return
+  have micromamba || { install_kubernetes kubectl; return; }
+  micromamba create -qy -p "$work/kubectl" -c conda-forge kubernetes-client
+  cp "$work/kubectl/bin/kubectl" "$bin/kubectl"
+}
+
 install_node() {
   [ -x "$bin/node-$1" ] && return
   have micromamba || { say "no micromamba here: without Node.js $1"; return; }
@@ -295,6 +305,7 @@ mkdir -p "$bin" "$work"
 for group in "${wanted[@]}"; do
   case $group in
     debian) install_debian "${debian_packages[@]}" ;;
+    ci) install_debian "${ci_packages[@]}"; install_any_kubectl ;;
     java) install_debian default-jdk-headless maven ;;
     machines) install_debian mmdebstrap qemu-system-x86; install_node 22; install_node 24 ;;
     traefik) install_traefik ;;
@@ -314,7 +325,7 @@ for group in "${wanted[@]}"; do
     conformance) install_conformance; install_kubernetes kubeadm kubectl; install_etcd ;;
     hydrophone) install_hydrophone ;;
     kube-* | kubectl | kubelet | kubeadm) install_kubernetes "$group" ;;
-    *) say "what is $group? known: all, ${all[*]}, or a program of Kubernetes such as kube-proxy"; exit 2 ;;
+    *) say "what is $group? known: all, ci, ${all[*]}, or a program of Kubernetes such as kube-proxy"; exit 2 ;;
   esac
 done
 say "in $bin: $(ls "$bin" | tr '\n' ' ')"

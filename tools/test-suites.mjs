@@ -1,5 +1,6 @@
-// Sorts test files into three suites: `quick` (npm test), `long` (npm run test:long) and `peers` (npm run test:peers).
-// CI runs the first two. `quick` must end within five minutes on two cores, and has a real flow of every feature.
+// Sorts test files into the suites `quick` (npm test), `long`, `slow` and `peers` (npm run test:long, and so on).
+// CI runs all but `peers`, whose tests need programs that it does not install.
+// `quick` must end within five minutes on two cores, and has a real flow of every feature.
 
 /** End-to-end tests are long, except these. */
 export const quickEndToEnd = [
@@ -76,6 +77,7 @@ export const names = (entry, file) => (entry.endsWith('/') ? file.startsWith(ent
 /** @param file a path from the project's root */
 export function suiteOf(file) {
   if (file.endsWith('.peers.test.ts')) return 'peers';
+  if (file.endsWith('.slow.test.ts')) return 'slow';
   if (isEndToEnd(file)) return quickEndToEnd.some((entry) => names(entry, file)) ? 'quick' : 'long';
   return longUnits.some((entry) => names(entry, file)) ? 'long' : 'quick';
 }

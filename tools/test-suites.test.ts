@@ -9,6 +9,7 @@ void t.test('a new end-to-end test is long, and a new unit test is quick', async
     'e2e/cli/upgrade.test.ts': 'long',
     'bench/new.e2e.test.ts': 'long',
     'e2e/cli/up.peers.test.ts': 'peers',
+    'e2e/cluster/scale.slow.test.ts': 'slow',
     'raft/core/new.test.ts': 'quick',
     'sim/run/new.test.ts': 'long',
   };

@@ -1,4 +1,4 @@
-/** A few plans of `kuorum shake`; shake.peers.test.ts runs all of them for more operators. */
+/** A few plans of `kuorum shake`; shake.slow.test.ts runs all of them for more operators. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
