@@ -40,6 +40,13 @@ const described = ({ resource, kind, namespaced, verbs, aliases }: typeof pods):
   verbs,
 });
 
+const listed = ({ resource, kind, namespaced, verbs, aliases }: typeof pods) => ({
+  resources: [
+    { name: resource, kind, namespaced, verbs, singularName: aliases[0], shortNames: aliases.slice(1) },
+    { name: `${resource}/status`, kind, namespaced, verbs },
+  ],
+});
+
 void t.test('discoverResources reads aggregated discovery in two requests', async (t) => {
   const kind = 'APIGroupDiscoveryList';
   const { client, paths } = clientFor({
@@ -65,12 +72,6 @@ void t.test('discoverResources reads aggregated discovery in two requests', asyn
 });
 
 void t.test('discoverResources asks older servers for each group', async (t) => {
-  const listed = ({ resource, kind, namespaced, verbs, aliases }: typeof pods): object => ({
-    resources: [
-      { name: resource, kind, namespaced, verbs, singularName: aliases[0], shortNames: aliases.slice(1) },
-      { name: `${resource}/status`, kind, namespaced, verbs },
-    ],
-  });
   const groups = [
     { name: 'a.io', versions: [{ groupVersion: 'a.io/v2', version: 'v2' }] },
     { name: 'b.io', versions: [{ groupVersion: 'b.io/v1', version: 'v1' }] },
@@ -83,4 +84,41 @@ void t.test('discoverResources asks older servers for each group', async (t) => 
   const { resources, failures } = await discoverResources(client);
   t.strictSame(resources, [pods, shirts]);
   t.strictSame(failures, [{ groupVersion: 'b.io/v1', message: 'no /apis/b.io/v1' }]);
+});
+
+void t.test('discoverResources takes each resource from the first version that has it', async (t) => {
+  const hats = { ...shirts, version: 'v1', resource: 'hats', kind: 'Hat', aliases: ['hat'] };
+  const socks = { ...shirts, version: 'v1alpha1', resource: 'socks', kind: 'Sock', aliases: ['sock'] };
+  const kind = 'APIGroupDiscoveryList';
+  const versions = [
+    { version: 'v2', resources: [described(shirts), { resource: 'hats', subresources: [{ subresource: 'size' }] }] },
+    { version: 'v1', resources: [shirts, hats].map(described) },
+    { version: 'v1beta1', freshness: 'Stale' },
+    { version: 'v1alpha1', resources: [hats, socks].map(described) },
+  ];
+  const named = (version: string) => ({ groupVersion: `a.io/${version}`, version });
+  const all = (...served: (typeof pods)[]) => ({ resources: served.flatMap((each) => listed(each).resources) });
+  const servers = {
+    aggregated: { '/api': { kind }, '/apis': { kind, items: [{ metadata: { name: 'a.io' }, versions }] } },
+    plain: {
+      '/apis': {
+        groups: [
+          { name: 'a.io', preferredVersion: named('v2'), versions: ['v1', 'v2', 'v1beta1', 'v1alpha1'].map(named) },
+        ],
+      },
+      '/api/v1': all(),
+      '/apis/a.io/v2': all(shirts),
+      '/apis/a.io/v1': all(shirts, hats),
+      '/apis/a.io/v1alpha1': all(hats, socks),
+    },
+  };
+  for (const [name, answers] of Object.entries(servers)) {
+    const { resources, failures } = await discoverResources(clientFor(answers).client);
+    t.strictSame(resources, [shirts, hats, socks], name);
+    t.strictSame(
+      failures.map(({ groupVersion }) => groupVersion),
+      ['a.io/v1beta1'],
+      name,
+    );
+  }
 });

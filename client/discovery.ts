@@ -22,14 +22,26 @@ const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 const isAggregated = (answer: { readonly kind?: string }): answer is APIGroupDiscoveryList =>
   answer.kind === 'APIGroupDiscoveryList';
 
-/** Returns all resources (no subresources) in the server's preferred version of each group. */
+/**
+ * Returns each resource (no subresources) once, in the first version of its group that has it. The group's preferred version comes
+ * first, but it need not have all resources of the group.
+ */
 export async function discoverResources(client: KubeClient, signal?: AbortSignal): Promise<Discovery> {
   const ask = <T>(path: string): Promise<T | APIGroupDiscoveryList> =>
     client.request('GET', path, undefined, signal, aggregated);
   const groups = await ask<APIGroupList>('/apis');
-  if (!isAggregated(groups)) return discoverEach(client, groups, signal);
+  if (!isAggregated(groups)) return inBestVersions(await discoverEach(client, groups, signal));
   const core = await ask<APIVersions>('/api');
-  return summaryOf([...((isAggregated(core) && core.items) || []), ...(groups.items ?? [])]);
+  return inBestVersions(summaryOf([...((isAggregated(core) && core.items) || []), ...(groups.items ?? [])]));
+}
+
+function inBestVersions({ resources, failures }: Discovery): Discovery {
+  const best = new Map<string, DiscoveredResource>();
+  for (const each of resources) {
+    const name = `${each.resource}.${each.group}`;
+    if (!best.has(name)) best.set(name, each);
+  }
+  return { resources: [...best.values()], failures };
 }
 
 const aliasesOf = (singular = '', shortNames: readonly string[] = []): string[] =>
@@ -38,17 +50,20 @@ const aliasesOf = (singular = '', shortNames: readonly string[] = []): string[] 
 function summaryOf(groups: readonly APIGroupDiscovery[]): Discovery {
   const discovery: Discovery = { resources: [], failures: [] };
   for (const { metadata, versions = [] } of groups) {
-    const [group, preferred] = [metadata?.name ?? '', versions[0]];
-    if (preferred === undefined) continue;
-    const { version = '', resources = [], freshness } = preferred;
-    if (freshness === 'Stale') {
-      discovery.failures.push({ groupVersion: `${group}/${version}`, message: 'its server does not answer' });
-      continue;
-    }
-    for (const { resource = '', responseKind, scope, verbs = [], singularResource, shortNames } of resources) {
-      const kind = responseKind?.kind ?? '';
-      const aliases = aliasesOf(singularResource, shortNames);
-      discovery.resources.push({ group, version, resource, kind, namespaced: scope === 'Namespaced', verbs, aliases });
+    const group = metadata?.name ?? '';
+    for (const { version = '', resources = [], freshness } of versions) {
+      if (freshness === 'Stale') {
+        discovery.failures.push({ groupVersion: `${group}/${version}`, message: 'its server does not answer' });
+        continue;
+      }
+      for (const { resource = '', responseKind, scope, verbs = [], singularResource, shortNames } of resources) {
+        // an entry without a kind only holds subresources
+        const kind = responseKind?.kind;
+        if (!kind) continue;
+        const aliases = aliasesOf(singularResource, shortNames);
+        const namespaced = scope === 'Namespaced';
+        discovery.resources.push({ group, version, resource, kind, namespaced, verbs, aliases });
+      }
     }
   }
   return discovery;
@@ -56,12 +71,11 @@ function summaryOf(groups: readonly APIGroupDiscovery[]): Discovery {
 
 /** Asks for each group version, as servers without aggregated discovery need it. */
 async function discoverEach(client: KubeClient, { groups }: APIGroupList, signal?: AbortSignal): Promise<Discovery> {
-  const preferred = groups.flatMap(
-    (group) => group.preferredVersion?.groupVersion ?? group.versions[0]?.groupVersion ?? [],
-  );
+  const listed = groups.flatMap(({ preferredVersion, versions }) => [preferredVersion ?? [], versions].flat());
+  const groupVersions = new Set(['v1', ...listed.map(({ groupVersion }) => groupVersion)]);
   const failures: Discovery['failures'] = [];
   const found = await Promise.all(
-    ['v1', ...preferred].map(async (groupVersion) => {
+    [...groupVersions].map(async (groupVersion) => {
       try {
         const path = groupVersion === 'v1' ? '/api/v1' : `/apis/${groupVersion}`;
         const list = await client.request<APIResourceList>('GET', path, undefined, signal);
