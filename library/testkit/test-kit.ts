@@ -6,10 +6,10 @@ import { missing } from './condition.ts';
 import type { ObjectCalls, ObjectRequest, Sighting } from './messages.ts';
 import type {
   Condition,
+  Fetched,
   KubernetesObject,
   ListOptions,
   ObjectHelpers,
-  Stored,
   Target,
   TargetOptions,
   Truthy,
@@ -63,21 +63,21 @@ export class TestKit implements ObjectHelpers {
     this.#ask = ask;
   }
 
-  get<T = KubernetesObject>(target: Target, options: TargetOptions = {}): Promise<Stored<T>> {
-    return this.#call('get', named(target), namespaceIn('get', options)) as Promise<Stored<T>>;
+  get<T = KubernetesObject>(target: Target, options: TargetOptions = {}): Promise<Fetched<T>> {
+    return this.#call('get', named(target), namespaceIn('get', options)) as Promise<Fetched<T>>;
   }
 
-  list<T = KubernetesObject>(resource: string, options: ListOptions = {}): Promise<Stored<T>[]> {
+  list<T = KubernetesObject>(resource: string, options: ListOptions = {}): Promise<Fetched<T>[]> {
     checkOptions('list', options, ['namespace', 'labelSelector', 'fieldSelector']);
-    return this.#call('list', resource, options) as Promise<Stored<T>[]>;
+    return this.#call('list', resource, options) as Promise<Fetched<T>[]>;
   }
 
-  patch<T = KubernetesObject>(target: Target, change: object, options: TargetOptions = {}): Promise<Stored<T>> {
-    return this.#call('patch', named(target), change, namespaceIn('patch', options)) as Promise<Stored<T>>;
+  patch<T = KubernetesObject>(target: Target, change: object, options: TargetOptions = {}): Promise<Fetched<T>> {
+    return this.#call('patch', named(target), change, namespaceIn('patch', options)) as Promise<Fetched<T>>;
   }
 
-  setStatus<T = KubernetesObject>(target: Target, status: object, options: TargetOptions = {}): Promise<Stored<T>> {
-    return this.#call('setStatus', named(target), status, namespaceIn('setStatus', options)) as Promise<Stored<T>>;
+  setStatus<T = KubernetesObject>(target: Target, status: object, options: TargetOptions = {}): Promise<Fetched<T>> {
+    return this.#call('setStatus', named(target), status, namespaceIn('setStatus', options)) as Promise<Fetched<T>>;
   }
 
   async delete(target: Target, options: TargetOptions = {}): Promise<void> {
@@ -86,14 +86,14 @@ export class TestKit implements ObjectHelpers {
 
   async waitFor<T = KubernetesObject>(
     target: Target,
-    condition: Condition<Stored<T>>,
+    condition: Condition<Fetched<T>>,
     options: WaitOptions = {},
-  ): Promise<Stored<T>> {
+  ): Promise<Fetched<T>> {
     checkOptions('waitFor', options, waitOptions);
     const judge = async ({ object, absence }: Sighting): Promise<string | undefined> =>
       object === undefined ? absence : missing(object, condition);
     const { seen, why } = await this.#follow(target, options, judge);
-    if (why === undefined) return seen.object as Stored<T>;
+    if (why === undefined) return seen.object as Fetched<T>;
     throw await this.#lateError(target, options, why);
   }
 

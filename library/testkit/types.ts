@@ -25,6 +25,19 @@ export interface KubernetesObject {
 /** `T` as the API sends it: times are texts, also where the types of a client library say `Date`. */
 export type Stored<T> = T extends Date ? string : T extends object ? { [Field in keyof T]: Stored<T[Field]> } : T;
 
+// oxlint-disable-next-line typescript/no-explicit-any
+type WithUntypedTimes<T> = T extends Date
+  ? any
+  : T extends object
+    ? { [Field in keyof T]: WithUntypedTimes<T[Field]> }
+    : T;
+
+/**
+ * A `T` that was read from the API. You can assign it to `T` and to `Stored<T>`, because its times have no type. At run time they are
+ * strings.
+ */
+export type Fetched<T> = WithUntypedTimes<T> extends infer Both extends T & Stored<T> ? Both : T & Stored<T>;
+
 export type Truthy<T> = Exclude<T, undefined | null | false | 0 | ''>;
 
 /**
@@ -67,16 +80,16 @@ export interface ApiFailure extends Error {
 
 /** Reads and changes objects, and waits for them. Errors of the API are of the type `ApiFailure`. */
 export interface ObjectHelpers {
-  get<T = KubernetesObject>(target: Target, options?: TargetOptions): Promise<Stored<T>>;
+  get<T = KubernetesObject>(target: Target, options?: TargetOptions): Promise<Fetched<T>>;
   /** `list('pods')`, `list('books.example.com', { namespace: 'shop' })` */
-  list<T = KubernetesObject>(resource: string, options?: ListOptions): Promise<Stored<T>[]>;
+  list<T = KubernetesObject>(resource: string, options?: ListOptions): Promise<Fetched<T>[]>;
   /** Changes the fields in `change`, and removes those that are `null` (a merge patch). `change` can also be a JSON patch, which is a list. */
-  patch<T = KubernetesObject>(target: Target, change: object, options?: TargetOptions): Promise<Stored<T>>;
+  patch<T = KubernetesObject>(target: Target, change: object, options?: TargetOptions): Promise<Fetched<T>>;
   /**
    * Changes the given fields of the object's status, as its controller or a kubelet would. `apply` and `patch` cannot do that.
    * @example await cluster.setStatus('deployment/web', { replicas: 2, readyReplicas: 2 })
    */
-  setStatus<T = KubernetesObject>(target: Target, status: object, options?: TargetOptions): Promise<Stored<T>>;
+  setStatus<T = KubernetesObject>(target: Target, status: object, options?: TargetOptions): Promise<Fetched<T>>;
   /** Resolves when the API has accepted the deletion. `waitUntilGone` waits for its end. An object that does not exist is no error. */
   delete(target: Target, options?: TargetOptions): Promise<void>;
   /**
@@ -85,9 +98,9 @@ export interface ObjectHelpers {
    */
   waitFor<T = KubernetesObject>(
     target: Target,
-    condition: Condition<Stored<T>>,
+    condition: Condition<Fetched<T>>,
     options?: WaitOptions,
-  ): Promise<Stored<T>>;
+  ): Promise<Fetched<T>>;
   /** Waits until the object does not exist. */
   waitUntilGone(target: Target, options?: WaitOptions): Promise<void>;
   /**
