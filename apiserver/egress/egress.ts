@@ -5,6 +5,7 @@ import { isIP, type LookupFunction } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
 import { dialUpgrade, type NotUpgraded, type Upgraded, type UpgradeRequest } from '../../base/http/upgrade-tunnel.ts';
+import { descriptorShortage } from '../../base/system/descriptor-reserve.ts';
 import type { Endpoint } from '../../api/types/discovery-v1.ts';
 import { canonicalAddress } from './cluster-addresses.ts';
 import type { ConnectProxy, Destination, EgressSelector } from './egress-selector.ts';
@@ -152,6 +153,9 @@ export class Egress {
   async dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgraded> {
     const { hostname, protocol } = options.url;
     await this.allow(hostname);
+    // one client of HTTP/2 can ask for a thousand logs
+    const shortage = descriptorShortage('api');
+    if (shortage !== undefined) throw new DialRefused(shortage);
     const proxy = this.proxyTo('cluster', unbracketed(hostname));
     const route = proxy === undefined ? { lookup: this.lookup } : { agent: tunnelAgent(proxy, protocol) };
     const tls = options.tls && { ...options.tls, allowPartialTrustChain };

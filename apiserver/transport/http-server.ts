@@ -1,6 +1,7 @@
 import type { TLSSocket } from 'node:tls';
 import type { Log } from '../../base/log.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { keepDescriptorReserve } from '../../base/system/descriptor-reserve.ts';
 import { CertificateRenewal } from './certificate-renewal.ts';
 import { Http1Requests } from './http1-requests.ts';
 import { Http2Requests } from './http2-requests.ts';
@@ -81,6 +82,7 @@ export class HttpServer {
       },
       takeHttp2: (socket) => this.#takeHttp2(socket),
     });
+    keepDescriptorReserve(this.#http1.server, 'api', (reason) => options.log.warn({ reason }, 'refusing clients'));
     this.#renewal = new CertificateRenewal(this.#http1.server, tls, authorities, options.log);
   }
 

@@ -5,6 +5,7 @@ import type { TLSSocket, TlsOptions } from 'node:tls';
 import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { systemClock } from '../../base/clock.ts';
 import { headerBytesMax } from '../../base/http/http-limits.ts';
+import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { parseHead } from './parsed-head.ts';
 import { maxRequestBytes, type Arrival, type Intake } from './intake.ts';
@@ -112,7 +113,10 @@ export class Http1Requests {
     server.removeAllListeners('secureConnection').on('secureConnection', (socket) => {
       onSocket(socket);
       if (socket.alpnProtocol === 'h2') takeHttp2(socket);
-      else takeHttp1?.call(server, socket);
+      else {
+        takeHttp1?.call(server, socket);
+        parseFromStream(socket);
+      }
     });
     return server;
   }
@@ -135,7 +139,7 @@ export class Http1Requests {
       const { raw } = request;
       const cancel = systemClock.after(this.#options.bodyTimeoutMs, () => raw.socket.destroy());
       raw.once('end', cancel);
-      reply.raw.once('close', cancel);
+      arrival.outlet.onceOver(cancel);
       const may = this.#intake.mayHaveBody(arrival);
       if (may === true || (await may)) readBody();
       else this.#answer(request, reply);
@@ -161,7 +165,6 @@ export class Http1Requests {
     response.shouldKeepAlive = false;
     response.assignSocket(socket);
     socket.on('error', () => socket.destroy());
-    socket.once('close', () => response.emit('close'));
     // close it even if the client does not
     response.once('finish', () => socket.destroySoon());
     this.#intake.answer(arrivalOf(request, response), undefined, () => {
@@ -181,7 +184,7 @@ function arrivalOf(request: IncomingMessage, response: ServerResponse): Arrival 
     parsed: parseHead(method, url, headers),
     rawHeaders,
     socket: socket as TLSSocket,
-    outlet: new ResponseOutlet(response),
+    outlet: new ResponseOutlet(response, socket),
     bodyBytes: length === undefined ? undefined : Number(length),
   };
 }

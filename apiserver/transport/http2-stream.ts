@@ -89,7 +89,8 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   }
 
   onceOver(listener: () => void): void {
-    this.#onOver.push(listener);
+    if (this.state === 'over') queueMicrotask(listener);
+    else this.#onOver.push(listener);
   }
 
   /** Call it when the whole answer is written, or if the client has cancelled. */

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 
 export type AnswerHeaders = Readonly<Record<string, string | readonly string[]>>;
@@ -21,22 +22,48 @@ export interface Outlet {
   drained(): Promise<void>;
   /** Ends the answer so that the client notices that it is incomplete. */
   cut(): void;
-  /** Calls `listener` when the client has read everything, or has disconnected. */
+  /** Calls `listener` when the client has read everything, or has disconnected, also if that has already happened. */
   onceOver(listener: () => void): void;
+}
+
+/** The unfinished answers of each connection. Node.js tells only the first of them that the connection has closed. */
+const openAnswers = new WeakMap<Socket, Set<() => void>>();
+
+function openAnswersOf(socket: Socket): Set<() => void> {
+  const known = openAnswers.get(socket);
+  if (known !== undefined) return known;
+  const answers = new Set<() => void>();
+  openAnswers.set(socket, answers);
+  socket.once('close', () => answers.forEach((end) => end()));
+  return answers;
 }
 
 /** An outlet for Node's HTTP/1.1 responses. */
 export class ResponseOutlet implements Outlet {
   readonly #raw: ServerResponse;
+  readonly #socket: Socket;
+  /** undefined once the answer is over */
+  #onOver: Set<() => void> | undefined = new Set();
   #waiting = 0;
   #progressMs = 0;
 
-  constructor(raw: ServerResponse) {
+  constructor(raw: ServerResponse, socket: Socket) {
     this.#raw = raw;
+    this.#socket = socket;
+    const answers = openAnswersOf(socket);
+    const end = (): void => {
+      const listeners = this.#onOver ?? [];
+      this.#onOver = undefined;
+      answers.delete(end);
+      for (const listener of listeners) listener();
+    };
+    answers.add(end);
+    raw.once('close', end);
+    if (socket.destroyed) end();
   }
 
   get isClosed(): boolean {
-    return this.#raw.destroyed || this.#raw.headersSent;
+    return this.#onOver === undefined || this.#raw.headersSent;
   }
 
   get pendingBytes(): number {
@@ -51,7 +78,7 @@ export class ResponseOutlet implements Outlet {
     try {
       this.#raw.writeHead(code, headers as Record<string, string | string[]>);
     } catch (error) {
-      this.#raw.destroy(); // otherwise the client would wait forever
+      this.cut(); // otherwise the client would wait forever
       throw error;
     }
   }
@@ -85,18 +112,21 @@ export class ResponseOutlet implements Outlet {
     if (!raw.writableNeedDrain) return Promise.resolve();
     return new Promise((resolve) => {
       const done = (): void => {
-        raw.off('drain', done).off('close', done);
+        raw.off('drain', done);
+        this.#onOver?.delete(done);
         resolve();
       };
-      raw.once('drain', done).once('close', done);
+      raw.once('drain', done);
+      this.onceOver(done);
     });
   }
 
   cut(): void {
-    this.#raw.destroy();
+    this.#socket.destroy();
   }
 
   onceOver(listener: () => void): void {
-    this.#raw.once('close', listener);
+    if (this.#onOver === undefined) queueMicrotask(listener);
+    else this.#onOver.add(listener);
   }
 }

@@ -1,12 +1,12 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import type { Clock } from '../clock.ts';
+import { openFilesLimit } from '../system/descriptor-reserve.ts';
 import { metric } from './metrics-text.ts';
 
 /** Returns undefined if the system does not provide it. */
 function openFiles(): { open: number; max: number } | undefined {
   try {
-    const max = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
-    return { open: readdirSync('/proc/self/fd').length, max: Number(max ?? Infinity) };
+    return { open: readdirSync('/proc/self/fd').length, max: openFilesLimit() };
   } catch {
     return undefined;
   }

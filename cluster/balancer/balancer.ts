@@ -4,6 +4,7 @@ import type { Server, Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { listenUnix } from '../../base/net/unix-socket.ts';
+import { keepDescriptorReserve } from '../../base/system/descriptor-reserve.ts';
 import { newBackend } from './backend.ts';
 import type { Backend, BackendPlace } from './backend.ts';
 import { chooseBackend } from './choose-backend.ts';
@@ -31,6 +32,8 @@ export interface Balancer {
 }
 
 const connectionsMax = 10_000;
+/** TCP's keep-alive detects clients that disappeared silently, which the API servers cannot see from behind the balancer. */
+const socketOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
 /** Passes bytes between clients and live API servers. TLS remains between the two. */
 class TcpBalancer {
@@ -49,8 +52,9 @@ class TcpBalancer {
     this.#options = options;
     this.#backends = options.backends().map(newBackend);
     const newServer = (): Server => {
-      const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.#accept(client));
+      const server = createServer(socketOptions, (client) => this.#accept(client));
       server.maxConnections = connectionsMax;
+      keepDescriptorReserve(server, 'api', (reason) => options.log.warn({ reason }, 'refusing clients'));
       return server;
     };
     [this.#server, this.#inner, this.#outer] = [newServer(), newServer(), newServer()];

@@ -2,6 +2,7 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { HttpHandler, HttpRequest } from './server.ts';
 import { commonNameOf } from './common-name.ts';
@@ -18,12 +19,15 @@ export class Http1 {
   constructor(handler: HttpHandler) {
     const options = { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs };
     this.#server = createServer(options, (request, response) => void serve(handler, request, response));
+    // Node.js enforces the timeouts, and tracks connections, only for a server that listens
+    this.#server.emit('listening');
   }
 
   /** `first` is the data that was read to detect the protocol */
   take(socket: Socket, first: Buffer): void {
     socket.unshift(first);
     this.#server.emit('connection', socket);
+    parseFromStream(socket);
     socket.resume();
   }
 

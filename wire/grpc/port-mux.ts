@@ -5,6 +5,7 @@ import type { TLSSocket } from 'node:tls';
 import { addressOf } from '../../base/net/host-port.ts';
 import { systemClock } from '../../base/clock.ts';
 import { setTrustingContext } from '../../base/crypto/trusted-certificates.ts';
+import { keepDescriptorReserve } from '../../base/system/descriptor-reserve.ts';
 import { Http1 } from './http1.ts';
 import { grpcOnly } from './http-answer.ts';
 import { preface } from '../http2/frame.ts';
@@ -48,9 +49,9 @@ export class PortMux {
   }
 
   /** Returns the ports in the order of the URLs. Rejects if it cannot listen on one; `close` then frees the others. */
-  async listen({ urls, tls }: GrpcServerOptions): Promise<number[]> {
+  async listen({ urls, tls, onOverload }: GrpcServerOptions): Promise<number[]> {
     const ports: number[] = [];
-    for (const url of urls) ports.push(await this.#bind(url, tls));
+    for (const url of urls) ports.push(await this.#bind(url, tls, onOverload));
     return ports;
   }
 
@@ -75,11 +76,16 @@ export class PortMux {
     return sum;
   }
 
-  async #bind(url: string, tls: GrpcServerOptions['tls']): Promise<number> {
+  async #bind(
+    url: string,
+    tls: GrpcServerOptions['tls'],
+    onOverload: GrpcServerOptions['onOverload'],
+  ): Promise<number> {
     const secure = needsTls(url);
     if (secure && tls === undefined) throw new Error(`${url} needs a certificate and a key`);
     const onSocket = (socket: Socket): void => this.#accept(socket);
     const server = secure && tls !== undefined ? this.#tlsServer(tls, onSocket) : createServer(onSocket);
+    if (onOverload !== undefined) keepDescriptorReserve(server, 'store', onOverload);
     const path = unixPathOf(url);
     if (path !== undefined) await removeStaleSocket(path);
     await new Promise<void>((resolve, reject) => {

@@ -127,6 +127,8 @@ export interface GrpcServerOptions {
   readonly tls?: TlsSettings;
   /** called for connections with a refused certificate or a failed handshake */
   readonly onRefused?: (remote: string, reason: string) => void;
+  /** With it, the server refuses connections while the process is short of file descriptors, and reports that here. */
+  readonly onOverload?: (reason: string) => void;
   readonly limits?: ConnectionLimits;
   /** the limit of a request, above which it gets ResourceExhausted; default 4 MiB */
   readonly maxRequestBytes?: number;

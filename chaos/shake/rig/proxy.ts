@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { connect, createSecureServer } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
+import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
 import { encodeWatchEvent, frame, protobufMediaType } from '../../../api/codec/protobuf.ts';
 import { parseRequestInfo } from '../../../apiserver/request/request-info.ts';
 import type { RequestInfo } from '../../../apiserver/request/request-info.ts';
@@ -88,6 +89,9 @@ export class Proxy {
     this.#server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
+    });
+    this.#server.on('secureConnection', (socket) => {
+      if (socket.alpnProtocol !== 'h2') parseFromStream(socket);
     });
     this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
       socket.on('error', () => socket.destroy());

@@ -4,6 +4,7 @@ import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { requestVerbs } from '../../../api/meta/request-verbs.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
+import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
 import { setTrustingContext } from '../../../base/crypto/trusted-certificates.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { defaultSettings } from '../configuration/fields.ts';
@@ -82,6 +83,7 @@ export class KubeletServer {
     this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
       void this.#answer(request, responseOn(request, socket), { socket, head });
     });
+    this.#server.on('secureConnection', parseFromStream);
     this.#server.maxConnections = connectionsMax;
   }
 

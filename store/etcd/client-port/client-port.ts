@@ -45,7 +45,8 @@ export async function openClientPort(
   const http = withPolicy(httpPolicy, httpEndpoints(context, json));
   const onRefused = (remote: string, error: string): void =>
     log.warn({ remote, error }, 'rejected connection on client endpoint');
-  const shared = { ...(clientTls && { tls: clientTls }), onRefused };
+  const onOverload = (reason: string): void => log.warn({ reason }, 'refusing clients');
+  const shared = { ...(clientTls && { tls: clientTls }), onRefused, onOverload };
   const servers: GrpcServer[] = [];
   const close = async (graceMs: number): Promise<void> => {
     await Promise.all(servers.map((server) => server.close(graceMs)));

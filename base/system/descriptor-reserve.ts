@@ -1,0 +1,62 @@
+/**
+ * Keeps clients from using up a process's file descriptors, which its store and its own connections need, too. The system always
+ * gives out the lowest free number. So if a process refuses clients above some number, the numbers above it stay for other uses.
+ */
+import { closeSync, openSync, readFileSync } from 'node:fs';
+import type { Server, Socket } from 'node:net';
+import { devNull } from 'node:os';
+import { systemClock } from '../clock.ts';
+
+/** The descriptors that each kind of client leaves free. The store's clients get more, so that an operator can still reach it. */
+const reserves = { api: 256, store: 128 } as const;
+/** Below this limit, the reserves shrink in proportion. */
+const limitOfFullReserve = 512;
+const reportPeriodMs = 10_000;
+
+export type ClientKind = keyof typeof reserves;
+
+/** Returns how many files this process may open; Infinity if the system does not tell. */
+export function openFilesLimit(): number {
+  try {
+    return Number(/^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity);
+  } catch {
+    return Infinity;
+  }
+}
+
+let limit: number | undefined;
+
+function lowestFreeDescriptor(): number {
+  try {
+    const descriptor = openSync(devNull, 'r');
+    closeSync(descriptor);
+    return descriptor;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EMFILE' ? Infinity : 0;
+  }
+}
+
+/** Returns the reason if another connection for such a client would use the reserve. */
+export function descriptorShortage(kind: ClientKind): string | undefined {
+  limit ??= openFilesLimit();
+  const reserve = reserves[kind] * Math.min(1, limit / limitOfFullReserve);
+  if (lowestFreeDescriptor() < limit - reserve) return undefined;
+  return `too many connections: this process may open ${limit} files. Raise the limit with \`ulimit -n 65536\` before its start`;
+}
+
+/** Closes new connections of the server while descriptors are short. Calls `report` at most every ten seconds. */
+export function keepDescriptorReserve(server: Server, kind: ClientKind, report: (reason: string) => void): void {
+  const accepting = server.listeners('connection');
+  let reportedMs = -Infinity;
+  server.removeAllListeners('connection').on('connection', (socket: Socket) => {
+    const shortage = descriptorShortage(kind);
+    if (shortage === undefined) {
+      for (const accept of accepting) accept.call(server, socket);
+      return;
+    }
+    socket.destroy();
+    if (systemClock.monotonicMs() - reportedMs < reportPeriodMs) return;
+    reportedMs = systemClock.monotonicMs();
+    report(shortage);
+  });
+}
