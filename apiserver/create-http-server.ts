@@ -108,14 +108,14 @@ function createHandler(routing: Routing): (ctx: RequestContext, reply: HttpReply
   });
   const { strictTransportSecurity } = routing.options;
   return async (ctx, reply) => {
-    metrics.began(ctx);
+    const series = metrics.began(ctx);
     if (strictTransportSecurity !== undefined) reply.header('strict-transport-security', strictTransportSecurity);
     try {
       await dispatch(ctx);
     } catch (error) {
       refuse(ctx, error, log);
     }
-    metrics.ended(ctx, reply.code, systemClock.monotonicMs() - ctx.startedMs, reply.bytes);
+    metrics.ended(series, ctx, reply.code, systemClock.monotonicMs() - ctx.startedMs, reply.bytes);
   };
 }
 

@@ -131,7 +131,10 @@ function guardedEgress(
 function createMetrics(storages: Storages, catalog: ResourceCatalog, { controller }: Fairness): ApiServerMetrics {
   const metrics = new ApiServerMetrics({
     objectCounts: () => storages.counts(catalog),
-    serves: (group, version, resource) => catalog.servedInfo(group, version, resource) !== undefined,
+    serves: ({ group, version, resource, subresource }) => {
+      const info = catalog.servedInfo(group, version, resource);
+      return info !== undefined && (subresource === '' || info.subresources.some(({ name }) => name === subresource));
+    },
   });
   if (controller !== undefined) metrics.include(() => flowMetrics(controller));
   return metrics;

@@ -111,15 +111,15 @@ void t.test('/version returns the version of the API', async (t) => {
 
 void t.test('metrics count requests by resource, and unknown resources without a name', async (t) => {
   const metrics = new ApiServerMetrics({
-    serves: (group, _version, resource) => group === '' && resource === 'pods',
+    serves: ({ group, resource }) => group === '' && resource === 'pods',
     objectCounts: () => [['pods', 3]],
   });
   const list = fakeContext({ path: '/api/v1/pods', info: { resource: 'pods', verb: 'list' } });
   const watch = fakeContext({ path: '/api/v1/pods', info: { resource: 'pods', verb: 'watch' } });
   const junk = fakeContext({ path: '/api/v1/x1', info: { resource: 'x1', verb: 'list' } });
-  for (const ctx of [list, watch, junk]) metrics.began(ctx);
-  metrics.ended(list, 200, 30, 500);
-  metrics.ended(junk, 404, 1, 20);
+  metrics.began(watch);
+  metrics.ended(metrics.began(list), list, 200, 30, 500);
+  metrics.ended(metrics.began(junk), junk, 404, 1, 20);
   const { body, code } = await ask(metrics.routes(), '/metrics');
   t.equal(code, 200);
   t.match(
@@ -135,6 +135,18 @@ void t.test('metrics count requests by resource, and unknown resources without a
   t.match(body, 'apiserver_storage_objects{resource="pods"} 3');
   t.match(body, 'process_resident_memory_bytes');
   t.notMatch(body, 'x1');
+});
+
+void t.test('the series of a resource end with its definition, also those of a watch that outlives it', async (t) => {
+  const served = new Set(['pods', 'books']);
+  const metrics = new ApiServerMetrics({ serves: ({ resource }) => served.has(resource) });
+  const watchOf = (resource: string) => fakeContext({ path: `/api/v1/${resource}`, info: { resource, verb: 'watch' } });
+  metrics.began(watchOf('pods'));
+  const series = metrics.began(watchOf('books'));
+  served.delete('books');
+  metrics.ended(series, watchOf('books'), 200, 1, 0);
+  const { body } = await ask(metrics.routes(), '/metrics');
+  t.strictSame(body.match(/(?<=^apiserver_.*,resource=")\w*/gm), ['pods']);
 });
 
 void t.test('metrics end with their server, even if the process continues', async (t) => {

@@ -1,7 +1,7 @@
 /** The metrics at /metrics, under kube-apiserver's names. */
 import { collectDefaultMetrics, Registry } from 'prom-client';
 import { DurationHistogram, Histogram } from '../../base/metrics/duration-histogram.ts';
-import { Counts, histograms, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
+import { histograms, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { eventLoopMetrics, lagPrefix } from './event-loop-lag.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';
@@ -11,8 +11,8 @@ import { isLongRunning } from '../request/long-running.ts';
 export interface MetricsOptions {
   /** how many objects of each resource the store holds, as far as the watch caches know */
   readonly objectCounts?: () => Iterable<readonly [resource: string, count: number]>;
-  /** true if the server serves the resource. Labels of other names would let clients fill the memory with series. */
-  readonly serves: (group: string, version: string, resource: string) => boolean;
+  /** true if the server serves the resource now. Labels of other names would let clients fill the memory with series. */
+  readonly serves: (name: ResourceName) => boolean;
 }
 
 const durationBounds = [
@@ -33,7 +33,11 @@ const verbLabels: Readonly<Record<string, string>> = {
 };
 const applyContentType = 'application/apply-patch+yaml';
 
-type Labels = Record<'verb' | 'group' | 'version' | 'resource' | 'subresource' | 'scope', string>;
+type ResourceName = Record<'group' | 'version' | 'resource' | 'subresource', string>;
+type Labels = ResourceName & Record<'verb' | 'scope', string>;
+
+const unknownResource: ResourceName = { group: '', version: '', resource: '', subresource: '' };
+const seriesBeforePruningMin = 200;
 
 function scopeOf(info: RequestInfo): string {
   if (!info.isResourceRequest) return '';
@@ -51,6 +55,8 @@ interface RequestSeries {
   readonly labels: Labels;
   /** by status code and dry run */
   readonly answers: Map<string, { readonly code: number; readonly dryRun: string; count: number }>;
+  /** long-running requests that are open */
+  open?: number;
   duration?: DurationHistogram;
   bytes?: Histogram;
 }
@@ -77,7 +83,7 @@ export class ApiServerMetrics {
   readonly #others: (() => string)[] = [];
   readonly #series = new Map<string, RequestSeries>();
   readonly #inflight = { readOnly: 0, mutating: 0 };
-  readonly #longRunning = new Counts();
+  #seriesBeforePruning = seriesBeforePruningMin;
 
   constructor(options: MetricsOptions) {
     this.#options = options;
@@ -88,16 +94,18 @@ export class ApiServerMetrics {
     this.#others.push(text);
   }
 
-  began(ctx: RequestContext): void {
-    if (isLongRunning(ctx.info)) this.#longRunning.add(this.#labels(ctx));
+  /** Returns the request's series, for `ended`. */
+  began(ctx: RequestContext): RequestSeries {
+    const series = this.#seriesOf(ctx);
+    if (isLongRunning(ctx.info)) series.open = (series.open ?? 0) + 1;
     else this.#inflight[kindOf(ctx)]++;
+    return series;
   }
 
-  ended(ctx: RequestContext, code: number, durationMs: number, bytes: number): void {
-    const series = this.#seriesOf(ctx);
+  ended(series: RequestSeries, ctx: RequestContext, code: number, durationMs: number, bytes: number): void {
     this.#count(series, code, ctx.query.get('dryRun') === 'All' ? 'All' : '');
     if (isLongRunning(ctx.info)) {
-      this.#longRunning.add(series.labels, -1);
+      series.open = (series.open ?? 1) - 1;
       return;
     }
     this.#inflight[kindOf(ctx)]--;
@@ -132,10 +140,19 @@ export class ApiServerMetrics {
     const key = `${verb} ${group} ${version} ${resource} ${subresource} ${scope}`;
     let series = this.#series.get(key);
     if (series === undefined) {
+      if (this.#series.size >= this.#seriesBeforePruning) this.#prune();
       series = { labels, answers: new Map() };
       this.#series.set(key, series);
     }
     return series;
+  }
+
+  /** Drops the series of resources whose definitions are gone. */
+  #prune(): void {
+    for (const [key, { labels }] of this.#series) {
+      if (labels.resource !== '' && !this.#options.serves(labels)) this.#series.delete(key);
+    }
+    this.#seriesBeforePruning = Math.max(seriesBeforePruningMin, 2 * this.#series.size);
   }
 
   #count({ answers }: RequestSeries, code: number, dryRun: string): void {
@@ -150,19 +167,21 @@ export class ApiServerMetrics {
 
   #labels(ctx: RequestContext): Labels {
     const { info } = ctx;
-    const known = info.isResourceRequest && this.#options.serves(info.group, info.version, info.resource);
+    const { group, version, resource, subresource } =
+      info.isResourceRequest && this.#options.serves(info) ? info : unknownResource;
     const apply = ctx.method === 'PATCH' && ctx.headers['content-type']?.startsWith(applyContentType);
     return {
       verb: apply ? 'APPLY' : (verbLabels[info.verb] ?? 'other'),
-      group: known ? info.group : '',
-      version: known ? info.version : '',
-      resource: known ? info.resource : '',
-      subresource: known && /^[a-z]{1,32}$/.test(info.subresource) ? info.subresource : '',
+      group,
+      version,
+      resource,
+      subresource,
       scope: scopeOf(info),
     };
   }
 
   #requestsText(): string {
+    this.#prune();
     const all = [...this.#series.values()];
     const answers = all.flatMap(({ labels, answers }) =>
       [...answers.values()].map(
@@ -195,7 +214,7 @@ export class ApiServerMetrics {
         'apiserver_longrunning_requests',
         'gauge',
         'Number of long-running requests now open: watches and streams.',
-        this.#longRunning.samples,
+        all.flatMap(({ labels, open }) => (open === undefined ? [] : [[labels, open] as const])),
       ),
     ].join('');
   }

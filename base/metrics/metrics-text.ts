@@ -49,7 +49,10 @@ export const histograms = (
 ): string =>
   head(name, 'histogram', help) + series.map(([labels, values]) => histogramLines(name, labels, values)).join('');
 
-/** The series of one metric, by their labels. The caller bounds the values of the labels, and always gives them in the same order. */
+/** Labels can name objects that come and go, such as webhooks. Above this number, the series with the oldest update goes. */
+const seriesMax = 500;
+
+/** The series of one metric, by their labels. The caller always gives them in the same order. */
 export class Series<T> {
   readonly #byLabels = new Map<string, [Labels, T]>();
 
@@ -57,6 +60,8 @@ export class Series<T> {
   update(labels: Labels, change: (before: T | undefined) => T): T {
     const key = Object.values(labels).join('\n');
     const value = change(this.#byLabels.get(key)?.[1]);
+    this.#byLabels.delete(key);
+    if (this.#byLabels.size >= seriesMax) this.#byLabels.delete(this.#byLabels.keys().next().value!);
     this.#byLabels.set(key, [labels, value]);
     return value;
   }
