@@ -1,38 +1,47 @@
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import type { EtcdClient } from '../storage/etcd-client.ts';
+import { EtcdError, type EtcdClient, type GuardedWriteResult } from '../storage/etcd-client.ts';
 
-/** the default of kube-apiserver's --etcd-compaction-interval */
-const compactionPeriodMs = 5 * 60_000;
-/** kube-apiserver uses the same key, so both can take turns on one store */
+/** Kubernetes promises this much history, for example to lists in pages. */
+const historyMs = 5 * 60_000;
+/** The history takes memory in our store, so it shrinks in small steps. */
+const periodMs = 30_000;
+/** Its value is the revision of the last compaction. kube-apiserver uses the same key, so both can take turns on one store. */
 const markKey = 'compact_rev_key';
+/** No key has this mod revision, because the first write gets revision 2. */
+const impossibleRevision = 1;
 
 /**
- * Drops history that is older than one to two periods. In each period, every server tries to write the mark. The first
- * one succeeds, and compacts up to the revision that it saw a period ago.
+ * Drops history that is older than five minutes. Of several servers, the one that writes the mark first compacts.
+ * A full store loses its whole history, so that the deletion of objects frees space.
  */
-export function startCompactor(client: EtcdClient, log: Log): () => void {
-  let markVersion = 0;
-  let markSeen = 0;
-  const turn = async (): Promise<void> => {
-    const value = new TextEncoder().encode(String(markSeen));
-    const result = await client.write({
-      guards: [{ key: markKey, modRevision: markVersion }],
-      operations: [{ put: { key: markKey, value } }],
+export function startCompactor(client: EtcdClient, log: Log, clock: Clock = systemClock): () => void {
+  /** the revisions of earlier turns, oldest first */
+  let seen: { readonly revision: number; readonly atMs: number }[] = [];
+  const writeMark = (modRevision: number, value: number): Promise<GuardedWriteResult> =>
+    client.write({
+      guards: [{ key: markKey, modRevision }],
+      operations: [{ put: { key: markKey, value: Buffer.from(String(value)) } }],
     });
-    if (!result.succeeded) {
-      markVersion = result.current[0]?.modRevision ?? 0;
-      markSeen = result.revision;
-      return;
-    }
-    if (markSeen > 0) {
-      await client.compact(markSeen);
-      log.debug({ revision: markSeen }, 'compacted the history of the store');
-    }
-    markVersion = result.revision;
-    markSeen = result.revision;
+  const turn = async (): Promise<void> => {
+    // This changes nothing. Unlike a read, it fails if the store is full.
+    const { revision, current } = await writeMark(impossibleRevision, 0);
+    const [mark] = current;
+    const nowMs = clock.monotonicMs();
+    const target = seen.findLast(({ atMs }) => nowMs - atMs >= historyMs)?.revision ?? 0;
+    seen = [...seen.filter(({ atMs }) => nowMs - atMs < historyMs), { revision, atMs: nowMs }];
+    const marked = Number(new TextDecoder().decode(mark?.value));
+    // after a restore, the store may be behind both the mark and the revisions that we saw
+    if (target === 0 || target > revision || (target <= marked && marked <= revision)) return;
+    if ((await writeMark(mark?.modRevision ?? 0, target)).succeeded) await client.compact(target);
   };
-  return systemClock.every(compactionPeriodMs, () => {
-    turn().catch((error: unknown) => log.warn({ err: error }, 'could not compact the store; trying again later'));
+  const freeSpace = async (error: unknown): Promise<void> => {
+    if (!(error instanceof EtcdError && error.kind === 'no-space')) throw error;
+    await client.compact((await client.range({ key: markKey })).revision);
+  };
+  return clock.every(periodMs, () => {
+    turn()
+      .catch(freeSpace)
+      .catch((error: unknown) => log.warn({ err: error }, 'could not compact the store; trying again later'));
   });
 }

@@ -1,0 +1,52 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import t from 'tap';
+import { silentLog } from '../../base/log.ts';
+import { seededRandom } from '../../base/random.ts';
+import { TestClock } from '../../store/etcd/testing/test-clock.ts';
+import { EtcdError, type EtcdClient } from '../storage/etcd-client.ts';
+import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { startCompactor } from './compactor.ts';
+
+const put = async (client: EtcdClient): Promise<number> =>
+  (await client.write({ guards: [], operations: [{ put: { key: 'a', value: Buffer.from('a') } }] })).revision;
+
+const isReadable = (client: EtcdClient, revision: number): Promise<boolean> =>
+  client.range({ key: 'a', revision }).then(
+    () => true,
+    () => false,
+  );
+
+void t.test('the history reaches back five to six minutes, while two of three servers keep restarting', async (t) => {
+  const random = seededRandom(1);
+  const clock = new TestClock();
+  const client = new MemoryEtcd().client();
+  const stops = [0, 1, 2].map(() => startCompactor(client, silentLog, clock));
+  /** one for each ten seconds */
+  const revisions: number[] = [];
+  const wrong: string[] = [];
+  for (let step = 0; step < 200; step++) {
+    revisions.push(await put(client));
+    if (random.below(10) === 0) {
+      const server = random.below(2);
+      stops[server]?.();
+      stops[server] = startCompactor(client, silentLog, clock);
+    }
+    clock.advance(10_000);
+    await nextTurn();
+    if (!(await isReadable(client, revisions.at(-30) ?? revisions[0]!))) wrong.push(`too short at step ${step}`);
+    if (step >= 37 && (await isReadable(client, revisions.at(-37)!))) wrong.push(`too long at step ${step}`);
+  }
+  t.strictSame(wrong, []);
+});
+
+void t.test('a full store loses its history at the next turn', async (t) => {
+  const clock = new TestClock();
+  const client = new MemoryEtcd().client();
+  const first = await put(client);
+  await put(client);
+  const write = () => Promise.reject(new EtcdError('no-space', 'etcdserver: mvcc: database space exceeded'));
+  startCompactor({ ...client, write }, silentLog, clock);
+  clock.advance(30_000);
+  await nextTurn();
+  t.equal(await isReadable(client, first), false);
+});
