@@ -6,6 +6,7 @@ import { entries } from '../registry/registry.ts';
 import { isStoredVersion, type ResourceEntry } from '../registry/resource-entry.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import { CreateFence } from '../storage/create-fence.ts';
+import { agePeriodMs } from '../storage/event-ring.ts';
 import { FreshRevision } from '../storage/fresh-revision.ts';
 import { LatestVersions } from '../storage/latest-versions.ts';
 import { ListReader } from '../storage/list-reader.ts';
@@ -29,10 +30,13 @@ export class Storages {
   readonly #byPath = new Map<string, Storage>();
   readonly #custom = new Map<string, CustomStorage>();
   readonly #make: (path: string, codec?: ObjectCodec) => Storage;
+  readonly #clock: Clock;
+  #stopAging = (): void => {};
   /** `/registry/` */
   readonly prefix: string;
 
   constructor(client: EtcdClient, etcdPrefix: string, clock: Clock, log: Log) {
+    this.#clock = clock;
     this.prefix = keyPrefixOf(etcdPrefix);
     const fresh = new FreshRevision(client, `${this.prefix}health`);
     const latest = new LatestVersions(client);
@@ -82,9 +86,13 @@ export class Storages {
 
   start(): void {
     for (const { store } of this.#byPath.values()) store.cache.start();
+    this.#stopAging = this.#clock.every(agePeriodMs, () => {
+      for (const cache of this.caches()) cache.age();
+    });
   }
 
   stop(): void {
+    this.#stopAging();
     for (const { store } of this.#byPath.values()) store.cache.stop();
     this.retain([]);
   }

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
 import { CachedObject } from './cached-object.ts';
 import { EventRing, type CacheEvent } from './event-ring.ts';
 
@@ -34,4 +35,27 @@ void t.test('EventRing respects its limit of bytes', async (t) => {
   t.equal(revisions(ring, 10), undefined, 'one that is larger than all of it is not kept either');
   ring.push(event(12, 10));
   t.strictSame(revisions(ring, 11), [12]);
+});
+
+void t.test('EventRing keeps events for 75 to 90 s, and of older ones at most 100 or 512 KiB', async (t) => {
+  for (let seed = 1; seed <= 30; seed++) {
+    const random = seededRandom(seed);
+    const ring = new EventRing(10_000, 0);
+    const bytes = 1 + random.below(20_000);
+    const oldMax = Math.min(100, Math.floor((512 * 1024) / bytes));
+    /** the newest revision at the end of each period */
+    const ends = [0, 0, 0, 0, 0];
+    const kept: number[] = [];
+    const wanted: number[] = [];
+    let revision = 0;
+    for (let period = 0; period < 40; period++) {
+      for (let count = period % 20 < 10 ? random.below(100) : 0; count > 0; count--)
+        ring.push(event(++revision, bytes));
+      ring.age();
+      ends.push(revision);
+      kept.push(revision - ring.completeAfter);
+      wanted.push(Math.max(revision - ends.at(-6)!, Math.min(revision, oldMax)));
+    }
+    t.strictSame(kept, wanted, `seed ${seed}`);
+  }
 });

@@ -12,6 +12,17 @@ export interface CacheEvent {
 /** The limit for the stored forms of all objects in a ring, because a few large objects could fill gigabytes. */
 const ringBytesMax = 32 * 1024 * 1024;
 
+/** `EventRing.age` expects a call in each such period. */
+export const agePeriodMs = 15_000;
+/** Events expire after 75 s, as in kube-apiserver. That is longer than the time between two bookmarks. */
+const freshPeriods = 5;
+/** A ring keeps this much however old it is, so that watches of quiet resources can always resume. */
+const oldEventsMax = 100;
+const oldBytesMax = 512 * 1024;
+
+/** Watches are rarely more events behind. Older versions are packed, and unpacked for the few that need them. */
+const unpackedEvents = 500;
+
 /**
  * The latest events, oldest first, at most `capacity` of them and at most `bytesMax` of objects.
  *
@@ -26,6 +37,8 @@ export class EventRing {
   #completeAfter: number;
   readonly #bytesMax: number;
   #bytes = 0;
+  /** the newest revision at each of the last calls of `age`, oldest first */
+  readonly #revisionsAtAge: number[] = [];
 
   constructor(capacity: number, startRevision: number, bytesMax = ringBytesMax) {
     this.capacity = capacity;
@@ -41,15 +54,32 @@ export class EventRing {
     this.#events.push(event);
     this.#bytes += event.current.storedBytes;
     while (this.#events.length - this.#head > this.capacity || this.#bytes > this.#bytesMax) this.#forgetOldest();
+    const behind = this.#events.at(-1 - unpackedEvents);
+    behind?.previous?.pack();
+    behind?.current.pack();
     if (this.#head >= this.capacity) {
       this.#events = this.#events.slice(this.#head);
       this.#head = 0;
     }
   }
 
-  /** Returns the event after which `count` others came. */
-  before(count: number): CacheEvent | undefined {
-    return this.#events[this.#events.length - 1 - count];
+  /** Forgets expired events, and packs the replaced and deleted versions in the others. */
+  age(): void {
+    for (const { type, previous, current } of this.since(this.#revisionsAtAge.at(-1) ?? 0) ?? this.#all()) {
+      previous?.pack();
+      if (type === 'DELETED') current.pack();
+    }
+    this.#revisionsAtAge.push(this.#events.at(-1)?.revision ?? this.#completeAfter);
+    if (this.#revisionsAtAge.length <= freshPeriods) return;
+    const expired = this.#revisionsAtAge.shift() ?? 0;
+    while (this.#events.length - this.#head > oldEventsMax || this.#bytes > oldBytesMax) {
+      if ((this.#events[this.#head] as CacheEvent).revision > expired) break;
+      this.#forgetOldest();
+    }
+  }
+
+  #all(): CacheEvent[] {
+    return this.#events.slice(this.#head) as CacheEvent[];
   }
 
   #forgetOldest(): void {

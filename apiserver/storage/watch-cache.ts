@@ -20,8 +20,6 @@ import { OrderedMap } from './ordered-map.ts';
 
 /** The number of stored events per resource, from which watches can resume. */
 const watchCacheEventsMax = 10_000;
-/** Watches are rarely more events behind. Older versions are packed, and unpacked for the few that need them. */
-const unpackedEvents = 500;
 const listPageSize = 2_000;
 const retryDelayMs = 200;
 const progressRetryMs = 100;
@@ -158,6 +156,11 @@ export class WatchCache {
   /** Returns events after `revision`; undefined if that is too old. */
   since(revision: number): CacheEvent[] | undefined {
     return this.#ring.since(revision);
+  }
+
+  /** See `EventRing.age`. */
+  age(): void {
+    this.#ring.age();
   }
 
   /** the oldest version a watch may resume from */
@@ -360,17 +363,10 @@ export class WatchCache {
       if (change === undefined) continue;
       this.#changes++;
       this.#ring.push(change);
-      this.#pack(this.#ring.before(unpackedEvents));
       for (const subscriber of this.#subscribers) subscriber.event(change);
       for (const subscriber of this.#subscribersOf.get(change.current.key) ?? []) subscriber.event(change);
     }
     this.#advance(upTo);
-  }
-
-  #pack(event: CacheEvent | undefined): void {
-    if (event === undefined) return;
-    event.previous?.pack();
-    event.current.pack();
   }
 
   #change(event: StoreEvent, revision: number, decoded?: DecodedObjects): CacheEvent | undefined {
