@@ -94,7 +94,16 @@ export class RaftMember implements RaftNode, TransportEvents {
     });
     const fail = (error: Error): void => this.#fail(error);
     const neededFrom = (): LogIndex => this.#exchange.neededFrom;
-    this.#cutter = new LogCutter(recovered.wal, window, this.#applier, options, log, fail, neededFrom);
+    this.#cutter = new LogCutter({
+      wal: recovered.wal,
+      window,
+      applier: this.#applier,
+      limits: options,
+      clock: this.#clock,
+      log,
+      onFailed: fail,
+      neededFrom,
+    });
     this.#persister = new Persister({
       parts,
       applier: this.#applier,

@@ -3,16 +3,16 @@ import type { Test } from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import type { ConfState, Entry } from '../../core/types.ts';
 import type { Applier } from '../applier.ts';
-import { LogCutter } from './log-cutter.ts';
+import { LogCutter, type CutterParts } from './log-cutter.ts';
 import { LogWindow } from './log-window.ts';
 import type { SnapshotMark } from '../wal/payload.ts';
 import type { Wal } from '../wal/wal.ts';
 
 const confState: ConfState = { voters: ['a'], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
-const entry = (index: number): Entry => ({ index, term: 1, type: 'normal', data: new Uint8Array(10) });
 
 /** A log of 100 entries, all of them applied. */
-function make(t: Test, neededFrom: () => number = () => Infinity): { window: LogWindow; cutter: LogCutter } {
+function make(t: Test, parts: Partial<CutterParts> = {}, bytes = 10): { window: LogWindow; cutter: LogCutter } {
+  const entry = (index: number): Entry => ({ index, term: 1, type: 'normal', data: new Uint8Array(bytes) });
   const mark: SnapshotMark = { kind: 'boot', index: 0, term: 0, confState, logStart: { index: 0, term: 0 } };
   const entries = Array.from({ length: 100 }, (_, i) => entry(i + 1));
   const window = new LogWindow(mark, { term: 1, vote: '', commit: 100 }, entries, () => undefined);
@@ -22,22 +22,24 @@ function make(t: Test, neededFrom: () => number = () => Infinity): { window: Log
     releaseTo: () => Promise.resolve(),
   };
   const applier = { applied: 0, confStateAt: () => confState, forgetBefore: () => {} };
-  const cutter = new LogCutter(
-    wal as unknown as Wal,
+  const cutter = new LogCutter({
+    wal: wal as unknown as Wal,
     window,
-    applier as unknown as Applier,
-    { snapshotCount: 10, catchUpEntries: 5 },
-    silentLog,
-    (error) => t.fail(error.message),
-    neededFrom,
-  );
+    applier: applier as unknown as Applier,
+    limits: { snapshotCount: 10, catchUpEntries: 5 },
+    clock: { monotonicMs: () => 0 },
+    log: silentLog,
+    onFailed: (error) => t.fail(error.message),
+    neededFrom: () => Infinity,
+    ...parts,
+  });
   applier.applied = 100;
   return { window, cutter };
 }
 
 void t.test('the log is kept while a snapshot is sent, and cut afterwards', (t) => {
   let needed = 30;
-  const { window, cutter } = make(t, () => needed);
+  const { window, cutter } = make(t, { neededFrom: () => needed });
   cutter.stateDurable(80);
   t.equal(window.firstIndex(), 31);
   needed = Infinity;
@@ -58,4 +60,24 @@ void t.test('nothing is cut while a snapshot is restored', (t) => {
   cutter.stateDurable(80);
   t.equal(window.firstIndex(), 76);
   t.end();
+});
+
+void t.test('entries expire after 20 s, except the last 2 MiB and those that follow a snapshot', async (t) => {
+  let nowMs = 0;
+  let needed = Infinity;
+  const limits = { snapshotCount: 10_000, catchUpEntries: 5_000 };
+  const parts = { limits, clock: { monotonicMs: () => nowMs }, neededFrom: () => needed };
+  const { window, cutter } = make(t, parts, 200_000);
+  const firstAfter = (ms: number, durable: number): number => {
+    nowMs += ms;
+    cutter.stateDurable(durable);
+    return window.firstIndex();
+  };
+  t.equal(firstAfter(0, 30), 1);
+  t.equal(firstAfter(19_000, 50), 1);
+  t.equal(firstAfter(1_000, 98), 31);
+  needed = 40;
+  t.equal(firstAfter(20_000, 99), 41);
+  needed = Infinity;
+  t.equal(firstAfter(20_000, 100), 91);
 });

@@ -1,3 +1,4 @@
+import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { LogIndex } from '../../core/types.ts';
 import type { Applier } from '../applier.ts';
@@ -9,6 +10,22 @@ import type { Wal } from '../wal/wal.ts';
 const logBytesMax = 64 * 1024 * 1024;
 /** the same limit while a follower receives a snapshot and needs the entries after it */
 const neededBytesMax = 512 * 1024 * 1024;
+/** A follower that lags by more than this time is rare, so entries expire after one to two such periods. */
+const freshMs = 20_000;
+/** The log keeps this much however old it is. It drops expired entries when it has twice as much. */
+const oldBytesMax = 2 * 1024 * 1024;
+
+export interface CutterParts {
+  readonly wal: Wal;
+  readonly window: LogWindow;
+  readonly applier: Applier;
+  readonly limits: Pick<RaftNodeOptions, 'snapshotCount' | 'catchUpEntries'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly log: Log;
+  readonly onFailed: (error: Error) => void;
+  /** the index after which followers that receive a snapshot need the entries */
+  readonly neededFrom: () => LogIndex;
+}
 
 /**
  * Cuts the log up to entries that the state machine holds durably:
@@ -22,41 +39,40 @@ export class LogCutter {
   readonly #wal: Wal;
   readonly #window: LogWindow;
   readonly #applier: Applier;
-  readonly #limits: Pick<RaftNodeOptions, 'snapshotCount' | 'catchUpEntries'>;
-  readonly #log: Log;
-  readonly #onFailed: (error: Error) => void;
-  readonly #neededFrom: () => LogIndex;
+  readonly #parts: CutterParts;
   readonly #startedAt: LogIndex;
+  /** when the current period began, and the durable index at that time */
+  #period = { ms: -Infinity, index: 0 };
   #cutting = false;
   #pauses = 0;
   #removing: Promise<void> = Promise.resolve();
 
-  constructor(
-    wal: Wal,
-    window: LogWindow,
-    applier: Applier,
-    limits: Pick<RaftNodeOptions, 'snapshotCount' | 'catchUpEntries'>,
-    log: Log,
-    onFailed: (error: Error) => void,
-    neededFrom: () => LogIndex,
-  ) {
-    this.#wal = wal;
-    this.#window = window;
-    this.#applier = applier;
-    this.#limits = limits;
-    this.#log = log;
-    this.#onFailed = onFailed;
-    this.#neededFrom = neededFrom;
-    this.#startedAt = applier.applied;
+  constructor(parts: CutterParts) {
+    this.#parts = parts;
+    this.#wal = parts.wal;
+    this.#window = parts.window;
+    this.#applier = parts.applier;
+    this.#startedAt = parts.applier.applied;
   }
 
   stateDurable(durable: LogIndex): void {
     const index = Math.min(durable, this.#applier.applied);
     const { mark } = this.#wal;
-    const due = index - mark.index >= this.#limits.snapshotCount || this.#window.bytes > logBytesMax;
+    const expired = this.#maybeEndPeriod(index);
+    const isLong = index - mark.index >= this.#parts.limits.snapshotCount || this.#window.bytes > logBytesMax;
+    const due = isLong || (expired > 0 && this.#window.bytes > 2 * oldBytesMax);
     if (this.#cutting || this.#pauses > 0 || !due || index <= mark.index || index < this.#startedAt) return;
     if (index < this.#window.firstIndex() || index > this.#window.lastIndex()) return;
-    this.#cut(index);
+    this.#cut(index, expired);
+  }
+
+  /** Returns the index up to which entries have expired; 0 within a period. */
+  #maybeEndPeriod(index: LogIndex): LogIndex {
+    const ms = this.#parts.clock.monotonicMs();
+    const ended = this.#period;
+    if (ms - ended.ms < freshMs) return 0;
+    this.#period = { ms, index };
+    return ended.index;
   }
 
   /** No older mark may follow that of a received snapshot, so do not cut until the machine has restored it. */
@@ -73,10 +89,14 @@ export class LogCutter {
     return this.#removing;
   }
 
-  #cut(index: LogIndex): void {
+  #cut(index: LogIndex, expired: LogIndex): void {
     const window = this.#window;
-    const usual = index - this.#limits.catchUpEntries;
-    const needed = this.#neededFrom();
+    const { limits, neededFrom, log, onFailed } = this.#parts;
+    const usual = Math.max(
+      index - limits.catchUpEntries,
+      window.cutKeeping(oldBytesMax, window.firstIndex() - 1, expired),
+    );
+    const needed = neededFrom();
     const bytesMax = needed < usual ? neededBytesMax : logBytesMax / 2;
     const start = window.cutKeeping(bytesMax, Math.max(window.firstIndex() - 1, Math.min(usual, needed)), index);
     const logStart = { index: start, term: window.term(start) };
@@ -87,8 +107,8 @@ export class LogCutter {
       this.#cutting = false;
       if (start >= window.firstIndex()) window.compact(start);
       this.#applier.forgetBefore(index);
-      this.#log.debug({ index, logStart: start }, 'cut the log');
-      this.#removing = this.#removing.then(() => this.#wal.releaseTo(start)).catch(this.#onFailed);
+      log.debug({ index, logStart: start }, 'cut the log');
+      this.#removing = this.#removing.then(() => this.#wal.releaseTo(start)).catch(onFailed);
     });
   }
 }
