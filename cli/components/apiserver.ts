@@ -1,4 +1,5 @@
 import { growHeapSlowly } from '../../base/system/grow-heap-slowly.ts';
+import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { startApiServer } from '../../apiserver/server.ts';
@@ -32,6 +33,7 @@ export async function runApiserver(settings: ApiserverSettings, own?: OwnClient)
   const log = logFrom(settings.values);
   dieLoudly(log);
   growHeapSlowly();
+  releaseMemoryWhenIdle();
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const options = { ...serverSettings(settings, log), tls: await servingTlsFrom(settings.values), log };
   if (own !== undefined) {

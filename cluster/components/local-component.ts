@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { growHeapSlowly } from '../../base/system/grow-heap-slowly.ts';
+import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
@@ -170,6 +171,7 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   const log = createLog(name);
   dieLoudly(log);
   growHeapSlowly();
+  releaseMemoryWhenIdle();
   const { startReplica } = await import('./replica.ts');
   const options = componentOptionsOf(layout.config, process.env);
   const settings = options.flags && (await readFlags(layout, options, log));

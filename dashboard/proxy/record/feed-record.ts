@@ -1,5 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { collectGarbage } from '../../../base/system/release-memory.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { isForbidden } from '../../../client/api-errors.ts';
 import type { Follower } from '../../../client/list-watch.ts';
@@ -130,12 +129,7 @@ const quietMs = 10_000;
  * little else happens.
  */
 function releaseMemoryLater(signal: AbortSignal): void {
-  const cancel = systemClock.after(quietMs, () => {
-    setFlagsFromString('--expose-gc');
-    const collect = runInNewContext('gc') as () => void;
-    setFlagsFromString('--no-expose-gc');
-    collect();
-  });
+  const cancel = systemClock.after(quietMs, collectGarbage);
   signal.addEventListener('abort', cancel, { once: true });
 }
 

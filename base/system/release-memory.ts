@@ -1,0 +1,48 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { inBackground } from '../clock.ts';
+
+const periodMs = 60_000;
+/** An idle process uses less CPU time than this in a period. */
+const idleCpuMsMax = 1_800;
+/** A smaller growth since the start is not worth a collection. */
+const grownBytesMin = 32 * 1024 * 1024;
+/** The collection of a larger heap would delay heartbeats. */
+const heapBytesMax = 192 * 1024 * 1024;
+/** Caches and the store's history expire within this many periods after the last work. */
+const collectionsAfterWork = 8;
+
+let collect: (() => void) | undefined;
+
+/** Collects the whole heap of this thread, which stops meanwhile. */
+export function collectGarbage(): void {
+  if (collect === undefined) {
+    setFlagsFromString('--expose-gc');
+    collect = runInNewContext('gc') as () => void;
+    setFlagsFromString('--no-expose-gc');
+  }
+  collect();
+}
+
+/**
+ * V8 collects old objects only when new ones need room, so an idle process would keep the memory of its last work.
+ * This collects them in the first idle minutes after the process has grown.
+ */
+export function releaseMemoryWhenIdle(): void {
+  const heldBytes = ({ heapTotal, external } = process.memoryUsage()): number => heapTotal + external;
+  let leastBytes = heldBytes();
+  let collectionsLeft = 0;
+  let before = process.cpuUsage();
+  inBackground(periodMs, () => {
+    const { user, system } = process.cpuUsage(before);
+    const isIdle = (user + system) / 1000 < idleCpuMsMax;
+    const usage = process.memoryUsage();
+    if (heldBytes(usage) > leastBytes + grownBytesMin) collectionsLeft = collectionsAfterWork;
+    if (collectionsLeft > 0 && isIdle && usage.heapUsed < heapBytesMax) {
+      collectionsLeft--;
+      collectGarbage();
+      leastBytes = heldBytes();
+    }
+    before = process.cpuUsage();
+  });
+}
