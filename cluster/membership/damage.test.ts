@@ -1,4 +1,5 @@
 import t from 'tap';
+import { LogCorruptionError } from '../../raft/core/errors.ts';
 import { CorruptFileError, DiskError, WrongDataDirError } from '../../raft/runtime/disk/disk-error.ts';
 import { BackendError } from '../../store/backend/backend.ts';
 import { damageIn } from './damage.ts';
@@ -8,6 +9,7 @@ void t.test('damageIn finds damaged data, also as the cause of another error', (
   t.equal(damageIn(corrupt), '/d/1.wal is corrupt at byte 40');
   t.equal(damageIn(new Error('no start', { cause: corrupt })), '/d/1.wal is corrupt at byte 40');
   t.equal(damageIn(new BackendError('corrupt', 'checksum')), 'its database is damaged');
+  t.match(damageIn(new LogCorruptionError('the log ends at 7')), /as after a rollback of its disk$/);
   t.end();
 });
 

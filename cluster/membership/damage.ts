@@ -21,6 +21,8 @@ export function damageIn(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   const { name, file, offset, kind, code, cause } = error as StoreError;
   if (name === 'CorruptFileError') return `${file} is corrupt at byte ${offset}`;
+  if (name === 'LogCorruptionError')
+    return 'its log lacks entries that it had acknowledged, as after a rollback of its disk';
   if (name === 'DataLostError') return 'its database was lost';
   if (name === 'DataInconsistencyError') return 'its data differs from that of the other replicas';
   if ((name === 'BackendError' && kind === 'corrupt') || code === 'LEVEL_CORRUPTION') return 'its database is damaged';
