@@ -2,6 +2,7 @@ import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import {
+  Cluster,
   checkData,
   checkLoopback,
   checkPorts,
@@ -14,12 +15,12 @@ import {
   wantedFor,
 } from '../../cluster/cluster.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
-import { componentsOf, findState, layoutOf } from '../../cluster/files.ts';
+import { componentsOf, dismissalOf, findState, layoutOf } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
 import { counted } from '../../base/text/counted.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
-import { faultOf, ok } from '../../base/system/finding.ts';
+import { faultOf, ok, warning } from '../../base/system/finding.ts';
 import type { Finding } from '../../base/system/finding.ts';
 import { checkFolder } from './folder-check.ts';
 import * as machine from './machine-checks.ts';
@@ -49,7 +50,23 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
   ];
   if (!hasData) return findings;
   const own = [checkClock(layout), checkCertificates(layout), ...checkData(layout), ...(await checkProcesses(layout))];
-  return [...findings, ...own];
+  return [...findings, ...own, ...(await checkOtherMachines(layout))];
+}
+
+/** Compares this machine with the others, which it asks even while it is stopped. */
+async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
+  if (layout.config.machines === undefined) return [];
+  const dismissal = dismissalOf(layout.config);
+  if (dismissal !== undefined) return [faultOf('machines', dismissal)];
+  const { machines = [], warnings = [], losses = '' } = await new Cluster(layout).status();
+  const silent = machines.flatMap(({ name, problem }) =>
+    problem === null ? [] : warning('machines', `no answer from ${name}: ${problem}`, `kuorum status, on ${name}`),
+  );
+  const findings = [
+    ...silent,
+    ...warnings.map((text): Finding => ({ ...faultOf('machines', text), state: 'warning' })),
+  ];
+  return findings.length > 0 ? findings : [ok('machines', losses)];
 }
 
 /** Returns the described or existing cluster, or a finding if neither is readable. */

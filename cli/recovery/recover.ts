@@ -8,9 +8,10 @@ import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { doWork, lostReplicas, noteStarted, replicaRoles, stateOf, refuseWorker } from '../../cluster/cluster.ts';
-import { betterPlace, findState, requireOwnStore, otherMachines } from '../../cluster/files.ts';
+import { betterPlace, findState, refuseRemoved, requireOwnStore, ownMachine } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
+import { askMachines, checkOthersAreLost } from '../../cluster/machines/machines.ts';
 import { planRecovery } from './recovery-plan.ts';
 import type { Finding } from './recovery-plan.ts';
 
@@ -59,8 +60,18 @@ async function decide(findings: readonly Finding[], yes: boolean): Promise<Survi
 const highestTerm = (findings: readonly Finding[]): number =>
   Math.max(0, ...findings.map(({ found }) => (typeof found === 'string' ? 0 : found.log.hardState.term)));
 
+/** Asks all other machines, and throws if they show that the majority is not lost. */
+async function checkOthers(layout: Layout, findings: readonly Finding[]): Promise<string[]> {
+  const { machines } = layout.config;
+  if (machines === undefined) return [];
+  const logs = findings.flatMap(({ found }) => (typeof found === 'string' ? [] : found.log.lastIndex));
+  const own = { votes: ownMachine(machines)?.isLearner === true ? 0 : logs.length, lastIndex: Math.max(0, ...logs) };
+  return checkOthersAreLost(machines, await askMachines(layout), own);
+}
+
 async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
   requireOwnStore(layout.config, '`kuorum recover`');
+  refuseRemoved(layout.config);
   refuseWorker(layout);
   const parts = [...layout.replicas.map(({ name }) => name), ...(layout.config.machines ? ['link'] : [])];
   const running = parts.filter((name) => stateOf(layout, name).pid !== undefined);
@@ -76,13 +87,9 @@ async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
     );
   }
   const findings = await Promise.all(layout.replicas.map((replica) => findingOf(layout, replica)));
-  const lost = otherMachines(layout.config.machines).filter(({ replicas }) => replicas.length > 0);
-  if (lost.length > 0) {
-    print(
-      `This removes the machines ${lost.map(({ name }) => name).join(', ')}. Writes that only their replicas have are lost.`,
-    );
-  }
+  for (const line of await checkOthers(layout, findings)) print(line);
   const base = await decide(findings, yes);
+  if (!yes) await checkOthers(layout, findings); // they may have come back while the user read the report
   keepCopy(base.dataDir);
   const { name } = layout.replicas.find(({ dir }) => dir === base.dataDir)!;
   await doWork(layout, { kind: 'recover', replica: name, highestTerm: highestTerm(findings) }, print);

@@ -68,7 +68,7 @@ export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
 }
 
 /** Returns why components do not run, and how to start them. */
-function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [] }: ClusterStatus): string[] {
+function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [], losses }: ClusterStatus): string[] {
   const elsewhere = machines.flatMap((each) =>
     each.state === 'this machine' ? [] : [...each.replicas, ...each.nodes],
   );
@@ -76,7 +76,7 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
     ({ name }) => !elsewhere.includes(name),
   );
   const stopped = all.filter(({ stopReason }) => stopReason !== null);
-  const isRemoved = machines.length > 0 && !machines.some(({ state }) => state === 'this machine');
+  const isRemoved = losses?.startsWith('This machine') === true;
   if (stopped.length === 0 || isRemoved) return [];
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
   // a start does not help these, and `damageLines` has their advice
@@ -91,13 +91,19 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
   ];
 }
 
-function machineLines({ machines, losses = '' }: ClusterStatus): string[] {
+function machineLines({ machines, losses = '', warnings = [] }: ClusterStatus): string[] {
   if (machines === undefined) return [];
   const rows = machines.map(({ name, state, role, addresses, replicas, nodes }) =>
     [name, state, role, addresses[0] ?? '', replicas.join(','), nodes.join(',')].map(orDash),
   );
   const color = losses.startsWith('The cluster survives') ? pc.green : pc.yellow;
-  return [...alignColumns([['MACHINE', 'STATE', 'ROLE', 'ADDRESS', 'REPLICAS', 'NODES'], ...rows]), color(losses), ''];
+  const problems = machines.flatMap(({ name, problem }) => (problem ? `  ${name}: ${problem}` : []));
+  return [
+    ...alignColumns([['MACHINE', 'STATE', 'ROLE', 'ADDRESS', 'REPLICAS', 'NODES'], ...rows]),
+    color(losses),
+    ...[...problems, ...warnings].map((line) => pc.yellow(line)),
+    '',
+  ];
 }
 
 const troubledMax = 20;
@@ -124,7 +130,6 @@ export function statusText(status: ClusterStatus): string {
   const { fleet } = status;
   // a fleet has thousands of nodes, so show only those with problems
   const shown = fleet === undefined ? status.nodes : status.nodes.filter(isTroubled).slice(0, troubledMax);
-  const unreached = (status.machines ?? []).flatMap(({ state, nodes }) => (state === 'unreachable' ? nodes : []));
   const nodeRows = [
     ['NODE', 'READY', 'RUNTIME', 'PROCESS', 'PID', 'MEMORY'],
     ...(fleet ? [fleetRow(fleet, status.nodes)] : []),
@@ -132,7 +137,7 @@ export function statusText(status: ClusterStatus): string {
       node.name,
       orDash(node.ready),
       orDash(node.runtime),
-      unreached.includes(node.name) ? 'unreachable' : node.state,
+      node.state === 'unknown' ? 'unreachable' : node.state,
       orDash(node.pid),
       node.residentBytes === 0 ? '-' : mebibytes(node.residentBytes),
     ]),

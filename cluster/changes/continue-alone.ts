@@ -1,3 +1,4 @@
+import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { forceNewCluster } from '../../store/etcd/member/member.ts';
 import { saveTable, withOnlyOwnReplicas } from '../config/machine-table.ts';
@@ -17,5 +18,5 @@ export async function continueAlone(layout: Layout, replica: string, term: numbe
   await forceNewCluster(layout.replicas.find(({ name }) => name === replica)!.dir, silentLog, term);
   setReplicaRole(layout, replica, undefined);
   const { machines } = layout.config;
-  if (machines !== undefined) saveTable(layout.dataDir, withOnlyOwnReplicas(machines));
+  if (machines !== undefined) saveTable(layout.dataDir, withOnlyOwnReplicas(machines, systemClock.nowMs()));
 }

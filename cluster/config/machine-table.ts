@@ -26,6 +26,14 @@ export interface MachineTable {
   readonly machines: readonly Machine[];
   /** the keys of the machines that were removed last */
   readonly removed: readonly string[];
+  /** the last `kuorum recover` */
+  readonly recovery?: Recovery | undefined;
+}
+
+export interface Recovery {
+  readonly atMs: number;
+  /** the keys of the machines that it has removed without their consent */
+  readonly lost: readonly string[];
 }
 
 /** A machine's copy of the table. */
@@ -90,8 +98,26 @@ export const vxlanMtu = 1450;
 export const removedText =
   'this machine was removed from the cluster. `kuorum reset` deletes its data; then it can join again';
 
-export function refuseRemoved({ machines }: { readonly machines?: Machines | undefined }): void {
-  if (machines !== undefined && ownMachine(machines) === undefined) throw new UserError(removedText);
+/** Says why this machine must stay down, although its table still has it. Only the user deletes the file. */
+export const haltFileOf = (dataDir: string): string => linkFileOf(dataDir, 'halted');
+
+export const haltOf = (dataDir: string): string | undefined =>
+  existsSync(haltFileOf(dataDir)) ? readFileSync(haltFileOf(dataDir), 'utf8').trim() : undefined;
+
+interface MachinePlace {
+  readonly dataDir: string;
+  readonly machines?: Machines | undefined;
+}
+
+/** Returns why this machine is out of its cluster; undefined if it is not. */
+export function dismissalOf({ dataDir, machines }: MachinePlace): string | undefined {
+  if (machines === undefined) return undefined;
+  return ownMachine(machines) === undefined ? removedText : haltOf(dataDir);
+}
+
+export function refuseRemoved(config: MachinePlace): void {
+  const why = dismissalOf(config);
+  if (why !== undefined) throw new UserError(why);
 }
 
 export const saveTable = (dataDir: string, table: Machines): void =>
@@ -101,16 +127,22 @@ export const removedKeysMax = 200;
 /** More changes than a lost majority can have made without this machine. */
 const recoveryLead = 1_000_000;
 
+/** True if only a recovery explains the step from one table to the other. Older versions leave no other trace of it. */
+export const isRecoveredFrom = (before: MachineTable, after: MachineTable): boolean =>
+  after.version - before.version > recoveryLead / 2;
+
 /** Returns the table after `kuorum recover`. The other machines with replicas are out, because their logs have other histories. */
-export function withOnlyOwnReplicas(table: Machines): Machines {
+export function withOnlyOwnReplicas(table: Machines, atMs: number): Machines {
   const lost = otherMachines(table).filter(({ replicas }) => replicas.length > 0);
+  const lostKeys = lost.map(({ key }) => key);
   return {
     ...table,
     version: table.version + recoveryLead,
     machines: table.machines
       .filter((machine) => !lost.includes(machine))
       .map((machine) => ({ ...machine, isLearner: false })),
-    removed: [...table.removed, ...lost.map(({ key }) => key)].slice(-removedKeysMax),
+    removed: [...table.removed, ...lostKeys].slice(-removedKeysMax),
+    recovery: { atMs, lost: [...(table.recovery?.lost ?? []), ...lostKeys].slice(-removedKeysMax) },
   };
 }
 

@@ -5,8 +5,8 @@ import { UserError } from '../../base/user-error.ts';
 import { linkName } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
-import type { Request } from '../link/link.ts';
-import { readAnswer, sendMessage } from '../link/messages.ts';
+import type { Request } from './link.ts';
+import { readAnswer, sendMessage } from './messages.ts';
 
 /** Opens a stream to a service of any machine, through this machine's link. */
 export async function openThroughLink({ runDir }: Layout, to: Machine, request: Request): Promise<Socket> {

@@ -4,7 +4,16 @@ import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { linkFileOf, otherMachines, ownMachine, saveTable } from '../config/machine-table.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
+import {
+  haltFileOf,
+  isRecoveredFrom,
+  linkFileOf,
+  otherMachines,
+  ownMachine,
+  removedText,
+  saveTable,
+} from '../config/machine-table.ts';
 import type { Machine, MachineTable, Machines } from '../config/machine-table.ts';
 import {
   hostsOf,
@@ -15,12 +24,15 @@ import {
   writeAddressFile,
 } from './addresses.ts';
 import type { Address, AddressFile } from './addresses.ts';
+import { isOutvoted, yieldsToTwin } from './conflicts.ts';
+import { newSecret } from './identity.ts';
 import type { Identity } from './identity.ts';
 import { readAnswer, sendMessage } from './messages.ts';
-import { Peer, silentTicks } from './peer.ts';
+import { Peer, remoteHostOf, silentTicks } from './peer.ts';
 import { dialMachine, openPort } from './port.ts';
 import type { Port } from './port.ts';
-import { checked, isTable } from './shapes.ts';
+import { checked, isCount, isHost, isMachineName, isTable } from './shapes.ts';
+import { copyText, findOriginal, noteCopy } from './twins.ts';
 
 export type Opening = Record<string, unknown>;
 export type Request = { readonly service: string } & Opening;
@@ -39,6 +51,12 @@ export interface LinkOptions {
   serve(socket: Socket, from: Machine, opening: Opening): void;
   /** serves any other key */
   serveStranger(socket: Socket, key: string, opening: Opening): void;
+  /** false if none of this machine's replicas runs */
+  hasVote?(): boolean;
+  /** called, again and again, while a machine says that a recovery has removed this one */
+  onRecovered?(teller: Machine, agoMs: number): void;
+  /** called when a machine that a recovery has removed says that it still serves */
+  onOverruled?(name: string): void;
   /** called when the table has changed, or a machine has begun or ceased to answer */
   onChange(): void;
 }
@@ -52,6 +70,9 @@ export const addressFileOf = (dataDir: string): string => linkFileOf(dataDir, 'a
 export class Link {
   readonly #options: LinkOptions;
   readonly #peers = new Map<string, Peer>();
+  /** tells this process from a twin with the same key */
+  readonly #run = newSecret();
+  readonly #startedMs = systemClock.monotonicMs();
   #table: Machines;
   #file: AddressFile;
   #port: Port | undefined;
@@ -73,8 +94,14 @@ export class Link {
     return this.#file.addresses;
   }
 
+  get ageMs(): number {
+    return Math.round(systemClock.monotonicMs() - this.#startedMs);
+  }
+
   async start(): Promise<void> {
     const { identity, host, silentMs } = this.#options;
+    const original = host === undefined ? await findOriginal(identity, this.#file) : undefined;
+    if (original !== undefined) throw new UserError(this.halt(copyText(this.#name, original)));
     this.#port = await openPort({
       identity,
       host,
@@ -96,6 +123,20 @@ export class Link {
     for (const cancel of this.#cancels) cancel();
     this.#port?.stop();
     for (const peer of this.#peers.values()) peer.stop();
+  }
+
+  /** Ends all connections, and records why this machine must stay down. Returns `why`. */
+  halt(why: string): string {
+    this.stop();
+    writeWholeSync(haltFileOf(this.#options.dataDir), `${why}\n`);
+    return why;
+  }
+
+  /** Tells a machine that follows a recovery that the former majority still serves. */
+  async overrule({ key }: Machine): Promise<void> {
+    const socket = await this.#dial(key);
+    sendMessage(socket, { service: 'overrule', name: this.#name });
+    socket.destroySoon();
   }
 
   /** True for this machine, and for others that answer. */
@@ -124,9 +165,9 @@ export class Link {
   }
 
   /** Takes a newer table, and passes it on. Machines that it lacks lose their connections at once. */
-  adopt({ id, version, machines, removed }: MachineTable): void {
+  adopt({ id, version, machines, removed, recovery }: MachineTable): void {
     if (id !== this.#table.id || version <= this.#table.version) return;
-    const table = { id, version, machines, removed, own: this.#table.own };
+    const table = { id, version, machines, removed, ...(recovery && { recovery }), own: this.#table.own };
     try {
       saveTable(this.#options.dataDir, table);
     } finally {
@@ -153,6 +194,15 @@ export class Link {
     }
   }
 
+  get #name(): string {
+    return ownMachine(this.#table)?.name ?? '';
+  }
+
+  #dial(key: string, host?: string): Promise<TLSSocket> {
+    const { hosts = [], port = 0 } = this.addresses.find((each) => each.key === key) ?? {};
+    return dialMachine(this.#options.identity, key, { hosts: host === undefined ? hosts : [host], port }, dialMs);
+  }
+
   #tickMs(silentMs: number): number {
     return Math.max(20, Math.round(silentMs / silentTicks));
   }
@@ -170,22 +220,15 @@ export class Link {
   }
 
   #peer(machine: Machine): Peer {
-    const { identity, silentMs, log } = this.#options;
+    const { silentMs, log } = this.#options;
     const { key, name } = machine;
     return new Peer({
       tickMs: this.#tickMs(silentMs),
-      dial: (host) => {
-        const { hosts = [], port = 0 } = this.addresses.find((each) => each.key === key) ?? {};
-        return dialMachine(identity, key, { hosts: host === undefined ? hosts : [host], port }, dialMs);
-      },
+      dial: (host) => this.#dial(key, host),
+      run: () => ({ run: this.#run, ageMs: this.ageMs }),
       news: () => ({ table: this.#table, addresses: this.addresses }),
-      onNews: ({ table, addresses, isRemoved }) => {
-        // only machines with replicas say who belongs to the cluster
-        const decides = machine.replicas.length > 0;
-        if (isRemoved === true) return decides ? this.#leaveTable() : undefined;
-        if (decides) this.adopt(checked(isTable, table));
-        this.learn(checked(isAddresses, addresses));
-      },
+      onNews: (news) => this.#hear(machine, news),
+      onCopy: (host) => this.#noteCopy(name, host),
       serve: (socket, opening) => this.#options.serve(socket, machine, opening),
       onChange: (trouble) => {
         if (trouble === undefined) log.info({ machine: name }, `machine ${name} answers`);
@@ -195,6 +238,35 @@ export class Link {
     });
   }
 
+  #hear(teller: Machine, { table, addresses, isRemoved, recoveredAgoMs, twin }: Opening): void {
+    if (twin !== undefined) return this.#hearOfTwin(twin as Opening);
+    if (recoveredAgoMs !== undefined) return this.#options.onRecovered?.(teller, checked(isCount, recoveredAgoMs));
+    // only machines with replicas say who belongs to the cluster
+    const decides = teller.replicas.length > 0;
+    const works = (machine: Machine): boolean =>
+      machine.key === this.#table.own ? this.#options.hasVote?.() === true : this.isUp(machine);
+    if (isRemoved === true) return decides && !isOutvoted(this.#table, teller, works) ? this.#leaveTable() : undefined;
+    if (decides) {
+      const heard = checked(isTable, table);
+      if (isRecoveredFrom(this.#table, heard) && isOutvoted(this.#table, teller, works)) {
+        throw new Error('it has recovered alone, and the majority still answers');
+      }
+      this.adopt(heard);
+    }
+    this.learn(checked(isAddresses, addresses));
+  }
+
+  #hearOfTwin({ host, ageMs }: Opening): void {
+    const isAccepted = [...this.#peers.values()].some(({ isUp }) => isUp);
+    if (!yieldsToTwin({ ownAgeMs: this.ageMs, twinAgeMs: checked(isCount, ageMs), isAccepted })) return;
+    this.halt(copyText(this.#name, checked(isHost, host)));
+  }
+
+  #noteCopy(name: string, host: string): void {
+    this.#options.log.warn({ machine: name }, `refused a copy of machine ${name} at ${host}`);
+    noteCopy(this.#options.dataDir, name, host);
+  }
+
   #leaveTable(): void {
     this.adopt({ ...this.#table, version: this.#table.version + 1, machines: otherMachines(this.#table) });
   }
@@ -202,8 +274,18 @@ export class Link {
   #accept(socket: TLSSocket, key: string, opening: Opening): void {
     const peer = this.#peers.get(key);
     if (peer !== undefined) return peer.accept(socket, opening);
-    if (!this.#table.removed.includes(key)) return this.#options.serveStranger(socket, key, opening);
-    if (opening['service'] === 'channel') sendMessage(socket, { isRemoved: true });
+    const { own, removed, recovery } = this.#table;
+    const { service } = opening;
+    if (key === own && service === 'copy') this.#noteCopy(this.#name, remoteHostOf(socket));
+    else if (!removed.includes(key)) return this.#options.serveStranger(socket, key, opening);
+    else if (service === 'status') sendMessage(socket, { refusal: removedText });
+    else if (recovery?.lost.includes(key) !== true) {
+      if (service === 'channel') sendMessage(socket, { isRemoved: true });
+    } else if (service === 'overrule') this.#options.onOverruled?.(checked(isMachineName, opening['name']));
+    else if (service === 'channel') {
+      // older versions would obey `isRemoved` even while they serve
+      sendMessage(socket, { recoveredAgoMs: Math.max(0, Math.round(systemClock.nowMs() - recovery.atMs)) });
+    }
     socket.destroySoon();
   }
 }

@@ -11,6 +11,8 @@ void t.test('a machine gets more time after short silences, and less again after
   const peer = new Peer({
     tickMs: 1000,
     dial: () => new Promise(() => {}),
+    run: () => ({ run: 'r', ageMs: 0 }),
+    onCopy: () => {},
     news: () => ({}),
     onNews: () => {},
     serve: () => {},
@@ -18,6 +20,7 @@ void t.test('a machine gets more time after short silences, and less again after
   });
   t.teardown(() => peer.stop());
   peer.accept(socket as TLSSocket, { service: 'channel', epoch: 'e' });
+  await turn();
   const ping = async (): Promise<void> => {
     sendMessage(arriving, {});
     for (let i = 0; i < 5; i++) await turn();

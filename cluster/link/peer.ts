@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { systemClock } from '../../base/clock.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { newSecret } from './identity.ts';
 import { messageBytesMax, readMessage, sendMessage } from './messages.ts';
@@ -21,21 +21,32 @@ interface Channel {
   /** true if this machine has dialed it */
   readonly isDialed: boolean;
   readonly path: string;
+  /** the other side's process, and its start on this machine's monotonic clock. Older versions name none */
+  readonly run: unknown;
+  readonly startedMs: number;
   missedTicks: number;
+  /** the highest challenge that it has answered */
+  echoed: number;
 }
 
 export interface PeerOptions {
   readonly tickMs: number;
   /** connects to the machine, at `host` or at any known address */
   dial(host?: string): Promise<TLSSocket>;
+  /** identifies this process, so that others can tell it from a twin */
+  run(): { readonly run: string; readonly ageMs: number };
   /** the table and the addresses, with which a channel begins */
   news(): object;
   onNews(news: Record<string, unknown>): void;
+  /** called when a second machine with the same key was refused */
+  onCopy(host: string): void;
   /** serves a stream that the machine has asked for */
   serve(socket: TLSSocket, opening: Record<string, unknown>): void;
   /** `trouble` is undefined if the machine answers */
   onChange(trouble: string | undefined): void;
 }
+
+export const remoteHostOf = ({ remoteAddress = '' }: Socket): string => remoteAddress.replace('::ffff:', '');
 
 const pathOf = ({ localAddress, remoteAddress }: Socket): string =>
   `${localAddress} ${remoteAddress}`.replaceAll('::ffff:', '');
@@ -67,6 +78,7 @@ export class Peer {
   #isDialing = false;
   #isStopped = false;
   #trouble = '';
+  #challenges = 0;
 
   constructor(options: PeerOptions) {
     this.#options = options;
@@ -113,10 +125,8 @@ export class Peer {
 
   /** Takes a connection that the machine has dialed. */
   accept(socket: TLSSocket, opening: Record<string, unknown>): void {
-    if (opening['service'] === 'channel') {
-      sendMessage(socket, this.#hello());
-      void this.#listen(socket, false, opening);
-    } else if (opening['service'] === 'call-back') {
+    if (opening['service'] === 'channel') void this.#listen(socket, false, opening);
+    else if (opening['service'] === 'call-back') {
       const waiting = this.#callBacks.get(String(opening['id']));
       if (waiting === undefined) socket.destroy();
       else waiting(socket);
@@ -132,7 +142,7 @@ export class Peer {
   }
 
   #hello(): object {
-    return { service: 'channel', epoch: this.#epoch, ...this.#options.news() };
+    return { service: 'channel', epoch: this.#epoch, ...this.#options.run(), ...this.#options.news() };
   }
 
   #live(): Channel[] {
@@ -169,6 +179,13 @@ export class Peer {
     this.#options.onChange(isUp ? undefined : this.#isSilent ? 'it is silent' : 'it has closed the connection');
   }
 
+  /** Reports each new reason why no channel comes about. */
+  #noteTrouble(error: unknown): void {
+    if (this.#isUp || this.#isStopped || messageOf(error) === this.#trouble) return;
+    this.#trouble = messageOf(error);
+    this.#options.onChange(this.#trouble);
+  }
+
   async #dial(): Promise<void> {
     this.#isDialing = true;
     try {
@@ -176,8 +193,7 @@ export class Peer {
       sendMessage(socket, this.#hello());
       void this.#listen(socket, true, await readMessage(socket, openingMs));
     } catch (error) {
-      if (!this.#isUp && messageOf(error) !== this.#trouble) this.#options.onChange(messageOf(error));
-      this.#trouble = messageOf(error);
+      this.#noteTrouble(error);
     }
     this.#dialAtTick = this.#downTicks + Math.min(this.#downTicks, pauseTicksMax);
     this.#isDialing = false;
@@ -197,10 +213,45 @@ export class Peer {
     this.#endStreams((path) => isRemembered && [...this.#channels].some((each) => each.path === path));
   }
 
+  /** Returns the channel of another process with the same key, if that still answers. After a restart, the former one does not. */
+  async #twinOf({ run }: Channel): Promise<Channel | undefined> {
+    const others = (): Channel[] => this.#live().filter((each) => each.run !== undefined && each.run !== run);
+    if (run === undefined) return undefined;
+    const challenge = ++this.#challenges;
+    for (; others().length > 0; await sleep(this.#options.tickMs / 4)) {
+      const twin = others().find(({ echoed }) => echoed >= challenge);
+      if (twin !== undefined) return twin;
+      for (const channel of others()) this.#send(channel, { challenge });
+    }
+    return undefined;
+  }
+
+  /** Tells a machine that its twin is connected already. */
+  async #refuse(socket: TLSSocket, twin: Channel): Promise<void> {
+    const host = remoteHostOf(socket);
+    const ageMs = Math.round(systemClock.monotonicMs() - twin.startedMs);
+    sendMessage(socket, { twin: { host: remoteHostOf(twin.socket), ageMs } });
+    await readMessage(socket, openingMs); // without an answer, the connection was left by a former process
+    this.#options.onCopy(host);
+  }
+
   async #listen(socket: TLSSocket, isDialed: boolean, hello: Record<string, unknown>): Promise<void> {
-    const channel: Channel = { socket, isDialed, path: pathOf(socket), missedTicks: 0 };
+    const startedMs = systemClock.monotonicMs() - (Number(hello['ageMs']) || 0);
+    const channel: Channel = {
+      socket,
+      isDialed,
+      path: pathOf(socket),
+      run: hello['run'],
+      startedMs,
+      missedTicks: 0,
+      echoed: 0,
+    };
     try {
+      const twin = await this.#twinOf(channel);
+      if (twin !== undefined) return await this.#refuse(socket, twin);
       if (this.#isStopped) return;
+      if (!isDialed) sendMessage(socket, this.#hello());
+      if ('twin' in hello) this.#send(channel, {}); // confirms the refusal
       this.#options.onNews(hello);
       if (typeof hello['epoch'] !== 'string' || this.#isStopped) return;
       this.#add(channel, hello['epoch']);
@@ -208,11 +259,13 @@ export class Peer {
         channel.missedTicks = 0;
         this.#review();
         const message = await readMessage(socket);
-        if ('table' in message) this.#options.onNews(message);
+        if ('challenge' in message) this.#send(channel, { echo: message['challenge'] });
+        if ('echo' in message) channel.echoed = Number(message['echo']);
+        if ('table' in message || 'twin' in message) this.#options.onNews(message);
         if ('callBack' in message && isDialed) this.#answerCallBack(socket, message['callBack']).catch(() => {});
       }
-    } catch {
-      // the connection has ended, or the message is invalid
+    } catch (error) {
+      if (!this.#channels.has(channel)) this.#noteTrouble(error);
     } finally {
       socket.destroy();
       this.#channels.delete(channel);

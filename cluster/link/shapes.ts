@@ -1,5 +1,5 @@
 /** Checks the JSON that other machines and strangers send. Each text and list has a bound. */
-import { type Machine, type MachineTable, removedKeysMax } from '../config/machine-table.ts';
+import { type Machine, type MachineTable, type Recovery, removedKeysMax } from '../config/machine-table.ts';
 
 export type Shape<T> = (value: unknown) => value is T;
 
@@ -43,6 +43,8 @@ export const isKey = text(/^[\w-]{43}$/);
 export const isMachineName = text(/^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/);
 export const isHost = text(/^[\w.:-]{1,253}$/);
 
+const isRecovery = object<Recovery>({ atMs: isCount, lost: list(isKey, removedKeysMax) });
+
 export const isTable = object<MachineTable>({
   id: isKey,
   version: isCount,
@@ -58,4 +60,5 @@ export const isTable = object<MachineTable>({
     machinesMax,
   ),
   removed: list(isKey, removedKeysMax),
+  recovery: (value) => value === undefined || isRecovery(value),
 });

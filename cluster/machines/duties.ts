@@ -3,7 +3,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../changes/cluster-lock.ts';
-import { isVoting, linkName, otherMachines, ownMachine } from '../config/machine-table.ts';
+import { dismissalOf, isVoting, linkName, otherMachines, ownMachine } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';
 import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
 import { allReplicas, everyPlace } from '../layout/layout.ts';
@@ -134,9 +134,9 @@ const renewCertificates: Duty = async ({ layout, link }, _, log) => {
 };
 
 /** Stops all components of a removed machine, because the cluster runs its pods elsewhere now. */
-const stopRemoved = (layout: Layout, log: Log): Promise<void> =>
+const stopRemoved = (layout: Layout, why: string, log: Log): Promise<void> =>
   withLock(layout, log, async (now) => {
-    log.warn({}, 'this machine was removed from the cluster, so its components stop');
+    log.warn({}, why);
     await stopComponents(
       now,
       everyComponent(now).filter((name) => name !== linkName),
@@ -179,8 +179,10 @@ export function startDuties(host: Host, log: Log, more: Readonly<Record<string, 
   };
   const cancel = systemClock.every(periodMs, () => {
     const own = ownMachine(host.link.table);
-    if (own === undefined) void run('stop this machine', () => stopRemoved(host.layout(), log));
-    else for (const [name, duty] of Object.entries(duties)) void run(name, () => duty(host, own, log));
+    const why = dismissalOf({ dataDir: host.layout().dataDir, machines: host.link.table });
+    if (why !== undefined) void run('stop this machine', () => stopRemoved(host.layout(), why, log));
+    else if (own !== undefined)
+      for (const [name, duty] of Object.entries(duties)) void run(name, () => duty(host, own, log));
   });
   return { name: 'duties', stop: () => Promise.resolve(cancel()) };
 }

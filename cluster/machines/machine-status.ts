@@ -1,36 +1,22 @@
-import { isVoting, linkName, ownMachine, removedText } from '../config/machine-table.ts';
-import type { Machine } from '../config/machine-table.ts';
+import { rfc3339 } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
+import { dismissalOf, isVoting, linkName } from '../config/machine-table.ts';
+import type { Machine } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readAddressFile } from '../link/addresses.ts';
+import { answerOf } from '../link/asked.ts';
+import type { Asked } from '../link/asked.ts';
 import { addressFileOf } from '../link/link.ts';
-import {
-  apiView,
-  clusterStatus,
-  lastChangeOf,
-  nodeStatus,
-  processStatus,
-  replicaStatus,
-  reportOf,
-} from '../status/cluster-status.ts';
+import { apiView, clusterStatus, lastChangeOf, processStatus, reportOf } from '../status/cluster-status.ts';
 import type { ClusterStatus, MachineStatus, NodeStatus, ReplicaStatus } from '../status/cluster-status.ts';
-import { askLink } from './ask-link.ts';
-import { lossesText } from './table-changes.ts';
+import { askMachines, ownFacts } from '../status/machine-report.ts';
+import type { MachineReport, Reports } from '../status/machine-report.ts';
+import { lossesText, newestTable } from './losses.ts';
 
-type Share = Pick<ClusterStatus, 'replicas' | 'nodes'>;
-
-const askMs = 8000;
-
-/** What a machine tells the others about its replicas and nodes. */
-export const ownStatus = async (layout: Layout): Promise<Share> => ({
-  replicas: await Promise.all(layout.replicas.map((replica) => replicaStatus(layout, replica))),
-  nodes: layout.nodes.map((place) => nodeStatus(layout, place, undefined)),
-});
-
-const noProcess = { state: 'stopped', stopReason: null, pid: null, residentBytes: 0 } as const;
+const noProcess = { state: 'unknown', stopReason: null, pid: null, residentBytes: 0 } as const;
 const noMember = { role: null, term: null, revision: null, appliedIndex: null, dbSizeBytes: null, hash: null };
 
-const silentShare = ({ replicas, nodes }: Machine): Share => ({
+const silentShare = ({ replicas, nodes }: Machine): MachineReport => ({
   replicas: replicas.map((number) => ({
     ...noProcess,
     ...noMember,
@@ -55,42 +41,62 @@ const silentShare = ({ replicas, nodes }: Machine): Share => ({
 const byNumber = (a: ReplicaStatus | NodeStatus, b: ReplicaStatus | NodeStatus): number =>
   a.name.localeCompare(b.name, 'en', { numeric: true });
 
+function copyWarnings(reports: Reports): string[] {
+  const copies = [...reports.values()].flatMap((asked) => answerOf(asked)?.facts?.copies ?? []);
+  return [...new Map(copies.map((copy) => [`${copy.of} ${copy.host}`, copy])).values()].map(
+    ({ of, host, atMs }) =>
+      `A copy of ${of} at ${host} was refused at ${rfc3339(atMs)}. Run \`kuorum reset\` there before it joins`,
+  );
+}
+
+const unknownHere: Asked<MachineReport> = { state: 'not asked', why: 'it joined while this machine was away' };
+const stateNames = {
+  answered: 'connected',
+  'no answer': 'unreachable',
+  refused: 'unreachable',
+  'not asked': 'not asked',
+} as const;
+
 /** Returns the status of a cluster of several machines, with the replicas and nodes of all. */
 export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
-  const table = layout.config.machines!;
+  const known = layout.config.machines!;
   const addresses = readAddressFile(addressFileOf(layout.dataDir))?.addresses ?? [];
   const viewing = apiView(layout);
-  const local = clusterStatus(layout, viewing);
-  const ask = (machine: Machine): Promise<Share | undefined> =>
-    machine.key === table.own
-      ? local
-      : askLink<Share>(layout, machine, { service: 'status' }, askMs).catch(() => undefined);
-  const [view, ...shares] = await Promise.all([viewing, ...table.machines.map(ask)]);
-  const all = table.machines.map((machine, i) => ({ machine, ...(shares[i] ?? silentShare(machine)) }));
+  const [view, local, others] = await Promise.all([viewing, clusterStatus(layout, viewing), askMachines(layout)]);
+  const own = { replicas: local.replicas, nodes: local.nodes, facts: ownFacts(layout, false) };
+  const reports: Reports = new Map([...others, [known.own, { state: 'answered', answer: own }]]);
+  const table = newestTable(known, reports);
+  const all = table.machines.map((machine) => {
+    const asked = reports.get(machine.key) ?? unknownHere;
+    return { machine, asked, ...(answerOf(asked) ?? silentShare(machine)) };
+  });
   const withApi = (node: NodeStatus): NodeStatus => ({
     ...node,
     ...reportOf(view?.nodes.find(({ metadata }) => metadata?.name === node.name)),
   });
-  const machines = all.map(({ machine, replicas, nodes }, i): MachineStatus => {
+  const machines = all.map(({ machine, asked, replicas, nodes }): MachineStatus => {
     const { hosts = [], port = 0 } = addresses.find(({ key }) => key === machine.key) ?? {};
     return {
       name: machine.name,
-      state: machine.key === table.own ? 'this machine' : shares[i] === undefined ? 'unreachable' : 'connected',
+      state: machine.key === known.own ? 'this machine' : stateNames[asked.state],
+      problem: asked.state === 'answered' ? null : asked.why,
       role: isVoting(machine) ? 'voter' : machine.isLearner ? 'learner' : 'worker',
       addresses: hosts.map((host) => hostPort(host, port)),
       replicas: replicas.map(({ name }) => name),
       nodes: nodes.map(({ name }) => name),
     };
   });
-  const votes = new Map(all.map(({ machine, replicas }) => [machine.name, replicas.filter(({ role }) => role).length]));
   const replicas = all.flatMap((share) => share.replicas).sort(byNumber);
+  const [refusal] = [...others.values()].flatMap((asked) => (asked.state === 'refused' ? asked.why : []));
+  const dismissal = dismissalOf(layout.config) ?? ([...others.values()].some(answerOf) ? undefined : refusal);
   return {
-    ...(await local),
+    ...local,
     replicas,
     nodes: all.flatMap(({ nodes }) => nodes.map(withApi)).sort(byNumber),
     lastLeaderChange: lastChangeOf(replicas),
     link: processStatus(layout, linkName),
     machines,
-    losses: ownMachine(table) ? lossesText(table, votes) : `T${removedText.slice(1)}`,
+    losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports),
+    warnings: copyWarnings(reports),
   };
 }

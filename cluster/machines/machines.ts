@@ -5,4 +5,6 @@ export { joinCluster } from './join.ts';
 export { leaveCluster, removeOther } from './remove-machine.ts';
 export { nextVoterChange } from './table-changes.ts';
 export { forgetArchives, shareArchive } from './shared-images.ts';
+export { askMachines } from '../status/machine-report.ts';
+export { checkOthersAreLost } from '../plan/plan-recovery.ts';
 export { claimsOn } from './claims-on.ts';

@@ -16,7 +16,7 @@ import { adminClient } from '../pki/admin-client.ts';
 import { answeringMachines } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
 import type { Host } from './admission.ts';
-import { askLink } from './ask-link.ts';
+import { askLink } from '../link/ask-link.ts';
 import { changeTable } from './stored-table.ts';
 import { withoutMachine } from './table-changes.ts';
 

@@ -19,9 +19,9 @@ import { servePool } from '../link/stream-pool.ts';
 import { portOwner } from '../processes/port-owner.ts';
 import { stateOf } from '../processes/processes.ts';
 import { runtimeOf } from '../runtime/choose-runtime.ts';
+import { ownReport } from '../status/machine-report.ts';
 import { admit, offer, probe } from './admission.ts';
 import type { Host } from './admission.ts';
-import { ownStatus } from './machine-status.ts';
 import { connectTo, mirroredOf } from './mirror.ts';
 import type { PodLink } from './pod-link.ts';
 import { type ImageFetcher, archivesOf, sendArchive } from './shared-images.ts';
@@ -59,7 +59,7 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
       images: call(() => archivesOf(layout())),
       image: (socket, _, { id }) => sendArchive(layout(), socket, id),
       'fetch-images': call((from) => images.fetchFrom(from)),
-      status: call(() => ownStatus(layout())),
+      status: call(() => ownReport(layout())),
       sign: call((from, opening) => signForWorker(layout(), from, opening)),
       probe: call((from, opening) => (from.replicas.length > 0 ? probe(host, opening) : undefined)),
       remove: call((_, { key }) => removeMachine(host, checked(isKey, key))),

@@ -22,7 +22,7 @@ import { newSecret } from '../link/identity.ts';
 import { checked, isCount, isKey, list, object, text } from '../link/shapes.ts';
 import { answeringMachines } from '../processes/other-machines.ts';
 import type { Host } from './admission.ts';
-import { askLink } from './ask-link.ts';
+import { askLink } from '../link/ask-link.ts';
 
 export interface Archive {
   readonly id: string;

@@ -1,14 +1,16 @@
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { linkName } from '../config/machine-table.ts';
+import { linkName, refuseRemoved } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 import { latestLayout } from '../layout/state.ts';
 import type { Part } from '../lifecycle/process-life.ts';
 import { ensureIdentity } from '../link/identity.ts';
 import { Link } from '../link/link.ts';
+import { stateOf } from '../processes/processes.ts';
 import { noteAnswering } from '../processes/other-machines.ts';
 import type { Host } from './admission.ts';
+import { answerRecovery, noteServing, yieldToMajority } from './dismissal.ts';
 import { startDuties } from './duties.ts';
 import { Mirror } from './mirror.ts';
 import { PodLink } from './pod-link.ts';
@@ -20,6 +22,7 @@ import type { Service } from './services.ts';
 export async function startLink(first: Layout, log: Log): Promise<Part[]> {
   const { dataDir, config } = first;
   if (config.machines === undefined) throw new UserError('this cluster has one machine; `kuorum invite` adds another');
+  refuseRemoved(config);
   const identity = await ensureIdentity(join(dataDir, linkName));
   const layout = latestLayout(first);
   const serve: Service = (socket, from, opening) => {
@@ -28,6 +31,11 @@ export async function startLink(first: Layout, log: Log): Promise<Part[]> {
     else service(socket, from, opening);
   };
   let isReady = false;
+  let lastTrouble = '';
+  const warn = (error: unknown): void => {
+    if (messageOf(error) !== lastTrouble) log.warn({}, messageOf(error));
+    lastTrouble = messageOf(error);
+  };
   const follow = async (): Promise<void> => {
     await mirror.follow(layout());
     if (isReady)
@@ -45,7 +53,10 @@ export async function startLink(first: Layout, log: Log): Promise<Part[]> {
     hasVxlan: () => layout().config.network.vxlan,
     serve,
     serveStranger: (socket, key, opening) => serveStranger(host, socket, key, opening),
-    onChange: () => void follow().catch((error: unknown) => log.warn({}, messageOf(error))),
+    hasVote: () => layout().replicas.some(({ name }) => stateOf(layout(), name).state === 'running'),
+    onRecovered: (teller, agoMs) => void answerRecovery(host, teller, agoMs).catch(warn),
+    onOverruled: (name) => yieldToMajority(host, name),
+    onChange: () => void follow().catch(warn),
   });
   const host: Host = { link, identity, layout };
   const mirror = new Mirror(link, log);
@@ -63,6 +74,7 @@ export async function startLink(first: Layout, log: Log): Promise<Part[]> {
   };
   const duties = startDuties(host, log, {
     'open all ports': () => (mirror.isIncomplete ? follow() : undefined),
+    'note that the cluster serves': () => noteServing(host),
     'fetch images': () => images.follow(),
     'connect the pods': () => pods.follow(),
   });

@@ -1,23 +1,10 @@
 import t from 'tap';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { withOnlyOwnReplicas } from '../config/machine-table.ts';
-import { lossesText, nextVoterChange, withMachine, withoutMachine } from './table-changes.ts';
+import { tableOf } from './testing/made-up-machines.ts';
+import { nextVoterChange, withMachine, withoutMachine } from './table-changes.ts';
 
 const { network } = parseClusterConfig('', '/');
-
-/** `AAA b -w`: a has three voters, b a learner, and w no replica. Each has one node. */
-function tableOf(text: string) {
-  let number = 0;
-  const machines = text.split(' ').map((word, i) => ({
-    name: word.at(-1)!.toLowerCase(),
-    key: word.at(-1)!.toLowerCase(),
-    replicas: word.startsWith('-') ? [] : word.split('').map(() => ++number),
-    nodes: [i + 1],
-    isLearner: /^[a-z]/.test(word),
-    isFirst: i === 0,
-  }));
-  return { id: 'id', version: 1, machines, removed: [] };
-}
 
 void t.test('a second replica stays a learner until a third has joined (k3s#3723, kubeadm#2275)', (t) => {
   const cases = [
@@ -35,23 +22,6 @@ void t.test('a second replica stays a learner until a third has joined (k3s#3723
     const change = nextVoterChange(tableOf(table), ({ name }) => name !== down);
     const what = change?.do === 'promote' ? `promotes ${change.machines.map(({ name }) => name).join()}` : 'keeps one';
     t.equal(change && `${change.by.name} ${what}`, expected, `${table}, down: ${down}`);
-  }
-  t.end();
-});
-
-void t.test('the status says which losses the cluster survives', (t) => {
-  const cases = [
-    ['AAA -w', { a: 3 }, 'does not survive the loss of a. Add two more machines with `kuorum invite --replica`'],
-    ['A b', { a: 1, b: 1 }, 'does not survive the loss of a. Add one more machine with `kuorum invite --replica`'],
-    ['A B', { a: 1, b: 1 }, 'does not survive the loss of a or b. Add one more machine with `kuorum invite --replica`'],
-    ['A b c', { a: 1 }, 'does not survive the loss of a. Learners vote once all of them have caught up'],
-    ['A B C', { a: 1, b: 1, c: 1 }, 'survives the loss of any one machine'],
-    ['A B C', { a: 1, b: 1 }, 'does not survive the loss of a or b. Bring back the replicas of c'],
-    ['A B C d', { a: 1, d: 1 }, 'has no majority, and takes no writes. Bring back the replicas of b, c'],
-    ['A B C D E', { a: 1, b: 1, c: 1, d: 1, e: 1 }, 'survives the loss of any 2 machines'],
-  ] as const;
-  for (const [table, votes, expected] of cases) {
-    t.equal(lossesText(tableOf(table), new Map(Object.entries(votes))), `The cluster ${expected}`);
   }
   t.end();
 });
@@ -90,7 +60,7 @@ void t.test('refusals name cause and cure', (t) => {
 });
 
 void t.test('a recovery keeps the workers, and no other replica', (t) => {
-  const { machines, removed } = withOnlyOwnReplicas({ ...tableOf('A B C d -w'), own: 'd' });
+  const { machines, removed } = withOnlyOwnReplicas({ ...tableOf('A B C d -w'), own: 'd' }, 0);
   t.strictSame(
     [machines.map(({ name, isLearner }) => [name, isLearner]), removed],
     [

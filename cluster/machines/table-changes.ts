@@ -91,22 +91,3 @@ export function nextVoterChange(
     ? { do: 'keep-one', by: crowded }
     : undefined;
 }
-
-/** Says which machines the store can lose now. `votes` has the voters that work, by machine. */
-export function lossesText({ machines }: MachineTable, votes: ReadonlyMap<string, number>): string {
-  const voting = machines.filter(isVoting);
-  const majority = Math.floor(voting.flatMap(({ replicas }) => replicas).length / 2) + 1;
-  const working = voting.map(({ name }) => ({ name, count: votes.get(name) ?? 0 })).sort((a, b) => b.count - a.count);
-  const leftAfter = (lost: number): number => working.slice(lost).reduce((sum, { count }) => sum + count, 0);
-  const down = voting.filter(({ name, replicas }) => (votes.get(name) ?? 0) < replicas.length).map(({ name }) => name);
-  const bringBack = `Bring back the replicas of ${down.join(', ')}`;
-  if (leftAfter(0) < majority) return `The cluster has no majority, and takes no writes. ${bringBack}`;
-  const survived = working.findIndex((_, i) => leftAfter(i + 1) < majority);
-  if (survived > 0)
-    return `The cluster survives the loss of any ${survived === 1 ? 'one machine' : `${survived} machines`}`;
-  const needed = working.filter(({ count }) => leftAfter(0) - count < majority).map(({ name }) => name);
-  const missing = 3 - machines.filter(({ replicas }) => replicas.length > 0).length;
-  const invite = `Add ${missing === 1 ? 'one more machine' : 'two more machines'} with \`kuorum invite --replica\``;
-  const cure = down.length > 0 ? bringBack : missing > 0 ? invite : 'Learners vote once all of them have caught up';
-  return `The cluster does not survive the loss of ${needed.join(' or ')}. ${cure}`;
-}

@@ -196,6 +196,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
     // do not stop components that have ended by themselves, so that the status still shows why
     const started = planned.stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
+    refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);
     if (voters.length > 1) checkDamage(layout); // a single replica's own message has more details
     throw error;
   } finally {

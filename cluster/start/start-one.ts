@@ -65,6 +65,7 @@ export async function untilReady(
   let problem: string | undefined;
   while (systemClock.monotonicMs() - atMs < readyTimeoutMs) {
     if (stateOf(layout, component).state === 'stopped') throw whyEnded(layout, start);
+    refuseRemoved(layout.config); // the link may have learned it meanwhile
     problem = await ready();
     if (problem === undefined) return systemClock.monotonicMs() - atMs;
     await sleep(pollMs);

@@ -57,11 +57,15 @@ export interface ClusterStatus {
   readonly machines?: readonly MachineStatus[];
   /** says which losses of machines the cluster survives now */
   readonly losses?: string;
+  /** differences between the machines, and other problems that concern several of them */
+  readonly warnings?: readonly string[];
 }
 
 export interface MachineStatus {
   readonly name: string;
-  readonly state: 'this machine' | 'connected' | 'unreachable';
+  readonly state: 'this machine' | 'connected' | 'unreachable' | 'not asked';
+  /** why it gave no answer; null if it did */
+  readonly problem: string | null;
   readonly role: 'voter' | 'learner' | 'worker';
   /** with their ports */
   readonly addresses: readonly string[];
@@ -73,7 +77,8 @@ export interface ProcessStatus {
   readonly name: string;
   /** why it does not run; null if it runs */
   readonly stopReason: string | null;
-  readonly state: RunState;
+  /** `unknown` if its machine gave no answer */
+  readonly state: RunState | 'unknown';
   readonly pid: number | null;
   readonly residentBytes: number;
 }
@@ -97,6 +102,8 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly healing: HealingStatus | null;
   /** why it cannot start with its data, and the command that repairs that; the command is null if it heals. Null without damage */
   readonly damage: { readonly cause: string; readonly repair: string | null } | null;
+  /** true if its member has no vote yet; absent if the member does not answer */
+  readonly isLearner?: boolean;
   /** this and the following fields are null if the member does not answer */
   readonly role: string | null;
   readonly term: number | null;
@@ -164,8 +171,8 @@ export function processStatus(layout: Layout, name: string): ProcessStatus {
   };
 }
 
-function healthOf(state: RunState, answers: boolean, problems: string[]): ReplicaStatus['health'] {
-  if (state !== 'running') return state;
+function healthOf(state: ProcessStatus['state'], answers: boolean, problems: string[]): ReplicaStatus['health'] {
+  if (state === 'stopped' || state === 'paused') return state;
   if (!answers) return 'unreachable';
   return problems.length === 0 ? 'healthy' : 'degraded';
 }
@@ -210,6 +217,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
     healing: healingOf(layout, replica.name),
     damage: cause === undefined ? null : { cause, repair: repairOf(layout, replica.name) ?? null },
+    ...(member && { isLearner: member.members.some(({ id, learner }) => id === member.id && learner) }),
     role: member?.role ?? null,
     term: member?.term ?? null,
     revision: member?.revision ?? null,

@@ -1,6 +1,7 @@
 import { checkDataVersion } from '../../store/etcd/machine/data-version.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
+import { linkName } from '../config/machine-table.ts';
 import { componentsOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { portAdvice, takenPorts } from '../processes/ports.ts';
@@ -103,7 +104,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     }
   }
   if (running > 0) {
-    const awaited = awaitedMachines(layout);
+    const awaited = stateOf(layout, linkName).state === 'running' ? awaitedMachines(layout) : [];
     if (awaited.length > 0)
       findings.push(fault('machines', awaitedText(awaited), 'Check that they run, and the network'));
     const { replicas } = await clusterStatus(layout);

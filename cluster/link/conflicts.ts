@@ -1,0 +1,38 @@
+/** Decides which side continues when two sides claim to be the cluster, or the same machine. Pure. */
+import { isMajority } from '../config/machine-table.ts';
+import type { Machine, MachineTable } from '../config/machine-table.ts';
+
+export interface RecoveryNews {
+  /** the time since another machine has recovered alone */
+  readonly recoveredAgoMs: number;
+  /** the time since this machine last served without that one; Infinity if it never did */
+  readonly servedAgoMs: number;
+  readonly isServing: boolean;
+  /** false if the news comes from a worker, which cannot stop another machine */
+  readonly isFromReplica: boolean;
+}
+
+/**
+ * A recovery assumes that the majority is gone. If that majority has served since, the assumption was wrong, and the recovered side
+ * must stop. Otherwise this machine is behind.
+ */
+export function answerToRecovery(news: RecoveryNews): 'overrule' | 'wait' | 'stop' {
+  if (news.isServing) return 'overrule';
+  return news.servedAgoMs < news.recoveredAgoMs || !news.isFromReplica ? 'wait' : 'stop';
+}
+
+/** True if `teller` wants to end a cluster that works without it. After a real removal, the other machines disconnect, too. */
+export const isOutvoted = (table: MachineTable, teller: Machine, works: (machine: Machine) => boolean): boolean =>
+  isMajority(table, (machine) => machine.key !== teller.key && works(machine));
+
+export interface TwinNews {
+  /** the uptimes of this machine's link, and of the other link with the same key */
+  readonly ownAgeMs: number;
+  readonly twinAgeMs: number;
+  /** true if any other machine accepts this one */
+  readonly isAccepted: boolean;
+}
+
+/** Of two machines with one key, the one that started later stops, and so does one that nobody accepts. */
+export const yieldsToTwin = ({ ownAgeMs, twinAgeMs, isAccepted }: TwinNews): boolean =>
+  !isAccepted || ownAgeMs < twinAgeMs;

@@ -1,0 +1,51 @@
+/** What a link does after a `kuorum recover` beside a majority that was only out of reach. link/conflicts.ts decides. */
+import { rfc3339, systemClock } from '../../base/clock.ts';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
+import { haltFileOf, isVoting, linkFileOf, otherMachines, readLinkFile } from '../config/machine-table.ts';
+import type { Machine } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import { answerToRecovery } from '../link/conflicts.ts';
+import { isServing } from '../status/machine-report.ts';
+import type { Host } from './admission.ts';
+
+const servedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'served');
+
+/** Records that the cluster serves while a machine with a replica is away, because that machine may recover alone meanwhile. */
+export async function noteServing({ layout, link }: Host): Promise<void> {
+  const isAway = (machine: Machine): boolean => machine.replicas.length > 0 && !link.isUp(machine);
+  if (layout().replicas.length === 0 || !link.table.machines.some(isAway)) return;
+  if (await isServing(layout())) writeWholeSync(servedFileOf(layout()), String(systemClock.nowMs()));
+}
+
+const servedAgoMs = (layout: Layout): number =>
+  systemClock.nowMs() - (readLinkFile<number>(servedFileOf(layout)) ?? -Infinity);
+
+const toKeep = ({ dataDir }: Layout, others: string): string =>
+  `Its data is unchanged: to continue with it instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\``;
+
+/** Answers a machine that says that a recovery has removed this one. Rejects if neither side can stop yet. */
+export async function answerRecovery({ layout, link }: Host, teller: Machine, recoveredAgoMs: number): Promise<void> {
+  if (layout().replicas.length === 0) return;
+  const news = { recoveredAgoMs, servedAgoMs: servedAgoMs(layout()), isFromReplica: teller.replicas.length > 0 };
+  // a machine that has not served since must stop before it can form a majority with another such machine
+  const mayServe = news.servedAgoMs < recoveredAgoMs || link.ageMs > recoveredAgoMs;
+  const answer = answerToRecovery({ ...news, isServing: mayServe && (await isServing(layout())) });
+  if (answer === 'overrule') return link.overrule(teller);
+  if (answer === 'wait') throw new Error(`${teller.name} follows a recovery, but the majority has served since`);
+  const at = rfc3339(systemClock.nowMs() - recoveredAgoMs);
+  link.halt(
+    `this machine was removed from the cluster by \`kuorum recover\` on ${teller.name} at ${at}, and has stopped. ` +
+      `\`kuorum reset\` deletes its data; then it can join again. ${toKeep(layout(), teller.name)}`,
+  );
+}
+
+/** Stops this machine, because the majority that its recovery took for lost is serving. */
+export function yieldToMajority({ layout, link }: Host, name: string): void {
+  // a recovered cluster that has got new voters is a majority of its own
+  if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;
+  link.halt(
+    `this machine has stopped, because it follows a \`kuorum recover\` while ${name} still serves with the majority. ` +
+      'The majority lacks the writes that this side took since. To return to it, run `kuorum machine remove` for this ' +
+      `machine on ${name}, run \`kuorum reset\` here, and join again. ${toKeep(layout(), 'the majority')}`,
+  );
+}

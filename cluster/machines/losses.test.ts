@@ -1,0 +1,48 @@
+import t from 'tap';
+import { checkOthersAreLost } from '../plan/plan-recovery.ts';
+import { lossesText } from './losses.ts';
+import { reportsOf, tableOf } from './testing/made-up-machines.ts';
+
+const serve = (names: string): string =>
+  names
+    .split('')
+    .map((name) => `${name}:serves`)
+    .join(' ');
+
+void t.test('the status says which losses the cluster survives, and no more than it has observed', (t) => {
+  const cases = [
+    ['AAA -w', serve('a'), /^The cluster does not survive the loss of a\. Add two more machines/],
+    ['A b', serve('ab'), /^The cluster does not survive the loss of a\. Add one more machine/],
+    ['A B', serve('ab'), /^The cluster does not survive the loss of a or b\. Add one more machine/],
+    ['A b c', serve('a'), /^The cluster does not survive the loss of a\. Learners vote once/],
+    ['A B C', serve('abc'), /^The cluster survives the loss of any one machine$/],
+    ['A B C D E', serve('abcde'), /^The cluster survives the loss of any 2 machines$/],
+    ['A B C', `${serve('ab')} c:stopped`, /loss of a or b\. Bring back the replicas of c with `kuorum up` there$/],
+    ['A B C', `${serve('ab')} c:learns`, /^The cluster does not survive the loss of a or b/],
+    ['A B C', 'c:stopped', /^Whether the cluster takes writes is unknown here, because no answer comes from a, b\./],
+    ['A B C', 'a:waits b:stopped', /^Whether the cluster takes writes is unknown here/],
+    ['A B C d', 'a:stopped b:stopped d:waits', /^The cluster has no majority, and takes no writes\. Bring back/],
+    ['A B C', 'a:waits b:waits c:waits', /^A majority of the replicas runs, but none of them serves now/],
+  ] as const;
+  for (const [text, answers, expected] of cases) {
+    t.match(lossesText(tableOf(text), reportsOf(tableOf(text), answers)), expected, `${text}: ${answers}`);
+  }
+  t.end();
+});
+
+void t.test('a recovery is refused unless the other machines were asked, and have nothing better', (t) => {
+  const recover = (text: string, answers: string, lastIndex = 10): string => {
+    const table = tableOf(text);
+    return checkOthersAreLost({ ...table, own: 'a' }, reportsOf(table, answers), { votes: 1, lastIndex }).join('\n');
+  };
+  t.throws(() => recover('A B C', serve('bc')), /has a majority, and serves on b and c/);
+  t.throws(() => recover('A B C', serve('b')), /has a majority, and serves on b\./);
+  t.throws(() => recover('A B C', 'b:waits'), /majority of the replicas has its data\. Run `kuorum up` here and on b/);
+  t.throws(() => recover('A B C', 'b:stopped'), /majority of the replicas has its data/);
+  t.throws(() => recover('A B C', 'b:refused'), /b runs, and says: refused/);
+  t.throws(() => recover('A B C', 'c:unasked'), /c could not be asked/);
+  t.throws(() => recover('A B C D E', 'b:waits', 9), /b has writes that this machine lacks\. Recover there/);
+  t.match(recover('A B C D E', 'b:waits'), /^This removes the machines b, c, d, e\./);
+  t.match(recover('A B C -w', 'b:damaged'), /b answers, and has no majority\n {2}c does not answer \(timeout\)/);
+  t.end();
+});

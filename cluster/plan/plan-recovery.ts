@@ -1,0 +1,59 @@
+import { UserError } from '../../base/user-error.ts';
+import { isVoting, otherMachines } from '../config/machine-table.ts';
+import type { Machine, Machines } from '../config/machine-table.ts';
+import { answerOf } from '../link/asked.ts';
+import type { Reports } from '../status/machine-report.ts';
+
+/** What the data on this machine offers for a recovery. */
+export interface OwnData {
+  /** the number of its voters whose data is usable */
+  readonly votes: number;
+  /** the last entry of its best log */
+  readonly lastIndex: number;
+}
+
+const refusal = (why: string): UserError => new UserError(`Nothing was changed, because ${why}`);
+const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }) => name).join(' and ');
+
+/**
+ * Throws if the answers of the other machines show that a recovery is not needed, or would lose writes that they have. Otherwise
+ * returns the lines that tell the user what is known about them. Pure.
+ */
+export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnData): string[] {
+  const others = otherMachines(table);
+  const reportOf = ({ key }: Machine) => answerOf(reports.get(key));
+  const replicasOf = (machine: Machine) => reportOf(machine)?.replicas ?? [];
+  const serving = others.filter(
+    (machine) => reportOf(machine)?.facts?.isServed === true || replicasOf(machine).some(({ apiReady }) => apiReady),
+  );
+  if (serving.length > 0) {
+    throw refusal(
+      `the cluster has a majority, and serves on ${namesOf(serving)}. Start this machine with \`kuorum up\``,
+    );
+  }
+  const lost = others.filter(({ replicas }) => replicas.length > 0);
+  const fates = lost.map((machine) => {
+    const asked = reports.get(machine.key);
+    if (asked?.state === 'answered') return `${machine.name} answers, and has no majority`;
+    if (asked?.state === 'no answer') return `${machine.name} does not answer (${asked.why})`;
+    if (asked?.state === 'refused') throw refusal(`${machine.name} runs, and says: ${asked.why}`);
+    throw refusal(`${machine.name} could not be asked: ${asked?.why ?? 'it is unknown'}`);
+  });
+  const voting = table.machines.filter(isVoting);
+  const votesOf = (machine: Machine): number => replicasOf(machine).filter(({ damage }) => !damage).length;
+  const helping = others.filter((machine) => isVoting(machine) && votesOf(machine) > 0);
+  const votes = helping.reduce((sum, machine) => sum + votesOf(machine), own.votes);
+  if (helping.length > 0 && votes > voting.flatMap(({ replicas }) => replicas).length / 2) {
+    throw refusal(`a majority of the replicas has its data. Run \`kuorum up\` here and on ${namesOf(helping)}`);
+  }
+  const ahead = lost.find((machine) => replicasOf(machine).some((each) => (each.appliedIndex ?? 0) > own.lastIndex));
+  if (ahead !== undefined) throw refusal(`${ahead.name} has writes that this machine lacks. Recover there`);
+  if (lost.length === 0) return [];
+  const names = lost.map(({ name }) => name).join(', ');
+  return [
+    `This removes the machines ${names}. Writes that only their replicas have are lost.`,
+    ...fates.map((fate) => `  ${fate}`),
+    '  If they are only stopped or out of reach, bring them back instead.',
+    '',
+  ];
+}
