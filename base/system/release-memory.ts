@@ -4,7 +4,7 @@ import { inBackground } from '../clock.ts';
 
 const periodMs = 60_000;
 /** An idle process uses less CPU time than this in a period. */
-const idleCpuMsMax = 1_800;
+const idleCpuMsMax = 6_000;
 /** A smaller growth since the start is not worth a collection. */
 const grownBytesMin = 32 * 1024 * 1024;
 /** The collection of a larger heap would delay heartbeats. */
