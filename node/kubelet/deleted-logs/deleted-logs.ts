@@ -32,6 +32,8 @@ export function readDeletedPod(folder: string): DeletedPod | undefined {
 export class DeletedLogs {
   readonly #root: string;
   readonly #clock: Clock;
+  /** by folder, so that the deletion of one pod does not read the folders of all others again */
+  #kept = new Map<string, KeptLogs>();
   #cancel: (() => void) | undefined;
   #pruning: Promise<void> = Promise.resolve();
   #isStopped = false;
@@ -64,6 +66,7 @@ export class DeletedLogs {
     await rm(folder, { recursive: true, force: true });
     await writeFile(join(logDir, factsFile), JSON.stringify(pod));
     await rename(logDir, folder);
+    this.#kept.delete(folder);
     this.#prune();
   }
 
@@ -95,9 +98,9 @@ export class DeletedLogs {
     const kept: KeptLogs[] = [];
     for (const uid of await readdir(this.#root).catch(() => [])) {
       const folder = join(this.#root, uid);
-      const { bytes } = await folderUsage(folder);
-      kept.push({ folder, deletedAtMs: Date.parse(this.#read(uid)?.deletedAt ?? '') || 0, bytes });
+      kept.push(this.#kept.get(folder) ?? (await keptLogsIn(folder)));
     }
+    this.#kept = new Map(kept.map((logs) => [logs.folder, logs]));
     const nowMs = this.#clock.nowMs();
     const removed = planRetention(kept, nowMs);
     for (const folder of removed) await rm(folder, { recursive: true, force: true });
@@ -107,4 +110,9 @@ export class DeletedLogs {
     if (left.length === 0 || this.#isStopped) return;
     this.#cancel = this.#clock.after(Math.max(1000, Math.min(...left) + keptMs - nowMs), () => this.#prune());
   }
+}
+
+async function keptLogsIn(folder: string): Promise<KeptLogs> {
+  const { bytes } = await folderUsage(folder);
+  return { folder, deletedAtMs: Date.parse(readDeletedPod(folder)?.deletedAt ?? '') || 0, bytes };
 }
