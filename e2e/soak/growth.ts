@@ -1,0 +1,43 @@
+/** Decides whether a figure of a long run still grows in its second half. */
+
+export type Unit = 'MB of memory' | 'descriptors' | 'mounts' | 'processes' | 'MB on disk' | 'files' | 'series';
+
+export interface Figure {
+  /** a process or a folder */
+  readonly of: string;
+  readonly unit: Unit;
+  readonly value: number;
+}
+
+export interface Trend extends Omit<Figure, 'value'> {
+  /** the levels in the four quarters of the run */
+  readonly levels: readonly number[];
+  readonly grows: boolean;
+}
+
+/** A level may rise by this much, or by a twentieth, because the work under way differs from sample to sample. */
+const slack: Readonly<Record<Unit, number>> = {
+  'MB of memory': 8,
+  descriptors: 8,
+  mounts: 0,
+  processes: 0,
+  'MB on disk': 32,
+  files: 20,
+  series: 100,
+};
+
+/** Returns the lower quartile. Collections and compactions make figures rise and fall, and a leak lifts their valleys. */
+const levelOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 2] ?? 0;
+
+/** `samples` are at even intervals. */
+export function trendsOf(samples: readonly (readonly Figure[])[]): Trend[] {
+  const quarters = [0, 1, 2, 3].map((i) => samples.slice((samples.length * i) >> 2, (samples.length * (i + 1)) >> 2));
+  const names = new Map(samples.flat().map(({ of, unit }) => [`${unit} ${of}`, { of, unit }]));
+  return [...names.values()].map(({ of, unit }) => {
+    const valuesIn = (quarter: typeof samples): number[] =>
+      quarter.flat().flatMap((figure) => (figure.of === of && figure.unit === unit ? [figure.value] : []));
+    const levels = quarters.map((quarter) => levelOf(valuesIn(quarter)));
+    const [, , third = 0, fourth = 0] = levels;
+    return { of, unit, levels, grows: fourth - third > Math.max(slack[unit], third / 20) };
+  });
+}

@@ -1,0 +1,89 @@
+/**
+ * `npm run soak [-- --minutes 60]` uses a cluster with real containers, definitions, watches and kills of the leader. It exits with 1 if work
+ * fails, or if memory, descriptors, mounts, processes, disk or series of metrics still grow in the second half.
+ */
+import { parseArgs } from 'node:util';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { Cluster } from '../../cluster/cluster.ts';
+import { StoreAdmin } from '../../cluster/membership/store-admin.ts';
+import { startCluster, type LocalCluster } from '../testing/local-cluster.ts';
+import { trendsOf, type Figure, type Trend } from './growth.ts';
+import { Load } from './load.ts';
+import { measure } from './measure.ts';
+
+const { values } = parseArgs({ options: { minutes: { type: 'string', default: '60' } } });
+const minutes = Number(values.minutes);
+if (!(minutes >= 1)) throw new Error(`--minutes must be a number of at least 1, not ${values.minutes}`);
+
+const end = new AbortController();
+const failures: string[] = [];
+const counts: Record<string, number> = {};
+
+/** Runs rounds of one kind until the end, one at a time, and at most one in each period. */
+async function repeat(name: string, periodMs: number, round: (number: number) => Promise<unknown>): Promise<void> {
+  for (let number = 0; !end.signal.aborted; number++) {
+    const period = sleep(periodMs, systemClock, end.signal).catch(() => {});
+    await round(number).catch((error: unknown) => {
+      failures.push(`${name}, round ${number}: ${messageOf(error)}`);
+      console.log(failures.at(-1));
+    });
+    counts[name] = number + 1;
+    await period;
+  }
+}
+
+async function killLeader(cluster: LocalCluster, survivor: string): Promise<void> {
+  const { layout } = Cluster.open(cluster.dataDir);
+  const others = layout.replicas.filter(({ name }) => name !== survivor);
+  await new StoreAdmin(layout).handOver(others.map(({ peerUrl }) => peerUrl));
+  const leader = (await cluster.status()).replicas.find(({ role }) => role === 'leader')?.name;
+  if (leader === undefined || leader === survivor) return killLeader(cluster, survivor);
+  await cluster.run('kill', leader);
+  await cluster.run('start', leader);
+}
+
+async function soak(cluster: LocalCluster): Promise<Figure[][]> {
+  const { leaders } = await cluster.until('controllers run', (status) => !!status.leaders?.['kube-controller-manager']);
+  // this replica is never killed, so the controllers run for the whole time, too
+  const survivor = /replica-\d+/.exec(leaders?.['kube-controller-manager'] ?? '')?.[0] ?? 'replica-1';
+  const load = new Load(cluster);
+  const samples: Figure[][] = [];
+  const cancelEnd = systemClock.after(minutes * 60_000, () => end.abort());
+  await Promise.all([
+    repeat('definitions', 15_000, (round) => load.definition(round)),
+    repeat('abandoned watches', 1_000, (round) => load.watch(round)),
+    repeat('kills', 300_000, () => killLeader(cluster, survivor)),
+    repeat('applications', 15_000, async (round) => {
+      await load.application(round);
+      // between two applications, no pod is left
+      samples.push(await measure(cluster, survivor));
+      const memory = samples.at(-1)?.filter(({ unit }) => unit === 'MB of memory') ?? [];
+      if (round % 20 === 0) console.log(`MB of memory: ${memory.map(({ of, value }) => `${of} ${value}`).join(', ')}`);
+    }),
+  ]);
+  cancelEnd();
+  load.close();
+  return samples;
+}
+
+// with a long Lease, the controllers stay in their replica on a busy machine
+const cluster = await startCluster({ runtime: 'oci', lease: '30s' });
+for (const signal of ['SIGINT', 'SIGTERM']) {
+  process.once(signal, () => void cluster.destroy().finally(() => process.exit(1)));
+}
+let trends: Trend[];
+try {
+  trends = trendsOf(await soak(cluster));
+} finally {
+  await cluster.destroy();
+}
+console.log('\nThe level of each figure in the four quarters of the run:');
+for (const { of, unit, levels, grows } of trends) {
+  const columns = levels.map((level) => String(level).padStart(7)).join('');
+  console.log(`${of.padEnd(10)} ${unit.padEnd(13)}${columns}${grows ? '  GROWS' : ''}`);
+}
+const growing = trends.filter(({ grows }) => grows).length;
+const done = Object.entries(counts).map(([name, count]) => `${count} ${name}`);
+console.log(`\n${done.join(', ')}: ${failures.length} failed, and ${growing} figures grow`);
+process.exit(failures.length + growing > 0 ? 1 : 0);
