@@ -5,6 +5,7 @@
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { print } from '../../base/print.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { StoreAdmin } from '../../cluster/membership/store-admin.ts';
 import { startCluster, type LocalCluster } from '../testing/local-cluster.ts';
@@ -17,7 +18,7 @@ const minutes = Number(values.minutes);
 if (!(minutes >= 1)) throw new Error(`--minutes must be a number of at least 1, not ${values.minutes}`);
 
 const end = new AbortController();
-const failures: string[] = [];
+let failures = 0;
 const counts: Record<string, number> = {};
 
 /** Runs rounds of one kind until the end, one at a time, and at most one in each period. */
@@ -25,8 +26,8 @@ async function repeat(name: string, periodMs: number, round: (number: number) =>
   for (let number = 0; !end.signal.aborted; number++) {
     const period = sleep(periodMs, systemClock, end.signal).catch(() => {});
     await round(number).catch((error: unknown) => {
-      failures.push(`${name}, round ${number}: ${messageOf(error)}`);
-      console.log(failures.at(-1));
+      failures++;
+      print(`${name}, round ${number}: ${messageOf(error)}`);
     });
     counts[name] = number + 1;
     await period;
@@ -59,7 +60,7 @@ async function soak(cluster: LocalCluster): Promise<Figure[][]> {
       // between two applications, no pod is left
       samples.push(await measure(cluster, survivor));
       const memory = samples.at(-1)?.filter(({ unit }) => unit === 'MB of memory') ?? [];
-      if (round % 20 === 0) console.log(`MB of memory: ${memory.map(({ of, value }) => `${of} ${value}`).join(', ')}`);
+      if (round % 20 === 0) print(`MB of memory: ${memory.map(({ of, value }) => `${of} ${value}`).join(', ')}`);
     }),
   ]);
   cancelEnd();
@@ -78,12 +79,12 @@ try {
 } finally {
   await cluster.destroy();
 }
-console.log('\nThe level of each figure in the four quarters of the run:');
+print('\nThe level of each figure in the four quarters of the run:');
 for (const { of, unit, levels, grows } of trends) {
   const columns = levels.map((level) => String(level).padStart(7)).join('');
-  console.log(`${of.padEnd(10)} ${unit.padEnd(13)}${columns}${grows ? '  GROWS' : ''}`);
+  print(`${of.padEnd(10)} ${unit.padEnd(13)}${columns}${grows ? '  GROWS' : ''}`);
 }
 const growing = trends.filter(({ grows }) => grows).length;
 const done = Object.entries(counts).map(([name, count]) => `${count} ${name}`);
-console.log(`\n${done.join(', ')}: ${failures.length} failed, and ${growing} figures grow`);
-process.exit(failures.length + growing > 0 ? 1 : 0);
+print(`\n${done.join(', ')}: ${failures} failed, and ${growing} figures grow`);
+process.exit(failures + growing > 0 ? 1 : 0);

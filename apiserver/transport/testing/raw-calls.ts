@@ -84,7 +84,7 @@ export function http2Client(port: number, credentials: Credentials): RawClient {
 /** Returns the answer; undefined if the client has left. */
 export async function perform(client: RawClient, call: Call): Promise<{ code: number; body: Buffer } | undefined> {
   const { method, path, body, leavesAfter } = call;
-  const length = call.hasLength ? { 'content-length': String(body.length) } : {};
+  const length = call.hasLength && { 'content-length': String(body.length) };
   const exchange = client.begin(method, path, { 'content-type': 'application/json', ...length });
   exchange.answer.catch(() => {});
   const leave = async (): Promise<undefined> => {

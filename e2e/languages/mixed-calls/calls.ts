@@ -1,6 +1,7 @@
 // Rounds of ten calls by the official Node.js client. The arguments are the number of rounds and the sizes of the objects.
 import { deepStrictEqual } from 'node:assert';
 import { CoreV1Api, KubeConfig, Watch, type V1ConfigMap } from '@kubernetes/client-node';
+import { print } from '../../../base/print.ts';
 
 const config = new KubeConfig();
 config.loadFromDefault();
@@ -36,4 +37,4 @@ for (let i = 0; i < rounds; i++) {
   deepStrictEqual((await firstOfWatch(fieldSelector)).data, wanted);
   await api.deleteNamespacedConfigMap({ name, namespace });
 }
-console.log(`${rounds * 10} calls`);
+print(`${rounds * 10} calls`);
