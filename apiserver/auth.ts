@@ -2,6 +2,7 @@
 import type { Features } from '../api/schema/features.ts';
 import { silentLog, type Log } from '../base/log.ts';
 import { clientPemNow } from '../base/crypto/client-pem.ts';
+import { systemClock } from '../base/clock.ts';
 import type { AdmissionPlugin } from './objects/admission-plugin.ts';
 import { auditStage, failedAuthenticationAudit } from './audit/audit-stage.ts';
 import type { Authenticator } from './authentication/authenticator.ts';
@@ -70,6 +71,9 @@ function tokensOfAccounts(options: AuthOptions): ServiceAccountTokens | undefine
   return new ServiceAccountTokens({ store, nowMs, ...(audiences && { audiences }), ...serviceAccounts });
 }
 
+/** The answers of webhooks are kept for a duration, so their caches do not use the wall clock. */
+const cacheTimeMs = (): number => systemClock.monotonicMs();
+
 function certificateAuthenticators({ requestHeader, clientCa, kubeletClient, nowMs }: AuthOptions): Authenticator[] {
   const found: Authenticator[] = [];
   if (requestHeader !== undefined) found.push(new RequestHeaderAuthenticator(requestHeader, nowMs));
@@ -94,12 +98,13 @@ function tokenKinds(options: AuthOptions, accounts: ServiceAccountTokens | undef
   if (accounts !== undefined) kinds.push(accounts);
   if (bootstrapTokens === true) add(new BootstrapTokenAuthenticator(store, nowMs));
   if (jwt !== undefined) add(new JwtIssuers(jwt, nowMs, egress));
-  if (tokenWebhook !== undefined) kinds.push(new WebhookTokenAuthenticator(tokenWebhook, audiences, nowMs, egress));
+  if (tokenWebhook !== undefined)
+    kinds.push(new WebhookTokenAuthenticator(tokenWebhook, audiences, cacheTimeMs, egress));
   return kinds;
 }
 
 export function createAuth(options: AuthOptions): Auth {
-  const { nowMs, log = silentLog } = options;
+  const { log = silentLog } = options;
   const serviceAccountTokens = tokensOfAccounts(options);
   const tokens = new BearerAuthenticator(
     tokenKinds(options, serviceAccountTokens),
@@ -111,7 +116,14 @@ export function createAuth(options: AuthOptions): Auth {
   const rbac = new RbacAuthorizer(policy);
   const settings = options.authorizers ?? ((): typeof authorizersDefault => authorizersDefault);
   const nodePaths = options.nodePaths ?? noPaths;
-  const configured = new ConfiguredAuthorizer({ settings, rbac, nowMs, log, nodePaths, egress: options.egress });
+  const configured = new ConfiguredAuthorizer({
+    settings,
+    rbac,
+    nowMs: cacheTimeMs,
+    log,
+    nodePaths,
+    egress: options.egress,
+  });
   const authorizer = new UnionAuthorizer([healthAuthorizer, privilegedAuthorizer, configured]);
   const audit = options.audit && { ...options.audit, nowMs: options.nowMs };
   const forgetful = options.requestHeader && forgetNames(options.requestHeader);

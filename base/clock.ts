@@ -4,7 +4,7 @@ export { rfc3339, rfc3339Micro } from './time/rfc3339.ts';
 
 /** The only access to the machine's clock. Parts get a Clock, so that a simulation can replace it. */
 export interface Clock {
-  /** wall clock, milliseconds since 1970; may jump */
+  /** wall clock, milliseconds since 1970; may jump, so it is for timestamps and dates, never for durations */
   nowMs(): number;
   /** never goes back; for measuring and for timeouts */
   monotonicMs(): number;
@@ -16,13 +16,32 @@ export interface Clock {
   soon(action: () => void): void;
   /** the machine's wall clock, which `advanceWallClock` leaves alone; see machineTimeMs */
   machineMs?(): number;
-  /** calls `action` whenever the wall clock has been advanced; returns a function that ends this */
+  /** the sum of all `advanceWallClock`; see elapsedMs */
+  advancedMs?(): number;
+  /**
+   * Calls `action` whenever the wall clock has been advanced, and with 0 soon after the machine's clock was set. Returns a function that
+   * ends this.
+   */
   onAdvance?(action: (byMs: number) => void): () => void;
 }
 
 /** The time for certificates and tokens. Others check them by their own clocks. */
 export const machineTimeMs = (clock: Pick<Clock, 'nowMs' | 'machineMs'>): number =>
   clock.machineMs?.() ?? clock.nowMs();
+
+/** The monotonic clock plus the time that a test has let pass. For the durations of workloads, such as back-offs and grace periods. */
+export const elapsedMs = (clock: Pick<Clock, 'monotonicMs' | 'advancedMs'>): number =>
+  clock.monotonicMs() + (clock.advancedMs?.() ?? 0);
+
+/** Changes only when the machine's clock is set, or the machine has slept. */
+export const wallOffsetMs = (clock: Clock): number => clock.nowMs() - elapsedMs(clock);
+
+/** Smaller differences come from reading two clocks one after the other. */
+const jumpMsMin = 1000;
+
+/** Returns by how much the clock was set between two readings of `wallOffsetMs`. */
+export const jumpBetween = (beforeMs: number, afterMs: number): number =>
+  Math.abs(afterMs - beforeMs) < jumpMsMin ? 0 : Math.round(afterMs - beforeMs);
 
 const originReadings = 5;
 
@@ -42,7 +61,8 @@ export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | '
 const clocks = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
 /** Counts from 1970, so that all processes of a machine do their periodic work at the same instants and wake each other less often. */
 const originMs = wallOrigin(clocks);
-const beat = new Beat(() => originMs + performance.now());
+export const beatTimeMs = (): number => originMs + performance.now();
+const beat = new Beat(beatTimeMs);
 
 let aheadMs = 0;
 const advanceListeners = new Set<(byMs: number) => void>();
@@ -57,6 +77,19 @@ export const wallClockAheadMs = (): number => aheadMs;
 export function advanceWallClock(byMs: number): void {
   aheadMs += byMs;
   for (const listener of advanceListeners) listener(byMs);
+}
+
+const jumpCheckMs = 5000;
+let stopJumpChecks: (() => void) | undefined;
+
+/** The operating system does not tell when its clock is set, so look now and then. */
+function checkForJumps(): () => void {
+  let lastMs = wallOffsetMs(systemClock);
+  return inBackground(jumpCheckMs, () => {
+    const offsetMs = wallOffsetMs(systemClock);
+    if (jumpBetween(lastMs, offsetMs) !== 0) advanceWallClock(0);
+    lastMs = offsetMs;
+  });
 }
 
 /** 24 days. Node.js would run a longer timer at once. */
@@ -80,9 +113,16 @@ export const systemClock: Clock = {
   ...clocks,
   nowMs: () => clocks.nowMs() + aheadMs,
   machineMs: clocks.nowMs,
+  advancedMs: wallClockAheadMs,
   onAdvance(action) {
     advanceListeners.add(action);
-    return () => advanceListeners.delete(action);
+    stopJumpChecks ??= checkForJumps();
+    return () => {
+      advanceListeners.delete(action);
+      if (advanceListeners.size > 0) return;
+      stopJumpChecks?.();
+      stopJumpChecks = undefined;
+    };
   },
   after: startTimer,
   every(periodMs, action) {

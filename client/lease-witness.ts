@@ -30,12 +30,14 @@ export async function restUnderWitness(
   const slot = (): number => Math.floor(clock.nowMs() / periodMs);
   const first = slot();
   let lookedAtMs = clock.monotonicMs();
+  // a clock that is set back would repeat a part of the slot
+  const latestMs = lookedAtMs + periodMs;
   let isCutOff = false;
   const stopLooking = clock.every(looksEveryMs, () => {
     const sinceMs = clock.monotonicMs() - lookedAtMs;
     lookedAtMs += sinceMs;
     isCutOff = witness.isCutOff();
-    if (isCutOff || slot() !== first || sinceMs > 2.5 * looksEveryMs) over.abort();
+    if (isCutOff || slot() !== first || lookedAtMs >= latestMs || sinceMs > 2.5 * looksEveryMs) over.abort();
   });
   await untilAborted(over.signal);
   stopLooking();

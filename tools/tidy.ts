@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { functionLengths } from './function-lengths.ts';
 import { generatedFiles } from './kind-index.ts';
 import { loosePatterns } from './loose-patterns.ts';
+import { wallClockProblem } from './wall-clock-uses.ts';
 
 const functionLinesMax = 70;
 const fileLinesMax = 400;
@@ -16,6 +17,9 @@ interface Rule {
 
 const isTest = (file: string): boolean => file.endsWith('.test.ts') || file.includes('/testing/');
 const outsideProduct = (file: string): boolean => isTest(file) || /^(base|tools|bench|e2e|sim|chaos)\//.test(file);
+/** Other scripts in bench/ are not part of the package. */
+const isShipped = (file: string): boolean =>
+  !isTest(file) && !/^(tools|e2e|sim(?!\/check)|bench\/(api|cluster|profile|store))\//.test(file);
 /** The browser's only access to its clock, like base/clock.ts for Node.js. */
 const browserClock = 'dashboard/page/now.ts';
 
@@ -85,6 +89,10 @@ for (const file of files) {
     lines.forEach((line, i) => {
       if (rule.pattern.test(line)) problems.push(`${file}:${i + 1}: ${rule.what}`);
     });
+  }
+  for (const [i, line] of isShipped(file) ? lines.entries() : []) {
+    const problem = wallClockProblem(file, line);
+    if (problem !== undefined) problems.push(`${file}:${i + 1}: ${problem}`);
   }
   for (const line of file.startsWith('tools/') ? [] : loosePatterns(text))
     problems.push(

@@ -42,6 +42,7 @@ export class IssuerKeys {
   #keys: Promise<RemoteKeys> | undefined;
   #failedAtMs = -Infinity;
   #askedAtMs = -Infinity;
+  #loadedAtMs = -Infinity;
 
   constructor(place: IssuerPlace, nowMs: () => number, egress: Egress) {
     this.#place = place;
@@ -57,8 +58,9 @@ export class IssuerKeys {
     try {
       return await verifyWithAny(token, keys, options);
     } catch (error) {
-      const isOtherKey = error instanceof errors.JWSSignatureVerificationFailed;
-      if (!isOtherKey || keys.coolingDown) throw error;
+      const isOtherKey =
+        error instanceof errors.JWSSignatureVerificationFailed || error instanceof errors.JWKSNoMatchingKey;
+      if (!isOtherKey || this.#nowMs() - this.#loadedAtMs < keysPauseMs) throw error;
       // a new key may have the same name as an old one, or no name
       await keys.reload().catch(() => Promise.reject(error));
       return verifyWithAny(token, keys, options);
@@ -105,10 +107,14 @@ export class IssuerKeys {
     }
     if (keysUrl === undefined || !keysUrl.startsWith('https:'))
       throw new Error('oidc: provider did not return JWKS URL');
-    const withAgent = (asked: string, init: object): Promise<unknown> => this.#agent.fetch(asked, init);
+    const withAgent = async (asked: string, init: object): Promise<unknown> => {
+      const answer = await this.#agent.fetch(asked, init);
+      if (answer.ok) this.#loadedAtMs = this.#nowMs();
+      return answer;
+    };
     return createRemoteJWKSet(new URL(keysUrl), {
       timeoutDuration: requestTimeoutMs,
-      cooldownDuration: keysPauseMs,
+      cooldownDuration: Infinity, // jose would use the wall clock, so `verify` reloads the keys
       cacheMaxAge: Infinity,
       [customFetch]: withAgent as unknown as typeof globalThis.fetch,
     });

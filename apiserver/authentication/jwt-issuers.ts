@@ -1,5 +1,6 @@
 import type { Egress } from '../egress/egress.ts';
 import type { User } from '../../api/meta/user.ts';
+import { systemClock } from '../../base/clock.ts';
 import type { TokenAuthenticator } from './bearer-authenticator.ts';
 import { IssuerKeys, type IssuerPlace } from './issuer-keys.ts';
 import { JwtAuthenticator, type JwtSettings } from './jwt-authenticator.ts';
@@ -11,15 +12,22 @@ const placeKey = ({ issuer, discoveryUrl, ca, destination }: IssuerPlace): strin
 export class JwtIssuers implements TokenAuthenticator {
   readonly #settings: () => readonly JwtSettings[];
   readonly #nowMs: () => number;
+  readonly #monotonicMs: () => number;
   readonly #egress: Egress;
   #known: readonly JwtSettings[] = [];
   #issuers: readonly JwtAuthenticator[] = [];
   #keys = new Map<string, IssuerKeys>();
 
-  constructor(settings: () => readonly JwtSettings[], nowMs: () => number, egress: Egress) {
+  constructor(
+    settings: () => readonly JwtSettings[],
+    nowMs: () => number,
+    egress: Egress,
+    monotonicMs = () => systemClock.monotonicMs(),
+  ) {
     this.#settings = settings;
     this.#egress = egress;
     this.#nowMs = nowMs;
+    this.#monotonicMs = monotonicMs;
   }
 
   async authenticateToken(token: string): Promise<User | undefined> {
@@ -38,7 +46,7 @@ export class JwtIssuers implements TokenAuthenticator {
     this.#known = settings;
     this.#issuers = settings.map((each) => {
       const key = placeKey(each);
-      const keys = this.#keys.get(key) ?? before.get(key) ?? new IssuerKeys(each, this.#nowMs, this.#egress);
+      const keys = this.#keys.get(key) ?? before.get(key) ?? new IssuerKeys(each, this.#monotonicMs, this.#egress);
       this.#keys.set(key, keys);
       return new JwtAuthenticator(each, keys, this.#nowMs);
     });

@@ -178,6 +178,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
       () => settings,
       () => nowMs() + passedMs,
       new Egress(),
+      () => passedMs,
     );
     t.teardown(() => issuers.close());
     const late = await token({ exp: seconds() + 100_000 });

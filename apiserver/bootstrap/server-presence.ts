@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { rfc3339, systemClock } from '../../base/clock.ts';
+import { beatTimeMs, rfc3339, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Service } from '../../api/types/core-v1.ts';
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
@@ -105,7 +105,7 @@ export class ServerPresence {
 
   async #renew(): Promise<void> {
     const { client, self, id } = this.#options;
-    const renewal = renewalOf(systemClock.nowMs());
+    const renewal = renewalOf(beatTimeMs());
     if (renewal === this.#renewal) return;
     if (this.#lease !== undefined && (await client.leaseKeepAlive(this.#lease)) > 0) {
       this.#renewal = renewal;

@@ -31,11 +31,14 @@ export type Outcome =
   | { readonly type: 'refused'; readonly why: string }
   | { readonly type: 'later'; readonly why: string; readonly waitMs?: number };
 
+/** A date is far away if the collector's clock is ahead of ours. */
+const waitMsMax = 5 * 60_000;
+
 /** Reads seconds or a date. */
 function waitMsOf(retryAfter: string | undefined, nowMs: number): number | undefined {
   if (retryAfter === undefined) return undefined;
   const ms = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - nowMs;
-  return Number.isNaN(ms) ? undefined : Math.max(0, ms);
+  return Number.isNaN(ms) ? undefined : Math.min(Math.max(0, ms), waitMsMax);
 }
 
 export function outcomeOf({ code, retryAfter, contentType, body }: Answer, nowMs: number): Outcome {

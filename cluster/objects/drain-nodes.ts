@@ -3,6 +3,7 @@ import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
+import { StoredTimes } from '../../base/time/stored-times.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { nodes, pods } from '../../client/resources.ts';
 import { ApiError, controllerOf, keyOf } from '../../client/types.ts';
@@ -80,8 +81,13 @@ async function evictAll(client: KubeClient, names: readonly string[], options: D
   const { say, timeoutMs = 120_000, signal, clock = systemClock } = options;
   const drained = new Set(names);
   const told = new Set<string>();
-  const isOverdue = ({ metadata }: Pod): boolean =>
-    clock.nowMs() > Date.parse(metadata?.deletionTimestamp ?? '') + confirmationMs;
+  const correct = new StoredTimes(clock).of('drain');
+  const isOverdue = ({
+    metadata: { uid = '', deletionTimestamp = '', deletionGracePeriodSeconds = 0 } = {},
+  }: Pod): boolean => {
+    const graceMs = deletionGracePeriodSeconds * 1000;
+    return clock.nowMs() > correct(uid, Date.parse(deletionTimestamp) - graceMs) + graceMs + confirmationMs;
+  };
   let [fewest, progressAtMs] = [Infinity, 0];
   for (;;) {
     const { items } = await client.resource(pods).list({ omitManagedFields: true });

@@ -1,4 +1,6 @@
 import type { Pod, PodCondition } from '../../api/types/core-v1.ts';
+import { asStored } from '../../base/time/stored-times.ts';
+import type { CorrectTime } from '../../base/time/stored-times.ts';
 
 export const podCondition = (pod: Pod, type: string): PodCondition | undefined =>
   pod.status?.conditions?.find((condition) => condition.type === type);
@@ -11,17 +13,17 @@ export const isPodFinished = (pod: Pod): boolean => pod.status?.phase === 'Succe
 export const isPodActive = (pod: Pod): boolean => !isPodFinished(pod) && pod.metadata?.deletionTimestamp === undefined;
 
 /** The time at which the pod became ready (ms since 1970); undefined if it is not ready or has no valid time. */
-export function readySinceMs(pod: Pod): number | undefined {
+export function readySinceMs(pod: Pod, correct = asStored): number | undefined {
   const condition = podCondition(pod, 'Ready');
   const ms = condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') : NaN;
-  return Number.isNaN(ms) ? undefined : ms;
+  return Number.isNaN(ms) ? undefined : correct(pod.metadata?.uid ?? '', ms);
 }
 
 /** True if the pod has been ready for at least `minReadySeconds`. */
-export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number): boolean {
+export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number, correct?: CorrectTime): boolean {
   if (!isPodReady(pod)) return false;
   if (minReadySeconds === 0) return true;
-  const since = readySinceMs(pod);
+  const since = readySinceMs(pod, correct);
   return since !== undefined && since + minReadySeconds * 1000 <= nowMs;
 }
 
@@ -30,10 +32,11 @@ export function untilAvailableMs(
   pods: readonly Pod[],
   minReadySeconds: number | undefined,
   nowMs: number,
+  correct?: CorrectTime,
 ): number | undefined {
   // reading thousands of times takes long, and without `minReadySeconds` a ready pod is available
   if (!minReadySeconds) return undefined;
-  const waits = pods.map((pod) => (readySinceMs(pod) ?? -Infinity) + minReadySeconds * 1000 - nowMs);
+  const waits = pods.map((pod) => (readySinceMs(pod, correct) ?? -Infinity) + minReadySeconds * 1000 - nowMs);
   const ahead = waits.filter((ms) => ms > 0);
   return ahead.length === 0 ? undefined : Math.min(...ahead);
 }

@@ -1,4 +1,6 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
+import { StoredTimes } from '../../base/time/stored-times.ts';
+import type { CorrectTime } from '../../base/time/stored-times.ts';
 import { keyOf } from '../../client/types.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../client/types.ts';
 import type { Requeue } from '../../client/work-queue.ts';
@@ -39,8 +41,8 @@ export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconci
   readonly owns?: readonly (ResourceRef | Source)[];
   /** Selects the orphans that an object could adopt; their changes wake it too. */
   readonly matcherOf?: (object: T) => LabelMatcher;
-  /** The key is `namespace/name`, or `name` for cluster-scoped objects. */
-  readonly reconcile: (object: T, key: string, signal: AbortSignal) => Promise<Requeue>;
+  /** The key is `namespace/name`, or `name` for cluster-scoped objects. Durations that begin at a stored time need `correct`. */
+  readonly reconcile: (object: T, key: string, signal: AbortSignal, correct: CorrectTime) => Promise<Requeue>;
   /** Drops what the controller remembers of a deleted object. */
   readonly forget?: (key: string) => void;
   /** Removes what a deleted object leaves in the cluster. */
@@ -52,7 +54,22 @@ export function reconciler<T extends KubeObject>(
   context: ControllerContext,
   options: ReconcilerOptions<T>,
 ): Reconciler {
-  const { for: selection, only, owns = [], matcherOf, watches = [], reconcile, forget, gone, ...rest } = options;
+  const {
+    for: selection,
+    only,
+    owns = [],
+    matcherOf,
+    watches = [],
+    reconcile,
+    forget: forgetOwn,
+    gone,
+    ...rest
+  } = options;
+  const times = new StoredTimes(context.clock);
+  const forget = (key: string): void => {
+    times.forget(key);
+    forgetOwn?.(key);
+  };
   const informer = informerOf(context.informers, selection);
   const owners = new Owners(informer, matcherOf);
   const find = (key: string): T | undefined => {
@@ -64,7 +81,7 @@ export function reconciler<T extends KubeObject>(
     ...rest,
     watches: [
       ...watches,
-      changesOf(informer, options),
+      changesOf(informer, { ...options, forget }),
       ...owns.map((owned) =>
         'subscribe' in owned
           ? owned
@@ -76,10 +93,10 @@ export function reconciler<T extends KubeObject>(
       if (object === undefined) return gone?.(key);
       if (only?.(object) === false) return undefined;
       try {
-        return await reconcile(object, key, signal);
+        return await reconcile(object, key, signal, times.of(key));
       } finally {
         // The object was deleted during the run, which may have noted something since.
-        if (find(key)?.metadata?.uid !== object.metadata?.uid) forget?.(key);
+        if (find(key)?.metadata?.uid !== object.metadata?.uid) forget(key);
       }
     },
   });

@@ -63,7 +63,7 @@ export class ProblemFinder {
   #now(recorded: Recorded, nowMs: number, view: () => RecordView): Verdict {
     const kept = this.#kept.get(recorded);
     const isYoung = nowMs - (recorded.lastChange?.atMs ?? recorded.createdMs) < youngMs;
-    const isFresh = kept !== undefined && nowMs - kept.atMs < verdictMsMax[isYoung ? 'young' : 'old'];
+    const isFresh = kept !== undefined && Math.abs(nowMs - kept.atMs) < verdictMsMax[isYoung ? 'young' : 'old'];
     if (isFresh && kept.stamp === this.#stampOf(recorded, kept.read)) return kept;
     const verdict = this.#judge(recorded, view(), Infinity);
     this.#kept.set(recorded, verdict);

@@ -14,6 +14,7 @@ import { reportedIps } from '../kubelet/status/pod-ips.ts';
 import { podStatus } from '../kubelet/status/pod-status.ts';
 import { statusPatch } from '../kubelet/status/status-patch.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
+import { StoredTimes } from '../../base/time/stored-times.ts';
 import { podAfterStop, podAt, processOf, stopTimes } from './pod-at.ts';
 
 export interface FleetPodsOptions {
@@ -59,18 +60,24 @@ export class FleetPods {
   readonly #options: FleetPodsOptions;
   readonly #informer: Informer<Pod>;
   readonly #queue: WorkQueue;
+  /** by the uid of a pod that has not settled */
+  readonly #times: StoredTimes;
   readonly #addresses = new Map<string, PodAddresses>();
   /** addresses that we gave to pods, which the API server may not show yet */
   readonly #given = new Map<string, readonly string[]>();
 
   constructor(options: FleetPodsOptions) {
     this.#options = options;
+    this.#times = new StoredTimes(options.clock);
     this.#informer = options.factory.informer(pods, { fieldSelector: 'spec.nodeName!=', transform: slimmed });
     this.#informer.addIndex(byNode, ({ spec }) => [spec?.nodeName ?? '']);
     this.#informer.addHandlers({
       added: (pod) => this.#look(pod),
       updated: (_, pod) => this.#look(pod),
-      deleted: (pod) => this.#release(pod),
+      deleted: (pod) => {
+        this.#times.forget(pod.metadata?.uid ?? '');
+        this.#release(pod);
+      },
     });
     this.#queue = new WorkQueue({ name: 'pods', workers, clock: options.clock, log: options.log });
   }
@@ -96,6 +103,7 @@ export class FleetPods {
   }
 
   #look(pod: Pod): void {
+    if (isSlim(pod)) this.#times.forget(pod.metadata?.uid ?? '');
     const ips = reportedIps(pod);
     if (!ips.some((ip) => this.#options.hostIps.includes(ip))) this.#addressesOf(pod)?.reserve(ips);
     if (!isSlim(pod)) this.#queue.add(`${pod.metadata?.namespace}/${pod.metadata?.name}`);
@@ -133,20 +141,21 @@ export class FleetPods {
     if (pod === undefined || isSlim(pod)) return undefined;
     const addresses = this.#addressesOf(pod);
     if (addresses === undefined) return undefined;
+    const uid = pod.metadata?.uid;
+    const correct = this.#times.of(uid ?? '');
     const nowMs = this.#options.clock.nowMs();
-    const startedMs = pod.status?.startTime ? Date.parse(pod.status.startTime) : nowMs;
+    const startedMs = Math.min(nowMs, correct('start', Date.parse(pod.status?.startTime ?? '')) || nowMs);
     const ips = this.#take(pod, addresses);
     if (pod.metadata?.deletionTimestamp === undefined) {
       const moment = podAt(pod, startedMs, nowMs, ips);
       await this.#write(pod, moment, false);
       return moment.nextMs === undefined ? undefined : { requeueAfterMs: moment.nextMs - nowMs };
     }
-    const { toldMs, killedMs } = stopTimes(pod, nowMs);
+    const { toldMs, killedMs } = stopTimes(pod, nowMs, correct);
     const moment = podAt(pod, startedMs, toldMs, ips);
     const { endMs, ...observed } = podAfterStop(pod, moment, toldMs, killedMs);
     if (endMs > nowMs) return { requeueAfterMs: endMs - nowMs };
     await this.#write(pod, { ...moment, observed }, true);
-    const uid = pod.metadata?.uid;
     await ifFound(
       this.#options.client.resource(pods).delete(name, namespace, { gracePeriodSeconds: 0, preconditions: { uid } }),
     );

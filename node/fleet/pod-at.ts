@@ -8,6 +8,7 @@ import { backoffLeftMs, nextBackoff } from '../kubelet/plan/restart-backoff.ts';
 import type { BackoffEntry } from '../kubelet/plan/restart-backoff.ts';
 import { runsToCompletion } from '../kubelet/plan/runs-to-completion.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
+import { asStored } from '../../base/time/stored-times.ts';
 import { exitCodeSigkill, ownCommandOf, simulatedProcess } from '../simulator/simulated-process.ts';
 import type { SimulatedProcess } from '../simulator/simulated-process.ts';
 
@@ -152,11 +153,15 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
 }
 
 /** Returns when a deleted pod gets SIGTERM, and when SIGKILL. */
-export function stopTimes({ metadata }: Pod, nowMs: number): { readonly toldMs: number; readonly killedMs: number } {
+export function stopTimes(
+  { metadata }: Pod,
+  nowMs: number,
+  correct = asStored,
+): { readonly toldMs: number; readonly killedMs: number } {
   const { deletionTimestamp = '', deletionGracePeriodSeconds = 0 } = metadata ?? {};
-  const killedMs = Date.parse(deletionTimestamp);
-  const toldMs = Math.min(nowMs, killedMs - deletionGracePeriodSeconds * 1000);
-  return { toldMs, killedMs: Math.max(toldMs, killedMs) };
+  const graceMs = deletionGracePeriodSeconds * 1000;
+  const deletedMs = correct('deletion', Date.parse(deletionTimestamp) - graceMs);
+  return { toldMs: Math.min(nowMs, deletedMs), killedMs: deletedMs + graceMs };
 }
 
 /** Returns the pod after SIGTERM and SIGKILL have ended its containers. Undefined while one still runs. */

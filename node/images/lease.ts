@@ -1,16 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
-import { sleep, systemClock } from '../../base/clock.ts';
+import { machineTimeMs, sleep, systemClock } from '../../base/clock.ts';
 
 const renewMs = 2000;
 /** How long the lease of a killed process blocks the others. */
 const staleMs = 15_000;
 const retryMs = 50;
 
+/** The time since an owner has touched its file. A file from the future was last touched before the clock was set back. */
+export const untouchedMs = (mtimeMs: number): number => Math.abs(machineTimeMs(systemClock) - mtimeMs);
+
 /** True if a living process holds the lease. */
 export async function isHeld(path: string): Promise<boolean> {
   const lease = await stat(path).catch(() => undefined);
-  return lease !== undefined && systemClock.nowMs() - lease.mtimeMs < staleMs;
+  return lease !== undefined && untouchedMs(lease.mtimeMs) < staleMs;
 }
 
 async function take(path: string, owner: string): Promise<boolean> {
@@ -21,7 +24,7 @@ async function take(path: string, owner: string): Promise<boolean> {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
   }
   const lease = await stat(path).catch(() => undefined);
-  if (lease === undefined || systemClock.nowMs() - lease.mtimeMs < staleMs) return false;
+  if (lease === undefined || untouchedMs(lease.mtimeMs) < staleMs) return false;
   // if several processes notice a stale lease, only one can rename it
   const aside = `${path}.${owner}`;
   await rename(path, aside).catch(() => {});
@@ -37,7 +40,7 @@ export async function withLease<T>(path: string, work: () => Promise<T>): Promis
   const owner = randomBytes(8).toString('hex');
   while (!(await take(path, owner))) await sleep(retryMs);
   const stop = systemClock.every(renewMs, () => {
-    const now = systemClock.nowMs() / 1000;
+    const now = machineTimeMs(systemClock) / 1000;
     utimes(path, now, now).catch(() => {});
   });
   try {

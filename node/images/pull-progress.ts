@@ -3,6 +3,7 @@ import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
+import { untouchedMs } from './lease.ts';
 
 /** The progress of a pull, in bytes of compressed layers. */
 export interface PullProgress {
@@ -67,7 +68,7 @@ export async function pullsUnderWay(imagesFolder: string): Promise<PullProgress[
       const path = join(folder, file);
       try {
         const { mtimeMs } = await stat(path);
-        if (systemClock.nowMs() - mtimeMs <= staleMs) return JSON.parse(await readFile(path, 'utf8')) as PullProgress;
+        if (untouchedMs(mtimeMs) <= staleMs) return JSON.parse(await readFile(path, 'utf8')) as PullProgress;
         await rm(path, { force: true });
       } catch {
         // the pull has just ended

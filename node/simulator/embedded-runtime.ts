@@ -9,6 +9,7 @@ import type { SandboxFacts } from '../cri/messages.ts';
 import { containerEventType, containerState, namespaceMode, sandboxState } from '../cri/types.ts';
 import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
 import { appendLog, criLogLine, loggedLines } from './container-log.ts';
+import { ContainerTimes } from './container-times.ts';
 import { foundByPrefix } from './found-by-prefix.ts';
 import { keptConfig, newId, recordsOf } from './earlier-pod.ts';
 import type { EarlierPod } from './earlier-pod.ts';
@@ -65,8 +66,6 @@ export interface EmbeddedRuntimeOptions {
   readonly log: Log;
 }
 
-/** The longest delay of setTimeout, which fires at once for longer ones. */
-const delayMsMax = 2 ** 31 - 1;
 /** The delay before the end of input, so that a client that tries a second protocol gets the same answer. */
 const inputEndsAfterMs = 1000;
 export const containersMax = 10_000;
@@ -77,6 +76,7 @@ export class EmbeddedRuntime {
   readonly containers = new Map<string, ContainerRecord>();
   readonly images = new ImageStore();
   readonly #clock: Clock;
+  readonly #times: ContainerTimes;
   readonly #log: Log;
   readonly #file: StateFile<SavedState>;
   readonly #timers = new Map<string, () => void>();
@@ -87,6 +87,7 @@ export class EmbeddedRuntime {
 
   private constructor(options: EmbeddedRuntimeOptions, saved: SavedState | undefined) {
     this.#clock = options.clock;
+    this.#times = new ContainerTimes(options.clock, this.containers);
     this.#log = options.log;
     this.#file = new StateFile(
       options.statePath,
@@ -112,7 +113,7 @@ export class EmbeddedRuntime {
   }
 
   get nowMs(): number {
-    return this.#clock.nowMs();
+    return this.#times.nowMs();
   }
 
   setPodCidr(cidr: string): void {
@@ -347,7 +348,7 @@ export class EmbeddedRuntime {
       nextLine ? container.startedAtMs + nextLine.atMs : Infinity,
     );
     if (nextAtMs === Infinity) return;
-    const delayMs = Math.min(Math.max(0, nextAtMs - this.nowMs), delayMsMax);
+    const delayMs = Math.max(0, nextAtMs - this.nowMs);
     this.#timers.set(
       container.id,
       this.#clock.after(delayMs, () => this.#schedule(container)),

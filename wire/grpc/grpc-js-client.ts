@@ -2,7 +2,7 @@ import type { StatusObject } from '@grpc/grpc-js';
 import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { addressOf, hostPort } from '../../base/net/host-port.ts';
-import { systemClock } from '../../base/clock.ts';
+import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { GrpcCode } from './server.ts';
 import type { ClientTls } from './tls.ts';
@@ -72,7 +72,7 @@ export class GrpcJsClient {
     const { client, grpc } = await this.#connected();
     const headers = new grpc.Metadata();
     for (const [name, value] of Object.entries(metadata)) headers.set(name, value);
-    const options = { deadline: systemClock.nowMs() + timeoutMs };
+    const options = { deadline: machineTimeMs(systemClock) + timeoutMs };
     return new Promise((resolve, reject) => {
       const call = client.makeUnaryRequest(path, asBuffer, asBuffer, request, headers, options, (error, answer) => {
         this.#calls.delete(call);

@@ -2,7 +2,9 @@ import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import { elapsedMs } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { daemonSets, nodes } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -46,7 +48,7 @@ export function daemonSetController(context: ControllerContext): Controller {
         wakes: () => sets.list().map(keyOf),
       }),
     ],
-    reconcile: (set, key) => daemons.sync(set, key),
+    reconcile: (set, key, _, correct) => daemons.sync(set, key, correct),
     forget: (key) => daemons.forget(key),
   });
 }
@@ -78,7 +80,7 @@ class Daemons {
     this.#retries.delete(key);
   }
 
-  async sync(set: DaemonSet, key: string): Promise<Requeue> {
+  async sync(set: DaemonSet, key: string, correct: CorrectTime): Promise<Requeue> {
     if (this.#written.isStale(set)) return undefined;
     const isCurrent = this.owned.isCurrent(key);
     const pods = await this.owned.claim(set);
@@ -86,19 +88,21 @@ class Daemons {
     const { revision, collisionCount } = await this.#history.ofTemplate(set, revisions);
     const hashOf = (object: Pod | typeof revision): string => object.metadata?.labels?.[revisionLabel] ?? '';
     const nowMs = this.#clock.nowMs();
-    const view: DaemonView = { set, pods, nodes: this.#nodes.list(), hash: hashOf(revision), nowMs };
+    const view: DaemonView = { set, pods, nodes: this.#nodes.list(), hash: hashOf(revision), nowMs, correct };
     await this.#writeStatus(set, daemonSetStatus(view, collisionCount));
     const waitMs = isCurrent ? await this.#carryOut(view, planDaemons(view)) : undefined;
     const live = new Set([hashOf(revision), ...pods.map(hashOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(hashOf(other)));
-    const waits = [waitMs, untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs)].filter((ms) => ms !== undefined);
+    const waits = [waitMs, untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct)].filter(
+      (ms) => ms !== undefined,
+    );
     return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
   }
 
-  async #carryOut({ set, hash, nowMs }: DaemonView, plan: DaemonPlan): Promise<number | undefined> {
+  async #carryOut({ set, hash }: DaemonView, plan: DaemonPlan): Promise<number | undefined> {
     const waits: number[] = [];
     const doomed = plan.delete.filter((pod) => {
-      const waitMs = isPodFinished(pod) ? this.#untilRetryMs(set, pod, nowMs) : 0;
+      const waitMs = isPodFinished(pod) ? this.#untilRetryMs(set, pod, elapsedMs(this.#clock)) : 0;
       if (waitMs > 0) waits.push(waitMs);
       return waitMs === 0;
     });

@@ -1,6 +1,7 @@
 import type { DaemonSet, DaemonSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
 import { isPodAvailable, isPodFinished, isPodReady } from '../pod-state.ts';
 import { revisionLabel } from '../revision-history.ts';
@@ -13,6 +14,7 @@ export interface DaemonView {
   /** the hash of the set's current template */
   readonly hash: string;
   readonly nowMs: number;
+  readonly correct?: CorrectTime;
 }
 
 /** A node with the set's pods. */
@@ -59,9 +61,9 @@ function strandedPods({ pods, nodes }: DaemonView): Pod[] {
 }
 
 const isUpIn =
-  ({ set, nowMs }: DaemonView) =>
+  ({ set, nowMs, correct }: DaemonView) =>
   (pod: Pod | undefined): boolean =>
-    pod !== undefined && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs);
+    pod !== undefined && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs, correct);
 
 function limitsOf({ set }: DaemonView, desired: number): { maxSurge: number; maxUnavailable: number } {
   const { maxSurge = 0, maxUnavailable = 1 } = set.spec?.updateStrategy?.rollingUpdate ?? {};

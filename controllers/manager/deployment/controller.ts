@@ -4,6 +4,7 @@ import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { StoredTimes } from '../../../base/time/stored-times.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { deployments, pods, replicaSets } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -43,6 +44,7 @@ export function deploymentController(context: ControllerContext): Controller {
       }),
     ],
     reconcile: (deployment) => rollouts.sync(deployment),
+    forget: (key) => rollouts.times.forget(key),
   });
 }
 
@@ -54,6 +56,7 @@ interface Rollout {
 }
 
 class Rollouts {
+  readonly times: StoredTimes;
   readonly #clock: Clock;
   readonly #sets: Informer<ReplicaSet>;
   readonly #pods: Informer<Pod>;
@@ -67,6 +70,7 @@ class Rollouts {
 
   constructor({ client, clock, informers, recorder }: ControllerContext) {
     this.#clock = clock;
+    this.times = new StoredTimes(clock);
     this.#sets = informers.informer(replicaSets);
     this.#pods = informers.informer(pods);
     this.#setOwners = new Owners(informers.informer(deployments));
@@ -208,7 +212,7 @@ class Rollouts {
 
   async #writeRollout(rollout: Rollout): Promise<Requeue> {
     const { deployment, newSet } = rollout;
-    const now = this.#now();
+    const now = { ...this.#now(), correct: this.times.of(keyOf(deployment)) };
     const status = rolloutStatus(deployment, newSet, all(rollout), now);
     if (!sameStatus(deployment.status, status)) {
       await this.#deploymentClient.updateStatus({ ...deployment, status });

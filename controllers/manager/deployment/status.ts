@@ -1,4 +1,6 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../../api/types/apps-v1.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { fenceposts, replicasOf, sum, wantedReplicas } from './fenceposts.ts';
 
 /** MaxInt32 means no deadline. */
@@ -19,6 +21,7 @@ export interface Now {
   readonly ms: number;
   /** the same time as metav1.Time */
   readonly text: string;
+  readonly correct?: CorrectTime;
 }
 
 export const hasProgressDeadline = (deployment: Deployment): boolean => {
@@ -117,7 +120,8 @@ export function untilTimeoutMs(deployment: Deployment, now: Now): number | undef
   const condition = conditionOf(deployment.status, 'Progressing');
   if (!condition || !hasProgressDeadline(deployment)) return undefined;
   if (condition.reason === reasons.available || condition.reason === reasons.timedOut) return undefined;
-  const since = Date.parse(condition.lastUpdateTime ?? '') || now.ms;
+  const { correct = asStored } = now;
+  const since = correct(deployment.metadata?.uid ?? '', Date.parse(condition.lastUpdateTime ?? '')) || now.ms;
   return since + (deployment.spec?.progressDeadlineSeconds ?? 0) * 1000 - now.ms;
 }
 

@@ -3,6 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from '../../../api/types/resource-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { StoredTimes } from '../../../base/time/stored-times.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { deviceTaintRules, pods, resourceClaims, resourceSlices } from '../../../client/resources.ts';
@@ -71,6 +72,8 @@ class DeviceTaintEvictor {
   readonly slices: Informer<ResourceSlice>;
   readonly rules: Informer<DeviceTaintRule>;
   readonly #clock: Clock;
+  /** by the uid of a pod */
+  readonly #times: StoredTimes;
   readonly #recorder: EventRecorder;
   readonly #podClient: ResourceClient<Pod>;
   readonly #ruleClient: ResourceClient<DeviceTaintRule>;
@@ -86,6 +89,7 @@ class DeviceTaintEvictor {
     this.slices = informers.informer(resourceSlices, { mayBeUnknown: true });
     this.rules = informers.informer(deviceTaintRules, { mayBeUnknown: true });
     this.#clock = clock;
+    this.#times = new StoredTimes(clock);
     this.#recorder = recorder('device-taint-eviction-controller');
     this.#podClient = client.resource(pods);
     this.#ruleClient = client.resource(deviceTaintRules);
@@ -95,7 +99,12 @@ class DeviceTaintEvictor {
       ...new Set((status?.allocation?.devices?.results ?? []).map(({ driver, pool }) => poolOf(driver, pool))),
     ]);
     this.slices.addIndex(poolIndex, ({ spec }) => [poolOf(spec.driver, spec.pool.name)]);
-    this.pods.addHandlers({ deleted: ({ metadata }) => void this.#waiting.delete(metadata?.uid ?? '') });
+    this.pods.addHandlers({
+      deleted: ({ metadata }) => {
+        this.#waiting.delete(metadata?.uid ?? '');
+        this.#times.forget(metadata?.uid ?? '');
+      },
+    });
     this.rules.addHandlers({ deleted: ({ metadata }) => void this.#evicted.delete(metadata?.uid ?? '') });
   }
 
@@ -112,7 +121,7 @@ class DeviceTaintEvictor {
     const pod = this.pods.lister.get(name, namespace);
     if (pod === undefined || isPodFinished(pod)) return undefined;
     const uid = pod.metadata?.uid ?? '';
-    const eviction = evictionOf(pod, this.#view);
+    const eviction = evictionOf(pod, { ...this.#view, correct: this.#times.of(uid) });
     if (eviction === undefined) {
       const wasWaiting = this.#waiting.delete(uid);
       if (wasWaiting && !pod.metadata?.deletionTimestamp)
@@ -153,7 +162,8 @@ class DeviceTaintEvictor {
     const nowMs = this.#clock.nowMs();
     const written = rule.status?.conditions?.find(({ observedGeneration: of }) => of === rule.metadata?.generation);
     const waitMs = Date.parse(written?.lastTransitionTime ?? '') + statusMs - nowMs;
-    if (waitMs > 0) return { requeueAfterMs: waitMs };
+    // a longer wait means that the clock was set back
+    if (waitMs > 0 && waitMs <= statusMs) return { requeueAfterMs: waitMs };
     const view = {
       ...this.#view,
       pods: this.pods.lister.byIndex(withClaimsIndex, 'yes'),

@@ -9,12 +9,15 @@ import type {
   ResourceClaim,
   ResourceSlice,
 } from '../../../api/types/resource-v1.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 
 export interface DeviceView {
   readonly claimNamed: (namespace: string | undefined, name: string) => ResourceClaim | undefined;
   /** the slices of a driver's pool */
   readonly slicesOf: (driver: string, pool: string) => readonly ResourceSlice[];
   readonly rules: readonly DeviceTaintRule[];
+  readonly correct?: CorrectTime;
 }
 
 export interface Eviction {
@@ -50,8 +53,12 @@ const tolerates = (toleration: DeviceToleration, taint: DeviceTaint): boolean =>
   (toleration.operator === 'Exists' || (toleration.value ?? '') === (taint.value ?? ''));
 
 /** Returns the time at which pods must stop to use a device because of a taint; undefined if the pod tolerates it forever. */
-function dueMsOf(taint: DeviceTaint, tolerations: readonly DeviceToleration[] = []): number | undefined {
-  const addedMs = Date.parse(taint.timeAdded ?? '') || 0;
+function dueMsOf(
+  taint: DeviceTaint,
+  tolerations: readonly DeviceToleration[] = [],
+  correct = asStored,
+): number | undefined {
+  const addedMs = correct(taint.key, Date.parse(taint.timeAdded ?? '') || 0);
   const matching = tolerations.filter((toleration) => tolerates(toleration, taint));
   if (matching.length === 0) return addedMs;
   const seconds = Math.min(...matching.map(({ tolerationSeconds }) => tolerationSeconds ?? Infinity));
@@ -70,7 +77,7 @@ function evictionOfClaim({ status }: ResourceClaim, view: DeviceView): Eviction 
       .filter((rule) => selects(rule, result))
       .map(({ spec, metadata }) => ({ taint: spec.taint, rule: metadata?.uid }));
     for (const { taint, rule } of [...own, ...ruled]) {
-      const due = taint?.effect === 'NoExecute' ? dueMsOf(taint, result.tolerations) : undefined;
+      const due = taint?.effect === 'NoExecute' ? dueMsOf(taint, result.tolerations, view.correct) : undefined;
       if (due === undefined) continue;
       dueMs = Math.min(dueMs, due);
       if (rule !== undefined) rules.add(rule);

@@ -3,6 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../../api/types/policy-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { podDisruptionBudgets, pods } from '../../../client/resources.ts';
@@ -45,7 +46,7 @@ function budgetController(context: ControllerContext): Controller {
             .map(keyOf),
       }),
     ],
-    reconcile: (budget) => status.update(budget),
+    reconcile: (budget, _key, _signal, correct) => status.update(budget, correct),
   });
 }
 
@@ -64,10 +65,10 @@ class BudgetStatus {
     this.#recorder = context.recorder('controllermanager');
   }
 
-  async update(budget: PodDisruptionBudget): Promise<Requeue> {
+  async update(budget: PodDisruptionBudget, correct: CorrectTime): Promise<Requeue> {
     const selected = this.#pods.list(budget.metadata?.namespace).filter(selectionOf(budget));
     const nowMs = this.#clock.nowMs();
-    const view: BudgetView = { budget, pods: selected, scales: new Map(), nowMs, now: rfc3339(nowMs) };
+    const view: BudgetView = { budget, pods: selected, scales: new Map(), nowMs, now: rfc3339(nowMs), correct };
     let plan;
     try {
       plan = planBudget(needsScales(budget) ? { ...view, scales: await this.#owners.of(selected) } : view);

@@ -1,5 +1,7 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../../api/types/policy-v1.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { controllerOf } from '../../../client/types.ts';
 import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
 import { isPodReady } from '../pod-state.ts';
@@ -16,6 +18,7 @@ export interface BudgetView {
   /** the wanted numbers of pods, by the uid of the pods' owner; only used if `needsScales` */
   readonly scales: ReadonlyMap<string, OwnerScale>;
   readonly nowMs: number;
+  readonly correct?: CorrectTime;
   readonly now: string;
 }
 
@@ -28,17 +31,18 @@ export interface BudgetPlan {
 }
 
 export function planBudget(view: BudgetView): BudgetPlan {
-  const { budget, pods, nowMs } = view;
+  const { budget, pods, nowMs, correct = asStored } = view;
+  const leftMs = ([name, time]: [string, string]): number => correct(name, Date.parse(time)) + evictionMs - nowMs;
   const { expected, desired, unmanaged } = expectationOf(view);
   const staying = pods.filter((pod) => !pod.metadata?.deletionTimestamp);
   const names = new Set(staying.map((pod) => pod.metadata?.name));
   const disrupted = Object.entries(budget.status?.disruptedPods ?? {}).filter(
-    ([name, time]) => names.has(name) && Date.parse(time) + evictionMs >= nowMs,
+    (entry) => names.has(entry[0]) && leftMs(entry) >= 0,
   );
   const leaving = new Set(disrupted.map(([name]) => name));
   const healthy = staying.filter((pod) => isPodReady(pod) && !leaving.has(pod.metadata?.name ?? '')).length;
   const allowed = expected > 0 ? Math.max(0, healthy - desired) : 0;
-  const waits = disrupted.map(([, time]) => Date.parse(time) + evictionMs - nowMs);
+  const waits = disrupted.map(leftMs);
   return {
     status: {
       currentHealthy: healthy,

@@ -1,5 +1,6 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
 import { pods } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { isPodFinished, podCondition } from '../pod-state.ts';
@@ -13,11 +14,11 @@ const announcedMs = 2 * 60_000;
  * Returns the time (ms since 1970) from which the pod's announced deletion no longer counts; undefined if there is none. Kubelets may take
  * long to stop a pod after they have announced it.
  */
-export function staleFromMs(pod: Pod): number | undefined {
+export function staleFromMs(pod: Pod, correct = asStored): number | undefined {
   const condition = podCondition(pod, type);
   if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet') return undefined;
   if (pod.metadata?.deletionTimestamp || isPodFinished(pod)) return undefined;
-  return (Date.parse(condition.lastTransitionTime ?? '') || 0) + announcedMs;
+  return correct(pod.metadata?.uid ?? '', Date.parse(condition.lastTransitionTime ?? '') || 0) + announcedMs;
 }
 
 /** Takes back the condition DisruptionTarget of pods that were not deleted after all. */
@@ -27,10 +28,9 @@ export function staleConditionController(context: ControllerContext): Controller
     name: 'stale_pod_disruption',
     for: pods,
     only: (pod) => staleFromMs(pod) !== undefined,
-    delayMs: (pod) => (staleFromMs(pod) ?? 0) - clock.nowMs(),
-    async reconcile(pod) {
+    async reconcile(pod, _key, _signal, correct) {
       const nowMs = clock.nowMs();
-      const waitMs = (staleFromMs(pod) ?? 0) - nowMs;
+      const waitMs = (staleFromMs(pod, correct) ?? 0) - nowMs;
       if (waitMs > 0) return { requeueAfterMs: waitMs };
       const others = (pod.status?.conditions ?? []).filter((condition) => condition.type !== type);
       const conditions = [...others, { type, status: 'False', lastTransitionTime: rfc3339(nowMs) }];

@@ -1,6 +1,7 @@
 import type { HorizontalPodAutoscaler } from '../../../api/types/autoscaling-v2.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { horizontalPodAutoscalers, pods } from '../../../client/resources.ts';
@@ -30,9 +31,9 @@ export function horizontalPodAutoscalingController(context: ControllerContext): 
     workers,
     for: horizontalPodAutoscalers,
     when: changed(({ spec }) => spec),
-    async reconcile(autoscaler, key) {
+    async reconcile(autoscaler, key, _, correct) {
       try {
-        await autoscalers.scale(key, autoscaler);
+        await autoscalers.scale(key, autoscaler, correct);
       } catch (error) {
         context.log.info({ key, error: messageOf(error) }, 'could not handle a horizontal autoscaler');
       }
@@ -65,7 +66,7 @@ class Autoscalers {
     this.#selectors.forget(key);
   }
 
-  async scale(key: string, autoscaler: HorizontalPodAutoscaler): Promise<void> {
+  async scale(key: string, autoscaler: HorizontalPodAutoscaler, correct: CorrectTime): Promise<void> {
     const { client } = this.#context;
     const { namespace } = splitKey(key);
     let target: TargetScale;
@@ -76,7 +77,7 @@ class Autoscalers {
       await this.#reportNoScale(autoscaler, messageOf(error));
       return;
     }
-    const view = await this.#observe(key, autoscaler, target);
+    const view = { ...(await this.#observe(key, autoscaler, target)), correct };
     let plan = planAutoscaler(view);
     this.#histories.set(key, plan.history);
     if (plan.rescale !== undefined) {

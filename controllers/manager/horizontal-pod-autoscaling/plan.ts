@@ -9,6 +9,7 @@ import type {
   HPAScalingRules,
 } from '../../../api/types/autoscaling-v2.ts';
 import { rfc3339 } from '../../../base/time/rfc3339.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import type { EventType } from '../../../client/events.ts';
 import { withCondition } from './conditions.ts';
 import type { FetchedMetrics } from './fetched-metric.ts';
@@ -42,6 +43,7 @@ export interface AutoscalerView {
   readonly history: History;
   readonly settings: AutoscalerSettings;
   readonly nowMs: number;
+  readonly correct?: CorrectTime;
   /** the same moment by a clock that never jumps, for the history */
   readonly elapsedMs: number;
 }
@@ -163,6 +165,7 @@ function combine(view: AutoscalerView): Combined {
   const { autoscaler, scale, pods, metrics, settings, nowMs } = view;
   const podsView: PodsView = {
     ...settings,
+    correct: view.correct,
     pods,
     wanted: currentOf(scale),
     present: scale.status?.replicas ?? 0,

@@ -1,5 +1,7 @@
 import { parseTime } from '../../../api/meta/time.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 
 /** The use of a pod, in thousandths of the unit. */
 export interface Sample {
@@ -17,6 +19,7 @@ export interface ReadinessSettings {
   readonly cpuInitializationMs: number;
   /** a pod that became unready during this time after its start has never been ready */
   readonly initialReadinessMs: number;
+  readonly correct?: CorrectTime;
 }
 
 export interface PodGroups {
@@ -39,8 +42,9 @@ function isStarting(pod: Pod, sample: Sample, settings: ReadinessSettings, nowMs
   const condition = readyCondition(pod);
   const startTime = pod.status?.startTime;
   if (condition === undefined || !startTime) return true;
-  const startedMs = msOf(startTime);
-  const changedMs = condition.lastTransitionTime ? msOf(condition.lastTransitionTime) : -Infinity;
+  const correct = (time: string): number => (settings.correct ?? asStored)(pod.metadata?.uid ?? '', msOf(time));
+  const startedMs = correct(startTime);
+  const changedMs = condition.lastTransitionTime ? correct(condition.lastTransitionTime) : -Infinity;
   const isUnready = condition.status === 'False';
   if (startedMs + settings.cpuInitializationMs > nowMs) return isUnready || sample.atMs < changedMs + sample.windowMs;
   return isUnready && startedMs + settings.initialReadinessMs > changedMs;

@@ -1,4 +1,5 @@
 import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
 import { podCondition } from '../pod-state.ts';
 
 /** As in kube-controller-manager: 10 s after the first failure, then doubled up to 10 minutes. */
@@ -14,9 +15,10 @@ export interface Backoff {
 export const noBackoff: Backoff = { failures: 0, lastFailureMs: 0 };
 
 /** The remaining delay before the next pod, after a failure. */
-export function backoffRemainingMs({ failures, lastFailureMs }: Backoff, nowMs: number): number {
+export function backoffRemainingMs({ failures, lastFailureMs }: Backoff, nowMs: number, correct = asStored): number {
   if (failures === 0) return 0;
-  return Math.max(0, lastFailureMs + Math.min(maxMs, baseMs * 2 ** Math.min(failures - 1, 30)) - nowMs);
+  const failedMs = correct('failure', lastFailureMs);
+  return Math.max(0, failedMs + Math.min(maxMs, baseMs * 2 ** Math.min(failures - 1, 30)) - nowMs);
 }
 
 /** Adds newly ended pods. Only failures after the last success count. */
@@ -24,7 +26,9 @@ export function nextBackoff(before: Backoff, succeeded: readonly Pod[], failed: 
   const lastSuccessMs = Math.max(...succeeded.map(finishedMs));
   const since = failed.map(finishedMs).filter((ms) => ms > lastSuccessMs);
   const start = succeeded.length > 0 ? noBackoff : before;
-  return { failures: start.failures + since.length, lastFailureMs: Math.max(start.lastFailureMs, ...since) };
+  // a new failure has an earlier time than the last one if the clock was set back
+  const lastFailureMs = since.length > 0 ? Math.max(...since) : start.lastFailureMs;
+  return { failures: start.failures + since.length, lastFailureMs };
 }
 
 const parsed = (time: string | undefined): number | undefined => Date.parse(time ?? '') || undefined;

@@ -3,6 +3,7 @@ import type { Job, JobStatus } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { jobs, pods } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
@@ -52,7 +53,7 @@ export function jobController(context: ControllerContext): Controller {
     for: jobs,
     owns: [runs.owned],
     delayMs: (job, before) => (before?.metadata?.generation === job.metadata?.generation ? batchMs : 0),
-    reconcile: (job, key) => runs.sync(job, key),
+    reconcile: (job, key, _, correct) => runs.sync(job, key, correct),
     forget: (key) => runs.forget(key),
   });
   return combinedController(runner, leftoverPodController(context, runs.owned));
@@ -93,7 +94,7 @@ class JobRuns {
     this.#released.delete(key);
   }
 
-  async sync(job: Job, key: string): Promise<Requeue> {
+  async sync(job: Job, key: string, correct: CorrectTime): Promise<Requeue> {
     if (isJobFinished(job)) {
       this.forget(key);
       return undefined;
@@ -110,11 +111,11 @@ class JobRuns {
     );
     this.#released.set(key, released);
     const backoff = this.#backoffs.get(key) ?? noBackoff;
-    const view = observeJob({ job, pods: claimed, released, backoff, nowMs: this.#clock.nowMs() });
+    const view = observeJob({ job, pods: claimed, released, backoff, nowMs: this.#clock.nowMs(), correct });
     const managed = await this.#manage(view, isCurrent);
     await this.#account(view, managed);
     if (managed.error !== undefined) throw managed.error;
-    const deadlineMs = managed.verdict ? undefined : untilDeadlineMs(job, this.#clock.nowMs());
+    const deadlineMs = managed.verdict ? undefined : untilDeadlineMs(job, this.#clock.nowMs(), correct);
     const waits = [managed.waitMs, deadlineMs].filter((ms) => ms !== undefined);
     return waits.length === 0 ? undefined : { requeueAfterMs: Math.max(batchMs, Math.min(...waits)) };
   }

@@ -1,6 +1,7 @@
 import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
 import { isPodReady } from '../pod-state.ts';
 import { podsToDelete } from '../replicaset/ranking.ts';
 import { backoffRemainingMs, finishedMs } from './backoff.ts';
@@ -46,7 +47,7 @@ export function verdictOf(view: JobView): Verdict | undefined {
   if (fatal !== undefined) return failure('PodFailurePolicy', fatal);
   if (view.failed > backoffLimit || restartsExceed(job, pods, backoffLimit))
     return failure('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
-  if ((untilDeadlineMs(job, view.nowMs) ?? 1) <= 0)
+  if ((untilDeadlineMs(job, view.nowMs, view.correct) ?? 1) <= 0)
     return failure('DeadlineExceeded', 'Job was active longer than specified deadline');
   if (!isIndexed(job)) return undefined;
   const failedIndexes = failedIndexesVerdict(view);
@@ -75,11 +76,11 @@ function restartsExceed(job: Job, pods: readonly Pod[], backoffLimit: number): b
 }
 
 /** The ms until activeDeadlineSeconds have passed; undefined without a deadline. */
-export function untilDeadlineMs(job: Job, nowMs: number): number | undefined {
+export function untilDeadlineMs(job: Job, nowMs: number, correct = asStored): number | undefined {
   const { activeDeadlineSeconds } = job.spec ?? {};
   const startMs = Date.parse(job.status?.startTime ?? '');
   if (activeDeadlineSeconds === undefined || Number.isNaN(startMs) || isSuspended(job)) return undefined;
-  return startMs + activeDeadlineSeconds * 1000 - nowMs;
+  return correct(job.metadata?.uid ?? '', startMs) + activeDeadlineSeconds * 1000 - nowMs;
 }
 
 /** A pod to create. In an Indexed Job it has an index, and may replace a failed pod. */
@@ -128,14 +129,14 @@ function surplusPods({ job, active, nowMs }: JobView, count: number): Pod[] {
 function planCreation(view: JobView, count: number): PodsPlan {
   const { job, nowMs, active, terminating, succeededIndexes, failedIndexes, replaced } = view;
   // With a limit per index, each index has its own backoff.
-  const delayMs = failedIndexes ? 0 : backoffRemainingMs(view.backoff, nowMs);
+  const delayMs = failedIndexes ? 0 : backoffRemainingMs(view.backoff, nowMs, view.correct);
   if (delayMs > 0) return { action: 'wait', delayMs };
   if (!isIndexed(job)) return { action: 'create', pods: Array.from({ length: count }, () => ({})) };
   const taken = indexesOf(job, waitsForFailure(job) ? [...active, ...terminating] : active);
   const settled = succeededIndexes.union(taken).union(failedIndexes ?? taken);
   const pending = settled.missing(count, job.spec?.completions ?? 0).map((index) => {
     const replaces = replaced.get(index);
-    return { index, replaces, delayMs: replaces ? indexDelayMs(replaces, nowMs) : 0 };
+    return { index, replaces, delayMs: replaces ? indexDelayMs(replaces, view) : 0 };
   });
   if (pending.length === 0) return { action: 'none' };
   const due = pending.filter((pod) => pod.delayMs === 0);
@@ -143,8 +144,8 @@ function planCreation(view: JobView, count: number): PodsPlan {
   return { action: 'create', pods: due.map(({ index, replaces }) => ({ index, replaces })) };
 }
 
-const indexDelayMs = (last: Pod, nowMs: number): number =>
-  backoffRemainingMs({ failures: allFailuresBefore(last) + 1, lastFailureMs: finishedMs(last) }, nowMs);
+const indexDelayMs = (last: Pod, { nowMs, correct }: JobView): number =>
+  backoffRemainingMs({ failures: allFailuresBefore(last) + 1, lastFailureMs: finishedMs(last) }, nowMs, correct);
 
 /** The numbers of active, ready and terminating pods after the plan. */
 export interface PodCounts {

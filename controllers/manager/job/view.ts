@@ -1,5 +1,6 @@
 import type { Job, JobCondition } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { isPodActive, isPodFinished } from '../pod-state.ts';
 import { finishedMs, nextBackoff } from './backoff.ts';
 import type { Backoff } from './backoff.ts';
@@ -22,6 +23,7 @@ export interface JobFacts {
   readonly released: ReadonlySet<string>;
   readonly backoff: Backoff;
   readonly nowMs: number;
+  readonly correct?: CorrectTime;
 }
 
 /** A Job during a sync, with everything that follows from its pods. */

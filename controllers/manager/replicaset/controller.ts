@@ -2,6 +2,7 @@ import type { ReplicaSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import { pods } from '../../../client/resources.ts';
 import { controllerOf, keyOf } from '../../../client/types.ts';
@@ -43,7 +44,7 @@ function replicaController(context: ControllerContext, kind: ReplicaKind): Contr
     name,
     for: ref,
     owns: [owned],
-    reconcile: (set, key) => replicas.sync(set, key),
+    reconcile: (set, key, _, correct) => replicas.sync(set, key, correct),
     forget: (key) => owned.forget(key),
   });
 }
@@ -65,7 +66,7 @@ class Replicas {
     this.#setClient = client.resource(kind.ref);
   }
 
-  async sync(set: ReplicaOwner, key: string): Promise<Requeue> {
+  async sync(set: ReplicaOwner, key: string, correct: CorrectTime): Promise<Requeue> {
     const mayManage = this.#owned.isCurrent(key);
     let active = await this.#owned.claim(set, (pod) => isPodActive(pod) && !this.#owned.isDeleted(key, pod));
     let deleted: readonly Pod[] = [];
@@ -79,11 +80,11 @@ class Replicas {
       if (deleted.length > 0) active = active.filter((pod) => !deleted.includes(pod));
     }
     const nowMs = this.#clock.nowMs();
-    const status = replicaSetStatus(set, active, failure, nowMs, rfc3339(nowMs));
+    const status = replicaSetStatus(set, active, failure, nowMs, rfc3339(nowMs), correct);
     const terminatingReplicas = this.#kind.countsTerminating ? this.#countTerminating(set, deleted) : undefined;
     await this.#writeStatus(set, { ...status, terminatingReplicas });
     if (error !== undefined) throw error;
-    const waitMs = untilAvailableMs(active, set.spec?.minReadySeconds, nowMs);
+    const waitMs = untilAvailableMs(active, set.spec?.minReadySeconds, nowMs, correct);
     return waitMs === undefined ? undefined : { requeueAfterMs: waitMs };
   }
 

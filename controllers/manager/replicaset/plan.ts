@@ -1,6 +1,7 @@
 import type { ReplicaSetCondition, ReplicaSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { matcherOfSet } from '../../../api/meta/labels.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { isPodAvailable, isPodReady } from '../pod-state.ts';
 import { podsToDelete } from './ranking.ts';
 import type { ReplicaOwner } from './replica-kinds.ts';
@@ -37,6 +38,7 @@ export function replicaSetStatus(
   failure: SyncFailure | undefined,
   nowMs: number,
   now: string,
+  correct?: CorrectTime,
 ): ReplicaSetStatus {
   const templateLabels = matcherOfSet(set.spec?.template?.metadata?.labels ?? {});
   const minReadySeconds = set.spec?.minReadySeconds ?? 0;
@@ -44,7 +46,7 @@ export function replicaSetStatus(
     replicas: active.length,
     fullyLabeledReplicas: active.filter((pod) => templateLabels.matches(pod.metadata?.labels)).length,
     readyReplicas: active.filter(isPodReady).length,
-    availableReplicas: active.filter((pod) => isPodAvailable(pod, minReadySeconds, nowMs)).length,
+    availableReplicas: active.filter((pod) => isPodAvailable(pod, minReadySeconds, nowMs, correct)).length,
     observedGeneration: set.metadata?.generation,
     conditions: conditionsOf(set.status?.conditions ?? [], failure, now),
   };

@@ -45,8 +45,8 @@ export function serviceCidrController(context: ControllerContext): Controller {
         wakes: ({ metadata }) => rangesWhere((range) => isLeaving(range) && rangeOffers(range, metadata?.name ?? '')),
       }),
     ],
-    async reconcile(range) {
-      const step = planRange(range, ranges.lister.list(), addresses.lister.list(), clock.nowMs());
+    async reconcile(range, _key, _signal, correct) {
+      const step = planRange(range, ranges.lister.list(), addresses.lister.list(), clock.nowMs(), correct);
       if (step?.action === 'wait') return { requeueAfterMs: step.ms };
       if (step !== undefined) await ifFound(carryOut(range, step));
       return undefined;

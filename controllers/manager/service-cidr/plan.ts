@@ -1,6 +1,7 @@
 import type { IPAddress, ServiceCIDR } from '../../../api/types/networking-v1.ts';
 import type { Condition } from '../../../api/types/meta-v1.ts';
 import { IpBlock } from '../../../base/net/ip-block.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
 
 export const finalizer = 'networking.k8s.io/service-cidr-finalizer';
 /** API servers may allocate from a deleted range for so long, until they have seen its deletion. */
@@ -63,6 +64,7 @@ export function planRange(
   ranges: readonly ServiceCIDR[],
   addresses: readonly IPAddress[],
   nowMs: number,
+  correct = asStored,
 ): RangeStep | undefined {
   const { deletionTimestamp, finalizers = [] } = range.metadata ?? {};
   const isProtected = finalizers.includes(finalizer);
@@ -71,6 +73,6 @@ export function planRange(
   if (deletionTimestamp === undefined) return isProtected ? report(ready) : { action: 'protect' };
   if (!isProtected) return undefined;
   if (isNeeded(range, ranges, addresses)) return report(blocked);
-  const ms = Date.parse(deletionTimestamp) + noticeMs - nowMs;
+  const ms = correct('deletion', Date.parse(deletionTimestamp)) + noticeMs - nowMs;
   return ms > 0 ? { action: 'wait', ms } : { action: 'release' };
 }

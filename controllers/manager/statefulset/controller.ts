@@ -2,6 +2,7 @@ import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../../api/types/apps-v1.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { ifFound, isAlreadyExists, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
@@ -29,7 +30,7 @@ export function statefulSetController(context: ControllerContext): Controller {
     name: 'statefulset',
     for: statefulSets,
     owns: [members.owned],
-    reconcile: (set, key) => members.sync(set, key),
+    reconcile: (set, key, _, correct) => members.sync(set, key, correct),
     forget: (key) => members.forget(key),
   });
 }
@@ -67,7 +68,7 @@ class Members {
     this.#written.forget(key);
   }
 
-  async sync(set: StatefulSet, key: string): Promise<Requeue> {
+  async sync(set: StatefulSet, key: string, correct: CorrectTime): Promise<Requeue> {
     if (this.#written.isStale(set)) return undefined;
     const isCurrent = this.owned.isCurrent(key);
     const pods = await this.owned.claim(set, (pod) => ordinalOf(set, pod) !== undefined);
@@ -76,13 +77,13 @@ class Members {
     const known = [...revisions.filter((other) => nameOf(other) !== nameOf(revision)), revision];
     const current = known.find((other) => nameOf(other) === set.status?.currentRevision) ?? revision;
     const nowMs = this.#clock.nowMs();
-    const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs };
+    const view: SetView = { set, pods, current: nameOf(current), update: nameOf(revision), nowMs, correct };
     await this.#writeStatus(set, statefulSetStatus(view, collisionCount));
     for (const pod of pods) await this.#keepMember(set, pod);
     const waitMs = isCurrent ? await this.#carryOut(set, planPods(view), known) : undefined;
     const live = new Set([nameOf(current), nameOf(revision), ...pods.map(revisionOf)]);
     await this.#history.truncate(set, revisions, (other) => live.has(nameOf(other)));
-    const requeueAfterMs = waitMs ?? untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs);
+    const requeueAfterMs = waitMs ?? untilAvailableMs(pods, set.spec?.minReadySeconds, nowMs, correct);
     return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
   }
 

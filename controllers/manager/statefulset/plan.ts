@@ -1,5 +1,6 @@
 import type { StatefulSet, StatefulSetStatus } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
 import { isPodAvailable, isPodFinished, isPodReady } from '../pod-state.ts';
 import { revisionLabel } from '../revision-history.ts';
@@ -11,6 +12,7 @@ export interface SetView {
   readonly current: string;
   readonly update: string;
   readonly nowMs: number;
+  readonly correct?: CorrectTime;
 }
 
 export type Step =
@@ -38,10 +40,11 @@ export function isWanted(set: StatefulSet, ordinal: number): boolean {
  * A parallel set makes all changes at once. Scaling comes before updating.
  */
 export function planPods(view: SetView): Step[] {
-  const { set, pods, nowMs } = view;
+  const { set, pods, nowMs, correct } = view;
   if (set.metadata?.deletionTimestamp) return [];
   const byOrdinal = new Map(pods.map((pod) => [ordinalOf(set, pod), pod]));
-  const isUp = (pod: Pod): boolean => !isLeaving(pod) && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs);
+  const isUp = (pod: Pod): boolean =>
+    !isLeaving(pod) && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs, correct);
   const steps: Step[] = [];
   const wanted: Pod[] = [];
   for (let ordinal = startOf(set); isWanted(set, ordinal); ordinal++) {
@@ -91,14 +94,14 @@ function planUpdate({ set, update }: SetView, wanted: readonly Pod[], isUp: (pod
 }
 
 export function statefulSetStatus(view: SetView, collisionCount: number): StatefulSetStatus {
-  const { set, pods, current, update, nowMs } = view;
+  const { set, pods, current, update, nowMs, correct } = view;
   const minReadySeconds = set.spec?.minReadySeconds ?? 0;
   const staying = pods.filter((pod) => !isLeaving(pod));
   const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isPodReady(pod));
   const counts = {
     replicas: pods.length,
     readyReplicas: ready.length,
-    availableReplicas: ready.filter((pod) => isPodAvailable(pod, minReadySeconds, nowMs)).length,
+    availableReplicas: ready.filter((pod) => isPodAvailable(pod, minReadySeconds, nowMs, correct)).length,
     updatedReplicas: staying.filter((pod) => revisionOf(pod) === update).length,
   };
   const wanted = set.spec?.replicas ?? 1;

@@ -45,10 +45,10 @@ export function taintEvictionController(context: ControllerContext): Controller 
     for: pods,
     only: (pod) => taintsOf(pod).length > 0,
     watches: [watch(nodes, { when: changed(({ spec }) => spec?.taints), wakes: podsOfTainted })],
-    async reconcile(pod, key) {
+    async reconcile(pod, key, _, correct) {
       if (pod.metadata?.deletionTimestamp) return undefined;
       const nowMs = clock.nowMs();
-      const dueMs = evictionTimeMs(pod, taintsOf(pod), seenMs.get(pod.spec?.nodeName ?? '') ?? nowMs);
+      const dueMs = evictionTimeMs(pod, taintsOf(pod), seenMs.get(pod.spec?.nodeName ?? '') ?? nowMs, correct);
       if (dueMs === undefined) return undefined;
       // Check again at that time, because the taint or toleration may have changed by then.
       if (dueMs > nowMs) return { requeueAfterMs: dueMs - nowMs };

@@ -1,4 +1,5 @@
 import type { Node, Pod, Taint, Toleration } from '../../../api/types/core-v1.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
 import { podCondition } from '../pod-state.ts';
 
 /** `operator` Exists without a key tolerates everything; without an effect, every effect. */
@@ -17,13 +18,19 @@ export const noExecuteTaints = (node: Node | undefined): Taint[] =>
  * Without a toleration the pod leaves now. Otherwise the shortest `tolerationSeconds` counts. It starts with the taint, or with
  * the pod's arrival if that is later; otherwise the node would evict each replacement at once.
  */
-export function evictionTimeMs(pod: Pod, taints: readonly Taint[], seenMs: number): number | undefined {
+export function evictionTimeMs(
+  pod: Pod,
+  taints: readonly Taint[],
+  seenMs: number,
+  correct = asStored,
+): number | undefined {
   const arrival = podCondition(pod, 'PodScheduled')?.lastTransitionTime ?? pod.metadata?.creationTimestamp;
-  const arrivedMs = Date.parse(arrival ?? '') || 0;
+  const uid = pod.metadata?.uid ?? '';
+  const arrivedMs = correct(uid, Date.parse(arrival ?? '') || 0);
   let earliest: number | undefined;
   for (const taint of taints) {
     const matching = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint));
-    const addedMs = Date.parse(taint.timeAdded ?? '') || seenMs;
+    const addedMs = correct(uid, Date.parse(taint.timeAdded ?? '') || seenMs);
     const limits = matching.flatMap((t) =>
       t.tolerationSeconds === undefined ? [] : [Math.max(0, t.tolerationSeconds)],
     );

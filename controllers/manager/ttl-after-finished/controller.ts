@@ -1,4 +1,5 @@
 import type { Job } from '../../../api/types/batch-v1.ts';
+import { asStored } from '../../../base/time/stored-times.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import { jobs } from '../../../client/resources.ts';
 import { splitKey } from '../controller-context.ts';
@@ -6,13 +7,13 @@ import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 
 /** The ms until the Job's TTL ends; undefined if the Job has not finished, or has no TTL. */
-function untilExpiryMs(job: Job, nowMs: number): number | undefined {
+function untilExpiryMs(job: Job, nowMs: number, correct = asStored): number | undefined {
   const { ttlSecondsAfterFinished } = job.spec ?? {};
   if (ttlSecondsAfterFinished === undefined || job.metadata?.deletionTimestamp) return undefined;
   const finished = job.status?.conditions?.find(
     ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
   );
-  const finishedMs = Date.parse(finished?.lastTransitionTime ?? '');
+  const finishedMs = correct(job.metadata?.uid ?? '', Date.parse(finished?.lastTransitionTime ?? ''));
   return Number.isNaN(finishedMs) ? undefined : finishedMs + ttlSecondsAfterFinished * 1000 - nowMs;
 }
 
@@ -23,13 +24,13 @@ export function ttlAfterFinishedController(context: ControllerContext): Controll
     name: 'ttl_jobs_to_delete',
     for: jobs,
     only: (job) => untilExpiryMs(job, 0) !== undefined,
-    async reconcile(job, key) {
-      const waitMs = untilExpiryMs(job, context.clock.nowMs()) ?? 0;
+    async reconcile(job, key, _, correct) {
+      const waitMs = untilExpiryMs(job, context.clock.nowMs(), correct) ?? 0;
       if (waitMs > 0) return { requeueAfterMs: waitMs };
       const { namespace, name } = splitKey(key);
       // Read it live, because its TTL may have been extended.
       const fresh = await ifFound(client.get(name, namespace));
-      const leftMs = fresh && untilExpiryMs(fresh, context.clock.nowMs());
+      const leftMs = fresh && untilExpiryMs(fresh, context.clock.nowMs(), correct);
       if (leftMs === undefined) return undefined;
       if (leftMs > 0) return { requeueAfterMs: leftMs };
       const preconditions = { uid: fresh?.metadata?.uid };

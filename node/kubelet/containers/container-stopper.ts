@@ -1,4 +1,5 @@
 import type { LifecycleHandler, Pod } from '../../../api/types/core-v1.ts';
+import { elapsedMs } from '../../../base/clock.ts';
 import { atMost } from '../at-most.ts';
 import type { EventSink, StarterOptions } from './container-starter.ts';
 import { runHook } from './lifecycle-hooks.ts';
@@ -21,7 +22,7 @@ export interface StopInput {
   /** undefined if only the runtime knows the pod, so that there are no hooks */
   readonly pod: Pod | undefined;
   readonly action: StopAction;
-  /** the end of the grace period */
+  /** the end of the grace period, by `elapsedMs` */
   readonly untilMs: number;
   /** false if a later stop with a shorter grace period replaced this one */
   readonly isCurrent: () => boolean;
@@ -48,11 +49,11 @@ export class ContainerStopper {
     const { id, after = [] } = action;
     const end = this.#endOf(id);
     const before = [this.#preStop(input), this.#unused(input)].filter((each) => each !== undefined);
-    if (before.length > 0) await atMost(untilMs - clock.nowMs(), Promise.allSettled(before), clock, this.#closing);
+    if (before.length > 0) await atMost(untilMs - elapsedMs(clock), Promise.allSettled(before), clock, this.#closing);
     const others = after.flatMap((other) => this.#ends.get(other)?.ended ?? []);
-    if (others.length > 0) await atMost(untilMs - clock.nowMs(), Promise.all(others), clock, this.#closing);
+    if (others.length > 0) await atMost(untilMs - elapsedMs(clock), Promise.all(others), clock, this.#closing);
     if (this.#closing.aborted || !isCurrent()) return;
-    const leftMs = Math.max(leastGraceMs, untilMs - clock.nowMs());
+    const leftMs = Math.max(leastGraceMs, untilMs - elapsedMs(clock));
     const request = { containerId: id, timeout: Math.ceil(leftMs / 1000) };
     await cri.call('StopContainer', request, { timeoutMs: leftMs + stopSlackMs });
     end.resolve();
@@ -82,7 +83,7 @@ export class ContainerStopper {
     const all = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])];
     const container = all.find((each) => each.name === name);
     const hook = container?.lifecycle?.preStop;
-    if (!pod || !container || !hook || withoutHook || untilMs <= this.#options.clock.nowMs()) return undefined;
+    if (!pod || !container || !hook || withoutHook || untilMs <= elapsedMs(this.#options.clock)) return undefined;
     const target = { pod, container, containerId: id, podIp: pod.status?.podIP ?? '' };
     const done = this.#run(hook, target, event);
     this.#hooks.set(id, done);

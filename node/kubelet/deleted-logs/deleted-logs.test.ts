@@ -25,7 +25,7 @@ void t.test('DeletedLogs keeps the logs of a pod for an hour, also over a restar
     timers++;
     return () => void timers--;
   };
-  const clock = { ...systemClock, nowMs: () => nowMs, after };
+  const clock = { ...systemClock, nowMs: () => nowMs, monotonicMs: () => nowMs, after };
   const logDir = join(dir, 'pods', 'shop_web_u1');
   await mkdir(join(logDir, 'app'), { recursive: true });
   for (const file of ['10.log', '9.log', '9.log.20260102-030405.gz']) await writeFile(join(logDir, 'app', file), 'x');

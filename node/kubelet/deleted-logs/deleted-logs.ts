@@ -5,6 +5,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
+import { StoredTimes } from '../../../base/time/stored-times.ts';
 import { folderUsage } from '../stats/folder-usage.ts';
 import { keptMs, planRetention } from './plan-retention.ts';
 import type { KeptLogs } from './plan-retention.ts';
@@ -34,6 +35,7 @@ export class DeletedLogs {
   readonly #clock: Clock;
   /** by folder, so that the deletion of one pod does not read the folders of all others again */
   #kept = new Map<string, KeptLogs>();
+  readonly #times: StoredTimes;
   #cancel: (() => void) | undefined;
   #pruning: Promise<void> = Promise.resolve();
   #isStopped = false;
@@ -41,6 +43,7 @@ export class DeletedLogs {
   constructor(root: string, clock: Clock) {
     this.#root = root;
     this.#clock = clock;
+    this.#times = new StoredTimes(clock);
   }
 
   /** Removes what became too old while no kubelet ran. */
@@ -101,10 +104,12 @@ export class DeletedLogs {
       kept.push(this.#kept.get(folder) ?? (await keptLogsIn(folder)));
     }
     this.#kept = new Map(kept.map((logs) => [logs.folder, logs]));
+    const correct = this.#times.of(this.#root);
+    const aged = kept.map((logs) => ({ ...logs, deletedAtMs: correct(logs.folder, logs.deletedAtMs) }));
     const nowMs = this.#clock.nowMs();
-    const removed = planRetention(kept, nowMs);
+    const removed = planRetention(aged, nowMs);
     for (const folder of removed) await rm(folder, { recursive: true, force: true });
-    const left = kept.filter(({ folder }) => !removed.includes(folder)).map(({ deletedAtMs }) => deletedAtMs);
+    const left = aged.filter(({ folder }) => !removed.includes(folder)).map(({ deletedAtMs }) => deletedAtMs);
     this.#cancel?.();
     this.#cancel = undefined;
     if (left.length === 0 || this.#isStopped) return;

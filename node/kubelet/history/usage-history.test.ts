@@ -15,9 +15,10 @@ void t.test('UsageRing keeps one value for each period, and gaps where there was
   ring.set(21, 1);
   ring.set(29, 2);
   ring.set(45, 3);
-  ring.set(22, 9); // late: the clock went back
   t.strictSame(ring.read(49), [NaN, 2, NaN, 3]);
   t.strictSame(ring.read(75), [3, NaN, NaN, NaN]);
+  ring.set(32, 9);
+  t.strictSame(ring.read(49), [NaN, 2, 9, NaN], 'the clock was set back');
   ring.set(1000, 4);
   t.strictSame(ring.read(1000), [NaN, NaN, NaN, 4]);
   t.end();

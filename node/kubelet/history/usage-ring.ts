@@ -23,8 +23,7 @@ export class UsageRing {
 
   /** A later value of the same period replaces the earlier one. */
   set(atMs: number, value: number): void {
-    const slot = this.#advance(atMs);
-    if (slot === this.#lastSlot) this.#values[slot % this.#size.slots] = value;
+    this.#values[this.#moveTo(atMs) % this.#size.slots] = value;
   }
 
   /** Returns the values until now, the oldest first. */
@@ -43,13 +42,13 @@ export class UsageRing {
     return { values: this.#values, lastSlot: this.#lastSlot };
   }
 
-  /** Clears the periods since the last value. Returns the present one. */
-  #advance(atMs: number): number {
+  /** Clears the periods between the last value and now, which lie ahead if the clock was set back. Returns the present one. */
+  #moveTo(atMs: number): number {
     const { periodMs, slots } = this.#size;
     const slot = Math.floor(atMs / periodMs);
-    if (slot <= this.#lastSlot) return slot;
-    const from = Math.max(this.#lastSlot + 1, slot - slots + 1);
-    for (let passed = from; passed <= slot; passed++) this.#values[passed % slots] = NaN;
+    const to = Math.max(slot, this.#lastSlot);
+    const from = Math.max(Math.min(slot, this.#lastSlot) + 1, to - slots + 1);
+    for (let passed = from; passed <= to; passed++) this.#values[passed % slots] = NaN;
     this.#lastSlot = slot;
     return slot;
   }

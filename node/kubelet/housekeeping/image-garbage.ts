@@ -1,3 +1,4 @@
+import { elapsedMs } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
@@ -27,7 +28,7 @@ export class ImageGarbage {
 
   async #look(): Promise<{ images: readonly Image[]; inUse: ReadonlySet<string> }> {
     const { cri, clock } = this.#options;
-    const nowMs = clock.nowMs();
+    const nowMs = elapsedMs(clock);
     const [{ images }, { containers }] = await Promise.all([
       cri.call('ListImages', {}),
       cri.call('ListContainers', {}),
@@ -44,7 +45,7 @@ export class ImageGarbage {
 
   async #removable(minimumAgeMs: number): Promise<Image[]> {
     const { images, inUse } = await this.#look();
-    return removableImages({ images, known: this.#known, inUse, nowMs: this.#options.clock.nowMs(), minimumAgeMs });
+    return removableImages({ images, known: this.#known, inUse, nowMs: elapsedMs(this.#options.clock), minimumAgeMs });
   }
 
   /** Resolves with the freed bytes. */
@@ -71,7 +72,7 @@ export class ImageGarbage {
     if (imageMaximumGCAge > 0) {
       const isOld = ({ id }: Image): boolean => {
         const { foundMs = 0, usedMs = 0 } = this.#known.get(id) ?? {};
-        return clock.nowMs() - Math.max(foundMs, usedMs) > imageMaximumGCAge;
+        return elapsedMs(clock) - Math.max(foundMs, usedMs) > imageMaximumGCAge;
       };
       await this.#remove(removable.filter(isOld), Infinity);
     }

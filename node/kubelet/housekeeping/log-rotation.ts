@@ -26,6 +26,14 @@ export const compressed = '.gz';
 export const rotatedName = (path: string, nowMs: number): string =>
   `${path}.${new Date(nowMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
 
+/** Names give the order of the parts. So a new one is later than all others, even if the clock was set back. */
+export function nextPartName(path: string, parts: readonly string[], nowMs: number): string {
+  const stamp = /\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:\.gz)?$/.exec(parts.at(-1) ?? '');
+  const [, year, month, day, ...time] = stamp ?? [];
+  const lastMs = Date.parse(`${year}-${month}-${day}T${time.join(':')}Z`) || 0;
+  return rotatedName(path, Math.max(nowMs, lastMs + 1000));
+}
+
 /** Returns the older parts of a log, the oldest first, and separately the remains of an interrupted compression. */
 export function partsOf(log: string, names: readonly string[]): { parts: string[]; leftovers: string[] } {
   const own = names.filter((name) => name.startsWith(`${log}.`)).sort();
@@ -86,7 +94,8 @@ export class LogRotation {
 
   async #beginAnew(containerId: string, logPath: string): Promise<void> {
     const { cri, clock } = this.#options;
-    const part = rotatedName(logPath, clock.nowMs());
+    const { parts } = partsOf(basename(logPath), await readdir(dirname(logPath)));
+    const part = nextPartName(logPath, parts, clock.nowMs());
     await rename(logPath, part);
     try {
       await cri.call('ReopenContainerLog', { containerId });

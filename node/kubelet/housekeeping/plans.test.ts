@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Image } from '../../cri/types.ts';
-import { partsOf, rotatedName } from './log-rotation.ts';
+import { nextPartName, partsOf, rotatedName } from './log-rotation.ts';
 import { bytesToFree, removableImages } from './plan-image-removal.ts';
 
 const image = (id: string, more: Partial<Image> = {}): Image => ({
@@ -40,6 +40,9 @@ void t.test('bytesToFree begins at the upper threshold, and ends below the lower
 
 void t.test('partsOf finds the older parts of a log, and the remains of an interrupted compression', (t) => {
   t.equal(rotatedName('/l/0.log', Date.UTC(2026, 0, 2, 15, 4, 5)), '/l/0.log.20260102-150405');
+  const after = (parts: string[]): string => nextPartName('/l/0.log', parts, Date.UTC(2026, 0, 2, 15, 4, 5));
+  t.equal(after([]), '/l/0.log.20260102-150405');
+  t.equal(after(['0.log.20260102-180000.gz']), '/l/0.log.20260102-180001', 'the clock was set back');
   const [a, b, c] = ['0.log.20260101-000000', '0.log.20260102-000000', '0.log.20260103-000000'];
   t.strictSame(partsOf('0.log', ['1.log', '0.log', `${b}.gz`, b, c, `${c}.tmp`, `${a}.gz`]), {
     parts: [`${a}.gz`, `${b}.gz`, c],

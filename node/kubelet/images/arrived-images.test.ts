@@ -14,7 +14,7 @@ void t.test('a container starts as soon as its image arrives', async (t) => {
       ],
     },
   };
-  const clock = { ...systemClock, nowMs: () => 1000 };
+  const clock = { ...systemClock, monotonicMs: () => 1000 };
   const images = new Set(['here']);
   const call = (_: string, { image }: { image: { image: string } }): Promise<object> =>
     Promise.resolve({ image: images.has(image.image) ? {} : undefined });

@@ -1,3 +1,4 @@
+import { elapsedMs } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
@@ -10,7 +11,7 @@ const lookMs = 10_000;
  * when its registry refused the pod does not count. Resolves with the time of the next look, or Infinity.
  */
 export async function lookForImages(record: PodRecord, cri: Pick<CriClient, 'call'>, clock: Clock): Promise<number> {
-  const nowMs = clock.nowMs();
+  const nowMs = elapsedMs(clock);
   const { containers = [], initContainers = [] } = record.pod?.spec ?? {};
   let nextMs = Infinity;
   for (const { name, image = '' } of [...initContainers, ...containers]) {

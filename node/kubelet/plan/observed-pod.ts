@@ -1,5 +1,8 @@
 import { containerState, sandboxState } from '../../cri/types.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { asElapsed } from '../../../base/time/stored-times.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { ContainerStatus, PodSandboxStatus } from '../../cri/types.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
@@ -15,6 +18,8 @@ export const specHashAnnotation = 'io.kubernetes.container.hash';
 
 export interface ObservedContainer extends ContainerStatus {
   readonly sandboxId: string;
+  /** its end by `elapsedMs`; see withEndTimes */
+  readonly endedMs?: number;
 }
 
 /** A pod's state in the runtime. Both lists are newest first. */
@@ -68,6 +73,21 @@ async function containersOf(cri: CriClient, uid: string): Promise<ObservedContai
   return found.filter((container) => container !== undefined);
 }
 
+/** The attempt counts first, because the clock may have been set back. */
+const newestFirst = <T extends PodSandboxStatus | ContainerStatus>(a: T, b: T): number =>
+  b.metadata.attempt - a.metadata.attempt || b.createdAt - a.createdAt;
+
+export const finishedMsOf = ({ endedMs, finishedAt, createdAt }: ObservedContainer): number =>
+  endedMs ?? (finishedAt || createdAt) / 1e6;
+
+/** Back-offs begin at the end of a container, which the runtime has noted by the wall clock. */
+export const withEndTimes = (observed: ObservedPod, correct: CorrectTime, clock: Clock): ObservedPod => ({
+  ...observed,
+  containers: observed.containers.map((each) =>
+    isExited(each) ? { ...each, endedMs: asElapsed(correct(each.id, finishedMsOf(each)), clock) } : each,
+  ),
+});
+
 /** Reads all sandboxes and containers of a pod from the runtime. */
 export async function observePod(cri: CriClient, uid: string): Promise<ObservedPod> {
   const listed = await cri.call('ListPodSandbox', { filter: { labelSelector: { [podLabels.uid]: uid } } });
@@ -83,7 +103,7 @@ export async function observePod(cri: CriClient, uid: string): Promise<ObservedP
       )
     : await containersOf(cri, uid);
   return {
-    sandboxes: sandboxes.map(({ status }) => status).sort((a, b) => b.createdAt - a.createdAt),
-    containers: containers.sort((a, b) => b.metadata.attempt - a.metadata.attempt || b.createdAt - a.createdAt),
+    sandboxes: sandboxes.map(({ status }) => status).sort(newestFirst),
+    containers: containers.sort(newestFirst),
   };
 }

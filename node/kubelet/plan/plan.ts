@@ -1,7 +1,7 @@
 import { isSidecar, restartPolicyOf, restartsOnExit } from '../../../api/pods/restart-policy.ts';
 import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
-import { isExited, isRunning, newestOf, specHashAnnotation, usableSandbox } from './observed-pod.ts';
+import { finishedMsOf, isExited, isRunning, newestOf, specHashAnnotation, usableSandbox } from './observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
 import { mountedVolumes } from './mounted-volumes.ts';
 import { planEnd } from './plan-end.ts';
@@ -76,12 +76,11 @@ export interface PlanInput {
     | 'mountFailure'
   >;
   readonly probes: (containerId: string) => ProbeResults;
+  /** by `elapsedMs`, like all times of a plan */
   readonly nowMs: number;
 }
 
 const sandboxRetryMs = 1000;
-export const finishedMsOf = (container: ObservedContainer): number =>
-  (container.finishedAt || container.createdAt) / 1e6;
 export const graceMsOf = (pod: Pod): number =>
   (pod.metadata?.deletionGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30) * 1000;
 

@@ -28,7 +28,7 @@ export interface ProbeResults {
   readonly live: boolean;
 }
 
-/** The kubelet's own memory of a pod, besides the API server's and the runtime's. It is lost at a restart. */
+/** The kubelet's own memory of a pod, besides the API server's and the runtime's. It is lost at a restart. Its times are `elapsedMs`. */
 export interface PodRecord {
   readonly uid: string;
   /** the last state of the API server; undefined for a pod that only the runtime knows */

@@ -1,6 +1,6 @@
 import { containerFieldPath } from '../../../api/pods/pod-references.ts';
 import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
-import { sleep } from '../../../base/clock.ts';
+import { elapsedMs, sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
@@ -226,7 +226,7 @@ export class PodActions {
     if (mountedVolumes(pod).every(({ name }) => record.volumes.has(name))) record.mountFailure = undefined;
     else {
       const delayMs = Math.min(mountRetryMsMax, (record.mountFailure?.delayMs ?? mountRetryMsFirst / 2) * 2);
-      record.mountFailure = { retryAtMs: clock.nowMs() + delayMs, delayMs };
+      record.mountFailure = { retryAtMs: elapsedMs(clock) + delayMs, delayMs };
     }
   }
 
@@ -268,7 +268,7 @@ export class PodActions {
       });
       record.sandboxFailedMs = undefined;
     } catch (error) {
-      record.sandboxFailedMs = clock.nowMs();
+      record.sandboxFailedMs = elapsedMs(clock);
       const message = `Failed to create pod sandbox: rpc error: ${messageOf(error)}`;
       event('Warning', 'FailedCreatePodSandBox', message);
     }
@@ -286,7 +286,7 @@ export class PodActions {
     const event = this.#eventsOf(pod, container.name);
     const countRestart = (): void => {
       const before = record.restarts.get(container.name);
-      if (backsOff) record.restarts.set(container.name, nextBackoff(before, clock.nowMs(), restartDelayMsMax));
+      if (backsOff) record.restarts.set(container.name, nextBackoff(before, elapsedMs(clock), restartDelayMsMax));
     };
     try {
       if (attempt > 0) await atMost(refreshMsMax, this.refreshVolumes(pod), clock);
@@ -306,7 +306,7 @@ export class PodActions {
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       if (error.reason === 'RunContainerError') countRestart();
-      startFailed(record, container, error, event, clock.nowMs());
+      startFailed(record, container, error, event, elapsedMs(clock));
     }
   }
 
@@ -344,7 +344,7 @@ export class PodActions {
   stopInBackground(record: PodRecord, action: StopAction): void {
     const { clock } = this.#options;
     const { id, graceMs, why, replaced } = action;
-    const untilMs = clock.nowMs() + graceMs;
+    const untilMs = elapsedMs(clock) + graceMs;
     const known = record.stopping.get(id);
     if (known !== undefined && untilMs >= known) return;
     record.stopping.set(id, untilMs);

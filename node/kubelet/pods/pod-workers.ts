@@ -1,9 +1,11 @@
 import { parseTime } from '../../../api/meta/time.ts';
 import { tellOfBackoff } from '../status/backoff-events.ts';
 import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
-import { rfc3339 } from '../../../base/clock.ts';
+import { elapsedMs, rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
+import { asElapsed, StoredTimes } from '../../../base/time/stored-times.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods } from '../../../client/resources.ts';
@@ -13,7 +15,7 @@ import { WorkQueue } from '../../../client/work-queue.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
 import { lookForImages } from '../images/arrived-images.ts';
-import { isExited, isRunning, observePod, readySandbox } from '../plan/observed-pod.ts';
+import { isExited, isRunning, observePod, readySandbox, withEndTimes } from '../plan/observed-pod.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, Plan } from '../plan/plan.ts';
 import { graceMsOf, plan } from '../plan/plan.ts';
@@ -70,10 +72,12 @@ export class PodWorkers {
   readonly #options: PodWorkersOptions;
   readonly #records = new Map<string, PodRecord>();
   readonly #queue: WorkQueue;
+  readonly #times: StoredTimes;
 
   constructor(options: PodWorkersOptions) {
     this.#options = options;
     const { clock, log, activity } = options;
+    this.#times = new StoredTimes(clock);
     const metrics = { finished: (_: string, tookMs: number) => activity?.podSteps.observe(tookMs) };
     this.#queue = new WorkQueue({ name: 'pods', workers, baseDelayMs: 100, maxDelayMs: 10_000, clock, log, metrics });
   }
@@ -164,7 +168,9 @@ export class PodWorkers {
     const record = this.#records.get(uid);
     if (record === undefined) return;
     const { cri, clock } = this.#options;
-    const observed = await this.#observe(record);
+    const correct = this.#times.of(uid);
+    const observed = withEndTimes(await this.#observe(record), correct, clock);
+    const deadlineMs = asElapsed(deadlineMsOf(record.pod, correct), clock);
     record.simulatedBecause = observed.sandboxes[0]?.annotations[simulatedBecauseAnnotation];
     this.#watchProbes(record, observed);
     const { pod } = record;
@@ -176,7 +182,7 @@ export class PodWorkers {
       await this.#options.lookAtNode(pod);
       this.#admit(record, pod, observed);
     }
-    this.#enforceDeadline(record, pod);
+    if (elapsedMs(clock) >= deadlineMs) this.#failForDeadline(record, pod);
     await this.#checkResize(record, pod, observed);
     const isEnding =
       pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isFinal(pod.status);
@@ -199,14 +205,14 @@ export class PodWorkers {
       observed,
       record,
       probes: (id) => this.#options.probes.results(id),
-      nowMs: clock.nowMs(),
+      nowMs: elapsedMs(clock),
     });
     if (next.isOver) await this.#end(record, observed, graceMsOf(pod), unreported);
     else await this.#act(record, observed, next);
     if (unreported !== undefined) throw unreported;
-    const resizeAtMs = record.resizePending ? clock.nowMs() + resizeRetryMs : Infinity;
-    const wakeAtMs = Math.min(next.wakeAtMs, deadlineMsOf(pod) ?? Infinity, resizeAtMs, imagesAtMs);
-    if (wakeAtMs !== Infinity) return { requeueAfterMs: Math.max(1, wakeAtMs - clock.nowMs()) };
+    const resizeAtMs = record.resizePending ? elapsedMs(clock) + resizeRetryMs : Infinity;
+    const wakeAtMs = Math.min(next.wakeAtMs, deadlineMs, resizeAtMs, imagesAtMs);
+    if (wakeAtMs !== Infinity) return { requeueAfterMs: Math.max(1, wakeAtMs - elapsedMs(clock)) };
   }
 
   /** Reads the pod from the runtime. A simulated one from a snapshot continues first. */
@@ -236,7 +242,7 @@ export class PodWorkers {
     record.resizePending = grows
       ? (resizePending(pod, others()) ?? (await memoryInUse({ pod, record }, observed, cri)))
       : undefined;
-    record.resizeWaitsSinceMs = record.resizePending && (record.resizeWaitsSinceMs ?? clock.nowMs());
+    record.resizeWaitsSinceMs = record.resizePending && (record.resizeWaitsSinceMs ?? elapsedMs(clock));
   }
 
   /** Checks the admission of a new pod. Pods that ran before the kubelet's start are not checked again. */
@@ -249,9 +255,8 @@ export class PodWorkers {
       this.#options.recorder.event(pods, pod, 'Warning', record.failure.reason, record.failure.message);
   }
 
-  #enforceDeadline(record: PodRecord, pod: Pod): void {
-    const deadlineMs = deadlineMsOf(pod);
-    if (record.failure || deadlineMs === undefined || this.#options.clock.nowMs() < deadlineMs) return;
+  #failForDeadline(record: PodRecord, pod: Pod): void {
+    if (record.failure) return;
     const message = 'Pod was active on the node longer than the specified deadline';
     record.failure = { reason: 'DeadlineExceeded', message };
     this.#options.recorder.event(pods, pod, 'Normal', 'DeadlineExceeded', message);
@@ -285,6 +290,7 @@ export class PodWorkers {
       runtimeName: runtimeNameFor(observed.sandboxes[0]?.id ?? ''),
       hostIps,
       nowMs: clock.nowMs(),
+      elapsedMs: elapsedMs(clock),
       ending,
     };
   }
@@ -331,7 +337,7 @@ export class PodWorkers {
     const { pod, deleted } = record;
     const isDeleting = deleted || pod?.metadata?.deletionTimestamp !== undefined;
     // All containers share one grace period, which can only become shorter.
-    const nowMs = this.#options.clock.nowMs();
+    const nowMs = elapsedMs(this.#options.clock);
     record.endsAtMs = Math.min(record.endsAtMs ?? Infinity, nowMs + graceMs);
     const next = planEnd({ pod, observed, record }, Math.max(0, record.endsAtMs - nowMs), false);
     if (!next.finished) {
@@ -372,12 +378,14 @@ export class PodWorkers {
     }
     for (const { id } of observed.containers) probes.forget(id);
     this.#records.delete(record.uid);
+    this.#times.forget(record.uid);
     if (record.returned) this.set(record.returned);
     log.debug({ pod: record.pod && keyOf(record.pod), uid: record.uid }, 'cleaned up after the pod');
   }
 }
 
-function deadlineMsOf({ spec, status }: Pod): number | undefined {
-  if (spec?.activeDeadlineSeconds === undefined || !status?.startTime) return undefined;
-  return parseTime(status.startTime).seconds * 1000 + spec.activeDeadlineSeconds * 1000;
+function deadlineMsOf(pod: Pod | undefined, correct: CorrectTime): number {
+  const { spec, status } = pod ?? {};
+  if (spec?.activeDeadlineSeconds === undefined || !status?.startTime) return Infinity;
+  return correct('start', parseTime(status.startTime).seconds * 1000) + spec.activeDeadlineSeconds * 1000;
 }

@@ -15,7 +15,7 @@ async function play(probesOf: Partial<Container>, upMs: number, pod: Pod = {}): 
   };
   const seen: string[] = [];
   const probes = new ProbeManager({
-    clock: { ...systemClock, nowMs: () => nowMs, after },
+    clock: { ...systemClock, nowMs: () => nowMs, monotonicMs: () => nowMs, after },
     run: (_probe, _target, kind) => {
       seen.push(`${kind} ${nowMs / 1000}`);
       return Promise.resolve({ success: nowMs >= upMs, output: '' });

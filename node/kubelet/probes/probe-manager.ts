@@ -23,6 +23,7 @@ interface Worker {
 }
 interface Watched {
   target: ProbeTarget;
+  /** by the monotonic clock, like all times here */
   readonly startedMs: number;
   readonly workers: Partial<Record<ProbeKind, Worker>>;
 }
@@ -71,12 +72,14 @@ export class ProbeManager {
   }
 
   /** Starts the probes of a running container, unless they run already. One that an earlier kubelet reported as ready stays ready. */
-  watch(target: ProbeTarget, startedMs: number): void {
+  watch(target: ProbeTarget, startedAtMs: number): void {
     const known = this.#watched.get(target.containerId);
     if (known) {
       known.target = target;
       return;
     }
+    const { clock } = this.#options;
+    const startedMs = clock.monotonicMs() - Math.max(0, clock.nowMs() - startedAtMs);
     const watched: Watched = { target, startedMs, workers: {} };
     this.#watched.set(target.containerId, watched);
     const { containerStatuses = [], initContainerStatuses = [] } = target.pod.status ?? {};
@@ -107,7 +110,7 @@ export class ProbeManager {
   #schedule(watched: Watched, worker: Worker, atMs: number): void {
     const { clock } = this.#options;
     worker.cancel();
-    worker.cancel = clock.after(Math.max(0, atMs - clock.nowMs()), () => void this.#tick(watched, worker));
+    worker.cancel = clock.after(Math.max(0, atMs - clock.monotonicMs()), () => void this.#tick(watched, worker));
   }
 
   async #tick(watched: Watched, worker: Worker): Promise<void> {
@@ -118,7 +121,7 @@ export class ProbeManager {
     if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
     // The startup probe runs first, and starts the others after its success.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
-    const beganMs = clock.nowMs();
+    const beganMs = clock.monotonicMs();
     await this.#probe(watched, worker, beganMs);
     if (this.#watched.get(target.containerId) !== watched) return;
     if (kind === 'startup' && worker.state.ok) {

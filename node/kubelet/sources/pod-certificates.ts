@@ -99,7 +99,7 @@ export class PodCertificates {
         `PodCertificateRequest was permanently ${what}: reason="${reason}" message="${message}"`,
       );
     }
-    if (request === undefined && now - open.askedMs > abandonedMs) this.#keep(id, { current });
+    if (request === undefined && this.#clock.monotonicMs() - open.askedMs > abandonedMs) this.#keep(id, { current });
     if (current !== undefined) return current;
     throw new MissingSourceError('credential bundle is not issued yet');
   }
@@ -147,7 +147,7 @@ export class PodCertificates {
       },
       namespace,
     );
-    return { name: made.metadata?.name ?? '', key, askedMs: machineTimeMs(this.#clock) };
+    return { name: made.metadata?.name ?? '', key, askedMs: this.#clock.monotonicMs() };
   }
 
   /** The request once it has an outcome, or as it is after this time; undefined if it is gone. */

@@ -60,7 +60,7 @@ export function apiPodSources(client: KubeClient, services: Informer<Service>, c
   const certificates = new PodCertificates(client, clock);
   const tokens = new TokenCache(
     (namespace, account, options) => requestToken(client, namespace, account, options, nowMs),
-    nowMs,
+    clock,
   );
   return {
     configMap: (namespace, name) => ifFound(client.resource(configMaps).get(name, namespace)),

@@ -1,6 +1,5 @@
-import { systemClock } from '../../../base/clock.ts';
 import t from 'tap';
-import { rfc3339 } from '../../../base/clock.ts';
+import { rfc3339, systemClock } from '../../../base/clock.ts';
 import type { KubeClient, Informer } from '../../../client/types.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import { apiPodSources } from './pod-sources.ts';
@@ -10,6 +9,7 @@ const hourMs = 3_600_000;
 
 void t.test('TokenCache renews a token after four fifths of its life', async (t) => {
   let nowMs = 0;
+  let setByMs = 0;
   let asked = 0;
   let isDown = false;
   const cache = new TokenCache(
@@ -17,7 +17,7 @@ void t.test('TokenCache renews a token after four fifths of its life', async (t)
       isDown
         ? Promise.reject(new Error('down'))
         : Promise.resolve({ token: `token ${++asked}`, lifeMs: expirationSeconds * 1000 }),
-    () => nowMs,
+    { ...systemClock, machineMs: () => nowMs + setByMs, monotonicMs: () => nowMs },
   );
   const get = (uid = 'u', expirationSeconds = 3600): Promise<string | undefined> =>
     cache.get('default', 'a', { expirationSeconds, pod: { name: 'p', uid } });
@@ -35,6 +35,11 @@ void t.test('TokenCache renews a token after four fifths of its life', async (t)
   t.equal(await get('u', 1_000_000), 'token 4');
   nowMs += 25 * hourMs;
   t.equal(await get('u', 1_000_000), 'token 5', 'after a day in any case');
+  setByMs = -3 * hourMs;
+  t.equal(await get('u', 1_000_000), 'token 6', 'after the clock was set back to before its time');
+  nowMs += 25 * hourMs;
+  setByMs -= 20 * hourMs;
+  t.equal(await get('u', 1_000_000), 'token 7', 'a clock that is set back does not make it younger');
 });
 
 void t.test('a token is renewed according to the server’s lifetime, not the requested one', async (t) => {

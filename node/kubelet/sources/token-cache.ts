@@ -1,3 +1,5 @@
+import { machineTimeMs } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
 import type { PodSources, TokenOptions } from './pod-sources.ts';
 
 export interface IssuedToken {
@@ -8,7 +10,10 @@ export interface IssuedToken {
 type Issue = (namespace: string, account: string, options: TokenOptions) => Promise<IssuedToken | undefined>;
 
 interface Kept extends IssuedToken {
+  /** by the wall clock */
   readonly issuedMs: number;
+  /** by the monotonic clock */
+  readonly receivedMs: number;
 }
 
 /** More than a node's pods need. */
@@ -20,12 +25,12 @@ const ageMsMax = 24 * 3_600_000;
 /** Caches pods' tokens until they are old. */
 export class TokenCache {
   readonly #ask: Issue;
-  readonly #nowMs: () => number;
+  readonly #clock: Clock;
   readonly #kept = new Map<string, Kept>();
 
-  constructor(ask: Issue, nowMs: () => number) {
+  constructor(ask: Issue, clock: Clock) {
     this.#ask = ask;
-    this.#nowMs = nowMs;
+    this.#clock = clock;
   }
 
   readonly get: PodSources['token'] = async (namespace, account, options) => {
@@ -41,9 +46,14 @@ export class TokenCache {
     return kept.token;
   };
 
-  #isOld({ issuedMs, lifeMs }: Kept): boolean {
-    const ageMs = this.#nowMs() - issuedMs;
-    return ageMs > lifeMs * oldPart || ageMs > ageMsMax;
+  /** The API server checks tokens by its wall clock, which may or may not be set together with ours. So both clocks count. */
+  #ageMs({ issuedMs, receivedMs }: Kept): number {
+    return Math.max(machineTimeMs(this.#clock) - issuedMs, this.#clock.monotonicMs() - receivedMs);
+  }
+
+  /** A token from the future is refused as not yet valid. */
+  #isOld(kept: Kept): boolean {
+    return kept.issuedMs > machineTimeMs(this.#clock) || this.#ageMs(kept) > Math.min(kept.lifeMs * oldPart, ageMsMax);
   }
 
   /** Requests a new token. If that fails, the old one is used while it is valid. */
@@ -55,9 +65,9 @@ export class TokenCache {
   ): Promise<Kept | undefined> {
     try {
       const issued = await this.#ask(namespace, account, options);
-      return issued && { ...issued, issuedMs: this.#nowMs() };
+      return issued && { ...issued, issuedMs: machineTimeMs(this.#clock), receivedMs: this.#clock.monotonicMs() };
     } catch (error) {
-      if (known !== undefined && this.#nowMs() - known.issuedMs < known.lifeMs) return known;
+      if (known !== undefined && this.#ageMs(known) < known.lifeMs) return known;
       throw error;
     }
   }

@@ -19,14 +19,15 @@ export class UsageRates {
     const passedNs = before === undefined ? 0 : atNs - before.atNs;
     if (before !== undefined && passedNs >= 0 && passedNs < windowNsMin) return before.nanoCores;
     const used = nanoseconds - (before?.nanoseconds ?? 0);
-    // a smaller value means another container, or a new counter
-    const nanoCores = before === undefined || used < 0 ? undefined : Math.round((used * nsPerSecond) / passedNs);
+    // a smaller value means another container, or a new counter; an earlier time, that the clock was set back
+    const nanoCores =
+      before === undefined || used < 0 || passedNs < 0 ? undefined : Math.round((used * nsPerSecond) / passedNs);
     this.#last.set(id, { atNs, nanoseconds, nanoCores });
     return nanoCores;
   }
 
   /** Forgets entries without a reading for ten minutes. */
   forgetOld(nowNs: number): void {
-    for (const [id, { atNs }] of this.#last) if (nowNs - atNs > forgottenAfterNs) this.#last.delete(id);
+    for (const [id, { atNs }] of this.#last) if (Math.abs(nowNs - atNs) > forgottenAfterNs) this.#last.delete(id);
   }
 }

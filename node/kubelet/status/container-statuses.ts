@@ -12,9 +12,9 @@ import type {
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
 import { containerState } from '../../cri/types.ts';
-import { isExited, isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
+import { finishedMsOf, isExited, isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
-import { finishedMsOf, restartsAfter } from '../plan/plan.ts';
+import { restartsAfter } from '../plan/plan.ts';
 import type { PodRecord, ProbeResults } from '../plan/pod-record.ts';
 import { resourcesNow } from '../plan/resize.ts';
 import { backoffLeftMs, durationText } from '../plan/restart-backoff.ts';
@@ -43,6 +43,8 @@ export interface StatusInput {
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
   readonly nowMs: number;
+  /** the present on the scale of the record's times; `nowMs` by default */
+  readonly elapsedMs?: number;
   /** true if the pod must end, so that nothing restarts */
   readonly ending: boolean;
 }
@@ -73,10 +75,10 @@ function waitingState(input: StatusInput, container: Container): ContainerState 
 
 /** Returns the state of a container that waits for its next try after a crash. */
 function crashLoop(input: StatusInput, container: Container, found: ObservedContainer): ContainerState | undefined {
-  const { pod, record, nowMs, ending } = input;
+  const { pod, record, nowMs, elapsedMs = nowMs, ending } = input;
   if (ending || !restartsAfter(input, container, found)) return undefined;
   const entry = record.restarts.get(container.name);
-  if (!entry || backoffLeftMs(entry, finishedMsOf(found), nowMs) === 0) return undefined;
+  if (!entry || backoffLeftMs(entry, finishedMsOf(found), elapsedMs) === 0) return undefined;
   const { name, namespace, uid } = pod.metadata ?? {};
   const what = `container=${container.name} pod=${name}_${namespace}(${uid})`;
   return {

@@ -1,0 +1,38 @@
+import { systemClock } from '../clock.ts';
+import type { Clock } from '../clock.ts';
+import type { Random } from '../random.ts';
+
+const hourMs = 3_600_000;
+const jumpsMs = [90_000, 3 * hourMs, 400 * 24 * hourMs].flatMap((ms) => [ms, -ms]);
+
+/** For tests: real timers, with a wall clock that can be set, and with time that passes on request as in the library. */
+export function jumpingClock() {
+  let setByMs = 0;
+  let advancedMs = 0;
+  const listeners = new Set<(byMs: number) => void>();
+  const tell = (byMs: number): void => [...listeners].forEach((listener) => listener(byMs));
+  const clock: Clock = {
+    ...systemClock,
+    machineMs: () => Date.now() + setByMs,
+    nowMs: () => Date.now() + setByMs + advancedMs,
+    advancedMs: () => advancedMs,
+    onAdvance(action) {
+      listeners.add(action);
+      return () => listeners.delete(action);
+    },
+  };
+  return {
+    clock,
+    /** Sets the wall clock forward or back, and returns by how much. */
+    jump(random: Random): number {
+      const byMs = jumpsMs[random.below(jumpsMs.length)] ?? 0;
+      setByMs += byMs;
+      tell(0);
+      return byMs;
+    },
+    pass(ms: number): void {
+      advancedMs += ms;
+      tell(ms);
+    },
+  };
+}

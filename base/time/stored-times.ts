@@ -1,0 +1,52 @@
+import { elapsedMs, jumpBetween, wallOffsetMs } from '../clock.ts';
+import type { Clock } from '../clock.ts';
+
+/** Returns a stored time (ms since 1970) as the wall clock would show it today. `id` names its object, such as the uid of a pod. */
+export type CorrectTime = (id: string, storedMs: number) => number;
+
+export const asStored: CorrectTime = (_, storedMs) => storedMs;
+
+interface Sighting {
+  /** the stored time, or the time of the sighting if that was earlier */
+  readonly atMs: number;
+  readonly offsetMs: number;
+}
+
+/**
+ * Lets durations that begin at a stored time run on the monotonic clock. The wall clock gives the age of a time only when we first see
+ * it, and a time in the future is taken for now. When the clock is set later, the time moves with it:
+ *
+ *     wall clock    12:00:10   12:00:20   set back   09:00:30
+ *     stored        12:00:00   12:00:00              12:00:00
+ *     corrected     12:00:00   12:00:00              09:00:00     30 s old
+ */
+export class StoredTimes {
+  readonly #clock: Clock;
+  readonly #owners = new Map<string, ReadonlyMap<string, Sighting>>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Begins a run for an owner. If the run corrects any time, the owner's other times are forgotten. */
+  of(owner: string): CorrectTime {
+    const before = this.#owners.get(owner);
+    let seen: Map<string, Sighting> | undefined;
+    return (id, storedMs) => {
+      if (!Number.isFinite(storedMs)) return storedMs;
+      if (seen === undefined) this.#owners.set(owner, (seen = new Map()));
+      const key = `${id}@${storedMs}`;
+      const offsetMs = wallOffsetMs(this.#clock);
+      const first = seen.get(key) ?? before?.get(key) ?? { atMs: Math.min(storedMs, this.#clock.nowMs()), offsetMs };
+      seen.set(key, first);
+      return first.atMs + jumpBetween(first.offsetMs, offsetMs);
+    };
+  }
+
+  forget(owner: string): void {
+    this.#owners.delete(owner);
+  }
+}
+
+/** Converts a time of today's wall clock to the scale of `elapsedMs`. */
+export const asElapsed = (wallMs: number, clock: Clock): number => elapsedMs(clock) - (clock.nowMs() - wallMs);

@@ -1,0 +1,128 @@
+/**
+ * Durations come from the monotonic clock (docs/internals/time.md). Any file may write the wall clock into a timestamp. Only the files
+ * and folders here may use it in other ways.
+ */
+
+/** They pass the time on, to be stored, shown, or used as a name. */
+const stamps = [
+  'apiserver/audit/audit-record.ts',
+  'apiserver/create-',
+  'apiserver/dispatch.ts',
+  'apiserver/endpoints/',
+  'apiserver/flowcontrol/dangling-schemas.ts',
+  'apiserver/health/',
+  'apiserver/objects/',
+  'apiserver/transport/',
+  'apiserver/usage/',
+  'base/metrics/',
+  'client/events.ts',
+  'cli/commands/why.ts',
+  'cli/logs/',
+  'cli/recording/',
+  'cluster/log-export/',
+  'dashboard/',
+  'library/testkit/object-server.ts',
+  'node/fleet/fleet.ts',
+  'node/fleet/served-node.ts',
+  'node/kubelet/history/',
+  'node/kubelet/housekeeping/log-rotation.ts',
+  'node/kubelet/kubelet-reports.ts',
+  'node/kubelet/kubelet.ts',
+  'node/kubelet/server/',
+  'node/kubelet/stats/',
+  'node/proxy/service-proxy.ts',
+  'node/runtime/container/containers.ts',
+  'node/runtime/oci-container-runtime.ts',
+  'node/runtime/pod/sandboxes.ts',
+  'raft/runtime/leadership/leader-history.ts',
+  'store/etcd/services/cluster-service.ts',
+];
+
+/** They compare it with dates: schedules, the validity of tokens and certificates, and ages for clean-ups that may come late. */
+const dates = [
+  'apiserver/audit/file-sink.ts',
+  'apiserver/election/',
+  'apiserver/registry/service-addresses/',
+  'apiserver/server.ts',
+  'apiserver/storage-versions/',
+  'cli/doctor/',
+  'client/exec-credential.ts',
+  'client/oidc-credential.ts',
+  'cluster/changes/',
+  'cluster/link/',
+  'cluster/machines/',
+  'cluster/pki/',
+  'cluster/status/',
+  'controllers/manager/bootstrap-signer/',
+  'controllers/manager/cronjob/',
+  'controllers/manager/csr-',
+  'controllers/manager/legacy-token-cleaner/',
+  'controllers/manager/pod-certificate-cleaner/',
+  'controllers/manager/pool-status/',
+  'controllers/manager/resourcequota/quota-usage.ts',
+  'controllers/manager/storage-version-migration/',
+  'controllers/manager/token-cleaner/',
+  'controllers/scheduler/devices/',
+  'controllers/scheduler/note-decision.ts',
+  'node/images/image-records.ts',
+  'node/images/lease.ts',
+  'node/images/leftovers.ts',
+  'node/kubelet/certificates/',
+  'node/kubelet/sources/',
+  'store/etcd/auth/jwt-tokens.ts',
+];
+
+/** They compare it with stored times that StoredTimes, or code of their own, corrects when the clock is set. */
+const corrected = [
+  'base/time/stored-times.ts',
+  'cluster/objects/drain-nodes.ts',
+  'controllers/manager/daemonset/controller.ts',
+  'controllers/manager/deployment/controller.ts',
+  'controllers/manager/device-taint-eviction/controller.ts',
+  'controllers/manager/disruption-budget/',
+  'controllers/manager/horizontal-pod-autoscaling/controller.ts',
+  'controllers/manager/job/controller.ts',
+  'controllers/manager/replicaset/controller.ts',
+  'controllers/manager/service-cidr/controller.ts',
+  'controllers/manager/statefulset/controller.ts',
+  'controllers/manager/taint-eviction/controller.ts',
+  'controllers/manager/ttl-after-finished/controller.ts',
+  'node/fleet/fleet-pods.ts',
+  'node/kubelet/deleted-logs/deleted-logs.ts',
+  'node/kubelet/pods/pod-workers.ts',
+  'node/kubelet/probes/probe-manager.ts',
+  'node/simulator/container-times.ts',
+];
+
+/** They align periodic work with that of other processes, and never wait much longer than a period. */
+const phases = ['client/lease-witness.ts', 'node/kubelet/node/node-agent.ts'];
+
+/** They hand a date to somebody else. */
+const makeDates = [
+  'base/time/wall-clock-shift.ts',
+  'cluster/machines/',
+  'store/etcd/auth/jwt-tokens.ts',
+  'wire/grpc/grpc-js-client.ts',
+];
+
+const readers = [...stamps, ...dates, ...corrected, ...phases, ...makeDates];
+const isAmong = (prefixes: readonly string[], file: string): boolean =>
+  prefixes.some((prefix) => file.startsWith(prefix));
+
+const reading = String.raw`(?:[\w.#]*[cC]locks?\.nowMs\(\)|machineTimeMs\([\w.#]+\)|Date\.now\(\))`;
+const timestamp = new RegExp(String.raw`(?:rfc3339(?:Micro)?|new Date)\(${reading}\)`, 'g');
+const anyReading = new RegExp(String.raw`${reading}|[cC]lock\.nowMs\b|\{[^}]*\bnowMs\b[^}]*\} = [\w.#]*[cC]lock;`);
+/** A reading plus a delay, or a reading kept under the name of a stopwatch. */
+const duration = new RegExp(
+  String.raw`${reading} \+ |\+ ${reading}|\b(?:const|let) (?:began|begin|start|started|since|deadline|due|until|retryAt)(?:Ms)? = ${reading}`,
+);
+
+/** Returns what is wrong with a line of shipped code, or undefined. */
+export function wallClockProblem(file: string, line: string): string | undefined {
+  const rest = line.replace(timestamp, '');
+  if (file === 'base/clock.ts' || !anyReading.test(rest)) return undefined;
+  if (duration.test(rest) && !isAmong(makeDates, file))
+    return 'makes a duration from the wall clock; use monotonicMs or elapsedMs';
+  if (isAmong(readers, file)) return undefined;
+  return 'reads the wall clock, which may jump; use monotonicMs, elapsedMs or StoredTimes, or list the file in tools/wall-clock-uses.ts';
+}
