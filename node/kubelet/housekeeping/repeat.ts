@@ -35,7 +35,8 @@ export function repeat({ clock, log, periodMs, what }: RepeatOptions, action: ()
   return {
     async now() {
       await running;
-      if (!isStopped) await run();
+      // callers that have waited for the same round share the next one
+      if (!isStopped) await (running ?? run());
     },
     async stop() {
       isStopped = true;

@@ -1,6 +1,6 @@
 import { watch } from 'node:fs';
 import type { FSWatcher } from 'node:fs';
-import { mkdir, readdir } from 'node:fs/promises';
+import { lstat, mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Node } from '../../../../api/types/core-v1.ts';
 import type { CSINode, CSINodeDriver } from '../../../../api/types/storage-v1.ts';
@@ -29,12 +29,32 @@ interface Driver {
   /** the socket of its CSI services */
   readonly socket: string;
   readonly info: NodeInfo;
+  /** tells its registration socket from a later one at the same path */
+  readonly stamp: string;
 }
 
 const pluginType = 'CSIPlugin';
 const nodeIdAnnotation = 'csi.volume.kubernetes.io/nodeid';
 /** The period of checks for drivers that were not ready when their socket appeared. */
 const lookMs = 10_000;
+
+const foldersMax = 1000;
+
+/** Returns the stamps of all sockets in a folder and below it by path, and the folders. Names with a leading dot do not count. */
+async function socketsIn(root: string): Promise<{ sockets: Map<string, string>; folders: string[] }> {
+  const sockets = new Map<string, string>();
+  const folders = [root];
+  for (const folder of folders) {
+    for (const name of await readdir(folder).catch(() => [])) {
+      const path = join(folder, name);
+      const found = name.startsWith('.') ? undefined : await lstat(path, { bigint: true }).catch(() => undefined);
+      // a new socket often gets the inode of the old one
+      if (found?.isSocket()) sockets.set(path, `${found.ino}/${found.mtimeNs}`);
+      else if (found?.isDirectory() && folders.length < foldersMax) folders.push(path);
+    }
+  }
+  return { sockets, folders };
+}
 
 const csiNodeDriver = ({ name, info }: Driver): CSINodeDriver => ({
   name,
@@ -47,10 +67,12 @@ const csiNodeDriver = ({ name, info }: Driver): CSINodeDriver => ({
 export class CsiDrivers {
   readonly #options: CsiDriversOptions;
   readonly #folder: string;
-  /** the drivers by the names of their registration sockets */
+  /** the drivers by the paths of their registration sockets, the newest last */
   readonly #drivers = new Map<string, Driver>();
   #rounds: Repeated | undefined;
-  #watcher: FSWatcher | undefined;
+  #watchers: FSWatcher[] = [];
+  /** true until the cluster knows the present drivers */
+  #isUnpublished = false;
 
   constructor(options: CsiDriversOptions) {
     this.#options = options;
@@ -59,7 +81,7 @@ export class CsiDrivers {
 
   /** Returns undefined if the driver has not registered here. */
   socketOf(driver: string): string | undefined {
-    return [...this.#drivers.values()].find(({ name }) => name === driver)?.socket;
+    return [...this.#drivers.values()].findLast(({ name }) => name === driver)?.socket;
   }
 
   async start(): Promise<void> {
@@ -68,47 +90,65 @@ export class CsiDrivers {
     const options = { clock, log, periodMs: lookMs, what: 'register CSI drivers' };
     const rounds = repeat(options, () => this.#look());
     this.#rounds = rounds;
-    this.#watcher = watch(this.#folder, () => void rounds.now());
-    this.#watcher.on('error', () => {}); // the regular checks are enough
     void rounds.now();
   }
 
   async stop(): Promise<void> {
-    this.#watcher?.close();
     await this.#rounds?.stop();
+    this.#watch([]);
+  }
+
+  /** Watches the folders anew, because one may have been replaced. After a failure, the regular checks are enough. */
+  #watch(folders: readonly string[]): void {
+    const before = this.#watchers;
+    this.#watchers = folders.flatMap((folder) => {
+      try {
+        return watch(folder, () => void this.#rounds?.now()).on('error', () => {});
+      } catch {
+        return [];
+      }
+    });
+    for (const watcher of before) watcher.close();
   }
 
   async #look(): Promise<void> {
-    const names = (await readdir(this.#folder)).filter((name) => name.endsWith('.sock'));
-    const gone = [...this.#drivers.keys()].filter((name) => !names.includes(name));
-    for (const name of gone) this.#drivers.delete(name);
-    const fresh = names.filter((name) => !this.#drivers.has(name));
-    if (this.#options.node() === undefined || (gone.length === 0 && fresh.length === 0)) return;
-    for (const name of fresh) await this.#register(name);
-    await this.#publish();
+    // watch first, so that no socket appears unnoticed
+    this.#watch((await socketsIn(this.#folder)).folders);
+    const { sockets } = await socketsIn(this.#folder);
+    for (const [path, { stamp }] of this.#drivers) {
+      if (sockets.get(path) === stamp) continue;
+      this.#drivers.delete(path);
+      this.#isUnpublished = true;
+    }
+    if (this.#options.node() === undefined) return;
+    for (const [path, stamp] of sockets) if (!this.#drivers.has(path)) await this.#register(path, stamp);
+    if (this.#isUnpublished) await this.#publish();
+    this.#isUnpublished = false;
   }
 
-  async #register(name: string): Promise<void> {
+  async #register(path: string, stamp: string): Promise<void> {
     const { log } = this.#options;
-    const path = join(this.#folder, name);
     try {
       const plugin = await csiCall(path, '/pluginregistration.Registration/GetInfo', {});
       if (plugin.type !== pluginType) return;
-      const info = await csiCall(plugin.endpoint, '/csi.v1.Node/NodeGetInfo', {});
-      this.#drivers.set(name, { name: plugin.name, socket: plugin.endpoint, info });
+      // without an endpoint, the driver serves on the same socket
+      const socket = plugin.endpoint || path;
+      const info = await csiCall(socket, '/csi.v1.Node/NodeGetInfo', {});
+      this.#drivers.set(path, { name: plugin.name, socket, info, stamp });
       await this.#publish();
       const status = { pluginRegistered: true, error: '' };
       await csiCall(path, '/pluginregistration.Registration/NotifyRegistrationStatus', status);
       log.info({ driver: plugin.name }, 'registered a CSI driver');
     } catch (error) {
-      this.#drivers.delete(name);
-      log.info({ socket: name, error: messageOf(error) }, 'could not register a CSI driver; trying again');
+      if (this.#drivers.delete(path)) this.#isUnpublished = true;
+      log.info({ socket: path, error: messageOf(error) }, 'could not register a CSI driver; trying again');
     }
   }
 
   async #publish(): Promise<void> {
     const { client, nodeName, node } = this.#options;
-    const all = [...this.#drivers.values()];
+    // during an update, a driver may have two sockets
+    const all = [...new Map([...this.#drivers.values()].map((driver) => [driver.name, driver])).values()];
     const ids = Object.fromEntries(all.map(({ name, info }) => [name, info.nodeId]));
     const labels = Object.assign({}, ...all.map(({ info }) => info.accessibleTopology?.segments ?? {})) as object;
     const annotations = { [nodeIdAnnotation]: all.length > 0 ? JSON.stringify(ids) : null };

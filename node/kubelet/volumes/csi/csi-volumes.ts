@@ -5,6 +5,7 @@ import { writeWhole } from '../../../../base/files/write-whole.ts';
 import { claimNameOf } from '../../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../../../api/types/core-v1.ts';
 import type { CSIDriver, VolumeAttachment } from '../../../../api/types/storage-v1.ts';
+import { OnePerKey } from '../../../../base/one-per-key.ts';
 import { ifFound } from '../../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../../client/events.ts';
 import { csiDrivers, volumeAttachments } from '../../../../client/resources.ts';
@@ -61,6 +62,7 @@ interface Mounting {
 const dataFile = 'vol_data.json';
 const podVolumes = (podDir: string): string => join(podDir, 'volumes', 'kubernetes.io~csi');
 const hash = (text: string): string => createHash('sha256').update(text).digest('hex');
+const uniqueNameOf = ({ wanted: { source } }: Mounting): string => uniqueVolumeName(source.driver, source.volumeHandle);
 const isAttached = ({ wanted, driver }: Mounting): boolean =>
   wanted.claim !== undefined && driver?.spec.attachRequired !== false;
 
@@ -82,9 +84,25 @@ function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
   return { name, source, isBlock: false, readonly, mode: 'ReadWriteOnce', mountFlags: [] };
 }
 
+/** A driver may trust the attributes of persistent volumes, which only administrators write. So it must allow inline volumes by name. */
+function checkLifecycleMode({ wanted, driver }: Mounting): void {
+  const mode = wanted.claim === undefined ? 'Ephemeral' : 'Persistent';
+  const listed = driver?.spec.volumeLifecycleModes ?? [];
+  const modes = listed.length > 0 ? listed : ['Persistent'];
+  // as in Kubernetes, block devices are not checked
+  if (modes.includes(mode) || wanted.isBlock) return;
+  const why = driver ? `only supports [${modes.map((each) => `"${each}"`).join(' ')}]` : 'no CSIDriver object';
+  throw new MissingSourceError(
+    'kubernetes.io/csi: mounter.SetupAt failed to check volume lifecycle mode: ' +
+      `volume mode "${mode}" not supported by driver ${wanted.source.driver} (${why})`,
+  );
+}
+
 /** Stages and publishes volumes of CSI drivers for pods, and unmounts them. */
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
+  /** CSI allows one call at a time for a volume. A pod's calls also stay together, so that no other pod unstages the volume between them */
+  readonly #turns = new OnePerKey();
   #inUse = new Set<string>();
 
   constructor(options: CsiVolumesOptions) {
@@ -104,16 +122,20 @@ export class CsiVolumes {
   /** Resolves with the volume's path on the host. */
   async publishPersistent(pod: Pod, podDir: string, claimed: ClaimedVolume): Promise<string> {
     const mounting = await this.#mounting(pod, podDir, wantedOf(claimed));
-    await this.#stage(pod, podDir, mounting);
-    await this.#publish(pod, mounting);
-    await this.#expand(pod, mounting, claimed);
-    return mounting.targetPath;
+    return this.#mount(pod, podDir, mounting, claimed);
   }
 
   async publishInline(pod: Pod, podDir: string, volume: Volume): Promise<string> {
-    const mounting = await this.#mounting(pod, podDir, inlineOf(pod, volume));
-    await this.#stage(pod, podDir, mounting);
-    await this.#publish(pod, mounting);
+    return this.#mount(pod, podDir, await this.#mounting(pod, podDir, inlineOf(pod, volume)));
+  }
+
+  async #mount(pod: Pod, podDir: string, mounting: Mounting, claimed?: ClaimedVolume): Promise<string> {
+    checkLifecycleMode(mounting);
+    await this.#turns.run(uniqueNameOf(mounting), async () => {
+      await this.#stage(pod, podDir, mounting);
+      await this.#publish(pod, mounting);
+      if (claimed) await this.#expand(pod, mounting, claimed);
+    });
     return mounting.targetPath;
   }
 
@@ -129,8 +151,12 @@ export class CsiVolumes {
       const wanted = claimed ? wantedOf(claimed) : volume.csi && inlineOf(pod, volume);
       if (wanted === undefined || !mounted.has(wanted.name)) continue;
       const mounting = await this.#mounting(pod, podDir, wanted);
-      if (claimed) await this.#expand(pod, mounting, claimed);
-      if (mounting.driver?.spec.requiresRepublish) await this.#publish(pod, mounting);
+      await this.#turns.run(uniqueNameOf(mounting), async () => {
+        // the pod may have ended meanwhile
+        if ((await readData(join(podVolumes(podDir), wanted.name))) === undefined) return;
+        if (claimed) await this.#expand(pod, mounting, claimed);
+        if (mounting.driver?.spec.requiresRepublish) await this.#publish(pod, mounting);
+      });
     }
   }
 
@@ -251,7 +277,8 @@ export class CsiVolumes {
     for (const name of await readdir(folder).catch(() => [])) {
       const own = join(folder, name);
       const data = await readData(own);
-      if (data !== undefined) await this.#unpublish(own, data);
+      if (data !== undefined)
+        await this.#turns.run(uniqueVolumeName(data.driverName, data.volumeHandle), () => this.#unpublish(own, data));
       await rmdir(join(own, 'mount')).catch(() => {});
       await rmdir(own).catch(() => {});
     }
@@ -275,8 +302,7 @@ export class CsiVolumes {
       );
       for (const path of [stagingTargetPath, dirname(stagingTargetPath)]) await rmdir(path).catch(() => {}); // drivers may have removed it
     }
-    // a new pod may have come meanwhile. The next heartbeat reports the change
-    if (!(await this.#recorded()).has(name)) this.#inUse.delete(name);
+    this.#inUse.delete(name); // the next heartbeat reports the change
   }
 
   /** Returns the unique names of the volumes of all pods of this node. */

@@ -12,6 +12,14 @@ const run = promisify(execFile);
 
 type Handlers = { [M in keyof CsiCalls]: (request: CsiCalls[M][0]) => CsiCalls[M][1] | Promise<CsiCalls[M][1]> };
 
+export const methodsOf = (handlers: Partial<Handlers>): Method[] =>
+  Object.entries(handlers).flatMap(([path, handle]): Method[] => {
+    const method = csiMethod(path);
+    if (method === undefined) return [];
+    const { request, response } = method;
+    return [{ kind: 'unary', path, request, response, handle: handle as (message: unknown) => unknown }];
+  });
+
 const isMounted = async (path: string): Promise<boolean> =>
   (await readFile('/proc/self/mounts', 'utf8')).includes(` ${path} `);
 
@@ -84,14 +92,8 @@ export async function startFolderDriver(kubeletDir: string, name = 'folders.kuor
       return note(`unstage ${volumeId}`);
     },
   };
-  const methods = Object.entries(handlers).flatMap(([path, handle]): Method[] => {
-    const method = csiMethod(path);
-    if (method === undefined) return [];
-    const { request, response } = method;
-    return [{ kind: 'unary', path, request, response, handle: handle as (message: unknown) => unknown }];
-  });
   await mkdir(join(kubeletDir, 'plugins_registry'), { recursive: true });
   const urls = [`unix://${endpoint}`, `unix://${join(kubeletDir, 'plugins_registry', `${name}-reg.sock`)}`];
-  const server = await serveGrpc({ urls, methods });
+  const server = await serveGrpc({ urls, methods: methodsOf(handlers) });
   return { name, calls, close: () => server.close() };
 }

@@ -1,0 +1,170 @@
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import t from 'tap';
+import type { Test } from 'tap';
+import type { Pod } from '../../../../api/types/core-v1.ts';
+import type { CSINode } from '../../../../api/types/storage-v1.ts';
+import { sleep, systemClock } from '../../../../base/clock.ts';
+import { silentLog } from '../../../../base/log.ts';
+import { seededRandom } from '../../../../base/random.ts';
+import type { EventRecorder } from '../../../../client/events.ts';
+import { createKubeClient } from '../../../../client/kube-client.ts';
+import { csiDrivers, csiNodes, nodes } from '../../../../client/resources.ts';
+import { eventually } from '../../../../client/testing/eventually.ts';
+import { FakeApiServer } from '../../../../client/testing/fake-api-server.ts';
+import { serveGrpc } from '../../../../wire/grpc/frames/grpc-server.ts';
+import type { PodSources } from '../../sources/pod-sources.ts';
+import { csiStorage } from './csi-storage.ts';
+import type { ClaimedVolume } from './csi-volumes.ts';
+import { methodsOf } from './testing/folder-driver.ts';
+
+const driver = 'mock.test';
+const claimed = (name: string): ClaimedVolume => ({
+  volume: { metadata: { name }, spec: { csi: { driver, volumeHandle: name } } },
+  claim: { metadata: { name }, spec: { volumeName: name } },
+  readonly: false,
+});
+const podWith = (uid: string, claimName: string): Pod => ({
+  metadata: { name: uid, uid },
+  spec: { containers: [], volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] },
+});
+
+type Handle = (call: string, volumeId: string, targetPath: string) => Promise<void>;
+
+/** Starts the CSI part of a kubelet. `plug` starts a driver that mounts nothing, at a path below `plugins_registry`. */
+async function start(test: Test, handle: Handle = () => Promise.resolve()) {
+  const server = new FakeApiServer([nodes, csiNodes, csiDrivers]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  const dataDir = await mkdtemp(join(tmpdir(), 'csi-'));
+  const node = server.store.create(nodes, '', { metadata: { name: 'n1' } });
+  const sources = {
+    claim: (_: string, name: string) => Promise.resolve(claimed(name).claim),
+    volume: (name: string) => Promise.resolve(claimed(name).volume),
+  } as PodSources;
+  const options = { client, clock: systemClock, log: silentLog, nodeName: 'n1', dataDir, node: () => node };
+  const storage = csiStorage({ ...options, reportInUse: () => Promise.resolve() }, sources, {} as EventRecorder);
+  await storage.drivers.start();
+  const plugged = new Set<{ close(): Promise<void> }>();
+  test.teardown(async () => {
+    await storage.drivers.stop();
+    for (const each of plugged) await each.close();
+    await client.close();
+    await server.close();
+    await rm(dataDir, { recursive: true });
+  });
+  const call = (name: string) => (request: { volumeId: string; targetPath?: string }) =>
+    handle(name, request.volumeId, request.targetPath ?? '').then(() => ({}));
+  const nodeIds = (): string[] =>
+    (server.store.list(csiNodes, '') as CSINode[]).flatMap(({ spec }) => spec.drivers.map(({ nodeID }) => nodeID));
+  const plug = async (name: string, nodeId: string): Promise<string> => {
+    const path = join(dataDir, 'plugins_registry', name);
+    const methods = methodsOf({
+      '/pluginregistration.Registration/GetInfo': () => ({
+        type: 'CSIPlugin',
+        name: driver,
+        endpoint: '',
+        supportedVersions: ['1.0.0'],
+      }),
+      '/pluginregistration.Registration/NotifyRegistrationStatus': () => ({}),
+      '/csi.v1.Node/NodeGetInfo': () => ({ nodeId, maxVolumesPerNode: 0, accessibleTopology: { segments: {} } }),
+      '/csi.v1.Node/NodeGetCapabilities': () => ({ capabilities: [{ rpc: { type: 1 } }] }),
+      '/csi.v1.Node/NodeStageVolume': call('stage'),
+      '/csi.v1.Node/NodePublishVolume': call('publish'),
+      '/csi.v1.Node/NodeUnpublishVolume': call('unpublish'),
+      '/csi.v1.Node/NodeUnstageVolume': call('unstage'),
+    });
+    await mkdir(dirname(path), { recursive: true });
+    await rm(path, { force: true });
+    plugged.add(await serveGrpc({ urls: [`unix://${path}`], methods }));
+    await eventually(`${nodeId} is registered`, () => nodeIds().includes(nodeId));
+    return path;
+  };
+  const describe = (spec: object) =>
+    server.store.create(csiDrivers, '', { metadata: { name: driver }, spec } as object);
+  return { ...storage, plug, nodeIds, describe, podDir: (uid: string) => join(dataDir, 'pods', uid) };
+}
+
+for (const seed of [1, 2, 3]) {
+  void t.test(`a driver gets one call at a time for a volume, in a valid order, seed ${seed}`, async (t) => {
+    const random = seededRandom(seed);
+    const busy = new Set<string>();
+    const staged = new Set<string>();
+    /** the volume of each target path */
+    const published = new Map<string, string>();
+    const wrong: string[] = [];
+    const { volumes, plug, describe, podDir } = await start(t, async (call, volume, path) => {
+      if (busy.has(volume)) wrong.push(`${call} ${volume} during another call`);
+      if (call === 'publish' && !staged.has(volume)) wrong.push(`${volume} is published without staging`);
+      if (call === 'unstage' && [...published.values()].includes(volume)) wrong.push(`${volume} is unstaged in use`);
+      busy.add(volume);
+      await sleep(random.below(15));
+      busy.delete(volume);
+      if (random.below(8) === 0) throw new Error('the driver fails');
+      if (call === 'stage') staged.add(volume);
+      if (call === 'unstage') staged.delete(volume);
+      if (call === 'publish') published.set(path, volume);
+      if (call === 'unpublish') published.delete(path);
+    });
+    describe({ attachRequired: false, requiresRepublish: true });
+    await plug('mock.sock', 'id');
+    const succeeds = (work: Promise<unknown>) =>
+      work.then(
+        () => true,
+        () => false,
+      );
+    const lives = Array.from({ length: 8 }, async (_, i) => {
+      const volume = `disk-${random.below(2)}`;
+      const pod = podWith(`pod-${i}`, volume);
+      const folder = podDir(`pod-${i}`);
+      await sleep(random.below(300));
+      await eventually('it is mounted', () => succeeds(volumes.publishPersistent(pod, folder, claimed(volume))));
+      const refreshed = succeeds(volumes.refresh(pod, folder));
+      await sleep(random.below(20));
+      await eventually('it is unmounted', () => succeeds(volumes.unpublishAll(folder)));
+      await refreshed;
+    });
+    await Promise.all(lives);
+    t.strictSame(wrong, []);
+    t.strictSame([...staged, ...published.keys(), ...volumes.inUse], [], 'nothing is left');
+  });
+}
+
+void t.test('a driver gets only the kinds of volumes that its CSIDriver lists', async (t) => {
+  const cases: [modes: string[] | undefined, inline: RegExp, persistent: RegExp][] = [
+    [
+      undefined,
+      /"Ephemeral" not supported by driver mock.test \(no CSIDriver object\)$/,
+      /is not attached to the node yet$/,
+    ],
+    [['Persistent'], /"Ephemeral" not supported by driver mock.test \(only supports \["Persistent"\]\)$/, /^mounted$/],
+    [['Ephemeral'], /^mounted$/, /"Persistent" not supported/],
+  ];
+  for (const [volumeLifecycleModes, inline, persistent] of cases) {
+    const { volumes, plug, describe, podDir } = await start(t);
+    if (volumeLifecycleModes) describe({ attachRequired: false, volumeLifecycleModes });
+    await plug('mock.sock', 'id');
+    const outcome = (work: Promise<string>) =>
+      work.then(
+        () => 'mounted',
+        (error: Error) => error.message,
+      );
+    const pod = podWith('a', 'disk');
+    t.match(await outcome(volumes.publishInline(pod, podDir('a'), { name: 'v', csi: { driver } })), inline);
+    t.match(await outcome(volumes.publishPersistent(pod, podDir('a'), claimed('disk'))), persistent);
+  }
+});
+
+void t.test('each new socket is registered, with any name and in any subfolder', async (t) => {
+  const { drivers, plug, nodeIds } = await start(t);
+  const first = await plug('registrar', 'first');
+  await writeFile(join(dirname(first), 'file.sock'), '');
+  await plug('registrar', 'replaced');
+  const deep = await plug('a/b/reg.socket', 'deep');
+  t.strictSame(nodeIds(), ['deep'], 'the newest socket of a driver counts');
+  t.equal(drivers.socketOf(driver), deep);
+  await rm(deep);
+  await eventually('the older socket counts again', () => nodeIds().includes('replaced'));
+  await rm(first);
+  await eventually('the driver is gone', () => nodeIds().length === 0);
+});
