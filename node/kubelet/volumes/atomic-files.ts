@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { chmod, lstat, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
+import { OnePerKey } from '../../../base/one-per-key.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
-import { giveTo, giveToGroup, mayRead } from './volume-ownership.ts';
+import { giveTo, giveToGroup, mayRead, setGroupId } from './volume-ownership.ts';
 
 export interface VolumeFile {
   readonly data: Buffer;
@@ -17,6 +18,8 @@ export interface Access {
   readonly mode: number;
   /** a pod's fsGroup, which can read the files regardless of their modes */
   readonly group?: number;
+  /** of the volume's own folder */
+  readonly folderMode?: number;
 }
 
 /** Returns the path inside the volume. Throws if it leads outside. */
@@ -40,7 +43,7 @@ function versionOf(files: VolumeFiles, { mode, group }: Access): string {
 }
 
 /** by folder, so that a starting container and a refresh do not write the same volume at once */
-const lines = new Map<string, Promise<void>>();
+const writes = new OnePerKey();
 
 /**
  * Replaces all files of a volume at once, so that readers never see half of an update:
@@ -49,16 +52,8 @@ const lines = new Map<string, Promise<void>>();
  *     volume/..data       → ..4f2a
  *     volume/..4f2a/key
  */
-export async function writeAtomically(folder: string, files: VolumeFiles, access: Access): Promise<void> {
-  const turn = (lines.get(folder) ?? Promise.resolve()).then(() => write(folder, files, access));
-  const settled = turn.catch(() => {});
-  lines.set(folder, settled);
-  try {
-    await turn;
-  } finally {
-    if (lines.get(folder) === settled) lines.delete(folder);
-  }
-}
+export const writeAtomically = (folder: string, files: VolumeFiles, access: Access): Promise<void> =>
+  writes.run(folder, () => write(folder, files, access));
 
 /** Returns true if the folder has files from an earlier write. */
 export const hasFiles = async (folder: string): Promise<boolean> =>
@@ -79,6 +74,8 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
     if (file.user !== undefined) await giveTo(target, file.user, -1);
   }
   if (access.group !== undefined) await giveToGroup(data, access.group, mayRead);
+  if (access.group !== undefined) await giveTo(folder, -1, access.group);
+  await chmod(folder, (access.folderMode ?? 0o755) | (access.group === undefined ? 0 : setGroupId));
   await rm(`${link}_tmp`, { force: true });
   await symlink(version, `${link}_tmp`);
   await rename(`${link}_tmp`, link);

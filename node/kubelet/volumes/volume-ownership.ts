@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { ownIds } from '../../runtime/id-ranges.ts';
 
-const setGroupId = 0o2000;
+export const setGroupId = 0o2000;
 const execute = 0o110;
 export const mayRead = 0o440;
 export const mayWrite = 0o660;

@@ -220,7 +220,9 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   }
   await mkdir(folder, { recursive: true });
   const group = context.pod.spec?.securityContext?.fsGroup;
-  await writeAtomically(folder, made.files, { mode: made.mode, group });
+  // as in Kubernetes, which keeps all but ConfigMaps in a tmpfs. Containers mount these folders read-only
+  const folderMode = volume.configMap ? 0o777 : 0o1777;
+  await writeAtomically(folder, made.files, { mode: made.mode, group, folderMode });
   return folder;
 }
 
