@@ -1,11 +1,13 @@
 import { get as httpGet } from 'node:http';
 import type { OutgoingHttpHeaders, RequestOptions } from 'node:http';
-import { get as httpsGet } from 'node:https';
-import { isIP } from 'node:net';
+import { connect, isIP } from 'node:net';
+import type { Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import type { Container, HTTPGetAction } from '../../../api/types/core-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
 import { hostPort } from '../../../base/net/host-port.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { withSingleLength } from './single-length.ts';
 
 export class UnknownPortError extends Error {}
 
@@ -59,16 +61,28 @@ interface Answer {
   readonly location: string | undefined;
   /** the start of the body */
   readonly body: string;
+  /** true if the body broke off, or was not complete in time */
+  readonly isCut: boolean;
 }
 
-/** Reads the body, because servers complain of clients that leave early. Only the status counts, even if the body breaks off. */
-function getOnce(isSecure: boolean, options: RequestOptions): Promise<Answer> {
+/** As in Kubernetes, the certificate is not checked. */
+const dial = (isSecure: boolean, host: string, port: number): Socket =>
+  isSecure
+    ? connectTls({ host, port, rejectUnauthorized: false, servername: isIP(host) ? '' : host })
+    : connect({ host, port });
+
+/** Reads the body, because servers complain of clients that leave early. */
+function getOnce(isSecure: boolean, options: RequestOptions & { host: string; port: number }): Promise<Answer> {
+  const createConnection = () => withSingleLength(dial(isSecure, options.host, options.port), headerBytesMax);
   return new Promise((resolve, reject) => {
-    const request = (isSecure ? httpsGet : httpGet)(options, (response) => {
+    const request = httpGet({ ...options, defaultPort: isSecure ? 443 : 80, createConnection }, (response) => {
       const { statusCode: status = 0, headers } = response;
       let body = '';
-      const answered = (): void => resolve({ status, location: headers.location, body });
-      response.on('data', (chunk: Buffer) => (body += chunk.toString()).length > bodyBytesMax && response.destroy());
+      const answered = (): void => {
+        const isCut = !response.complete && body.length < bodyBytesMax;
+        resolve({ status, location: headers.location, body, isCut });
+      };
+      response.on('data', (chunk: Buffer) => (body += chunk.toString()).length >= bodyBytesMax && response.destroy());
       response.once('close', answered);
       request.prependListener('error', answered);
     });
@@ -84,14 +98,9 @@ export async function getHttp(
 ): Promise<Answer> {
   const port = portOf(action.port, target.container);
   const host = action.host || target.podIp;
-  // As in Kubernetes, the certificate is not checked, and lines may end without a carriage return.
-  const lenient = {
-    rejectUnauthorized: false,
-    servername: isIP(host) ? '' : host,
-    insecureHTTPParser: true,
-    maxHeaderSize: headerBytesMax,
-  };
-  const always = { ...lenient, headers: headersOf(action, purpose), signal, agent: false as const };
+  // As in Kubernetes, lines may end without a carriage return.
+  const lenient = { insecureHTTPParser: true, maxHeaderSize: headerBytesMax };
+  const always = { ...lenient, headers: headersOf(action, purpose), signal };
   let [isSecure, path, at] = [action.scheme === 'HTTPS', escaped(action.path ?? ''), port];
   const urlOf = (): string => `${isSecure ? 'https' : 'http'}://${hostPort(host, at)}${path}`;
   for (let i = 0; ; i++) {

@@ -117,6 +117,10 @@ void t.test('an HTTP probe accepts what Go accepts', async (t) => {
     'no reason, no length': 'HTTP/1.0 200\n\nok',
     'more body than announced': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok\n',
     'a length and chunks': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+    'two equal lengths': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nX: y\r\ncontent-length:  2\r\n\r\nok',
+    'equal lengths after hints':
+      'HTTP/1.1 103 Early Hints\n\nHTTP/1.1 200 OK\nContent-Length: 0\nContent-Length: 0\n\n',
+    'a long body that breaks off': `HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n${'0'.repeat(20_000)}`,
     'a long body': `HTTP/1.1 200 OK\r\n\r\n${'0'.repeat(200_000)}`,
   };
   for (const [name, text] of Object.entries(answers)) {
@@ -130,6 +134,36 @@ void t.test('an HTTP probe accepts what Go accepts', async (t) => {
   }
   const headers = ['Connection: close', 'Host: example.test', 'User-Agent: kube-probe/1.37', 'X-A: 1', 'X-A: 2'];
   t.strictSame(asked.trim().split('\r\n').slice(1).sort(), headers);
+});
+
+void t.test('an HTTP probe needs a whole answer, and a hook does not', async (t) => {
+  const head = 'HTTP/1.1 200 OK\r\n';
+  const cases: [name: string, answer: string, ends: boolean, output: RegExp][] = [
+    ['stalls within its length', `${head}Content-Length: 5\r\n\r\nok`, false, /context deadline exceeded$/],
+    [
+      'stalls within its chunks',
+      `${head}Transfer-Encoding: chunked\r\n\r\n2\r\nok\r\n`,
+      false,
+      /context deadline exceeded$/,
+    ],
+    ['stalls without a length', `${head}\r\nok`, false, /context deadline exceeded$/],
+    ['two different lengths', `${head}Content-Length: 2\r\nContent-Length: 3\r\n\r\nok!`, true, /Content-Length/],
+    ['breaks off', `${head}Content-Length: 5\r\n\r\nok`, true, /unexpected EOF$/],
+  ];
+  const results = cases.map(async ([name, answer, ends, output]) => {
+    const server = createTcpServer((socket) => {
+      socket.on('error', () => {}).once('data', () => (ends ? socket.end(answer) : socket.write(answer)));
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.teardown(() => server.close());
+    const httpGet = { port: (server.address() as AddressInfo).port };
+    const outcome = await realProbeRunner(cri)({ httpGet, timeoutSeconds: ends ? 30 : 1 }, target, 'liveness');
+    t.hasStrict(outcome, { success: false }, name);
+    t.match(outcome.output, output, name);
+    if (name === 'breaks off')
+      t.equal(await runHook({ httpGet }, target, { cri, clock: systemClock, isSimulated: () => false }), undefined);
+  });
+  await Promise.all(results);
 });
 
 void t.test('an exec probe gets the literal values of variables', async (t) => {

@@ -33,8 +33,14 @@ const failure = (output: string): ProbeOutcome => ({ success: false, output: out
 async function probeHttp(action: HTTPGetAction, target: ProbeTarget, timeoutMs: number): Promise<ProbeOutcome> {
   const late = new AbortController();
   const cancel = startTimeout(timeoutMs, () => late.abort(new Error('context deadline exceeded')));
-  const { status, body } = await getHttp(action, target, { purpose: 'probe', signal: late.signal }).finally(cancel);
+  const { status, body, isCut } = await getHttp(action, target, { purpose: 'probe', signal: late.signal }).finally(
+    cancel,
+  );
   if (status < 200 || status >= 400) return failure(`HTTP probe failed with statuscode: ${status}`);
+  if (isCut)
+    return failure(
+      `could not read the body: ${late.signal.aborted ? messageOf(late.signal.reason) : 'unexpected EOF'}`,
+    );
   if (status < 300) return ok;
   return { success: true, output: `Probe terminated redirects, Response body: ${body}`.slice(0, outputMax) };
 }
