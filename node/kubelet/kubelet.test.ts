@@ -200,7 +200,8 @@ void t.test('probes, hooks and scripts of the annotation decide readiness', asyn
 });
 
 void t.test('a pod that does not fit is refused with Kubernetes’ message', async (t) => {
-  const { create, phase, get } = await startNode(t);
+  const node = await startNode(t);
+  const { create, phase, get } = node;
   const asks = (cpu: string): Partial<PodSpec> => ({
     containers: [container([], { resources: { requests: { cpu } } })],
   });
@@ -212,6 +213,11 @@ void t.test('a pod that does not fit is refused with Kubernetes’ message', asy
     reason: 'OutOfcpu',
     message: "Pod was rejected: Node didn't have enough resource: cpu, requested: 2000, used: 3000, capacity: 4000",
   });
+  await node.restart();
+  create('late', { activeDeadlineSeconds: 1 }, { 'kuorum.dev/simulate': 'pull=fail' });
+  await eventually('a pod without its image is given up', () => phase('late') === 'Failed');
+  t.equal(get('second')?.status?.containerStatuses, undefined, 'no state of a container hides the reason');
+  t.equal(get('late')?.status?.containerStatuses?.[0]?.state?.terminated?.reason, 'ContainerStatusUnknown');
 });
 
 void t.test('a pod may require a label that its node has just received', async (t) => {

@@ -11,6 +11,7 @@ import type {
   ResourceRequirements,
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
+import type { ContainerStatus } from '../../../api/types/core-v1.ts';
 import { containerStatuses } from './container-statuses.ts';
 import type { ContainerStatuses, StatusInput } from './container-statuses.ts';
 import { isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
@@ -160,6 +161,23 @@ function sumsOf(pod: Pod, { containers, init }: ContainerStatuses): ResourceRequ
   return lists.length === 0 ? undefined : Object.fromEntries(lists.map(([kind, list]) => [kind, quantityTexts(list)]));
 }
 
+const neverStarted = {
+  reason: 'ContainerStatusUnknown',
+  message: 'The container could not be located when the pod was terminated',
+  exitCode: 137,
+};
+
+/** As in Kubernetes, the containers whose turn had come no longer wait when the node has given their pod up. */
+function withoutWaiting({ init, containers }: ContainerStatuses): Pick<ContainerStatuses, 'init' | 'containers'> {
+  const ended = (each: ContainerStatus): ContainerStatus =>
+    each.state?.waiting ? { ...each, state: { terminated: neverStarted } } : each;
+  const next = init.find(({ state }) => state?.waiting);
+  return {
+    init: init.map((each) => (each === next ? ended(each) : each)),
+    containers: next ? containers : containers.map(ended),
+  };
+}
+
 /** Derives the pod's status from its state in the runtime. */
 export function podStatus(input: StatusInput): PodStatus {
   const { pod, observed, record, hostIps, nowMs, ending } = input;
@@ -175,6 +193,13 @@ export function podStatus(input: StatusInput): PodStatus {
     podResourcesNow(input, observed.containers.find(isRunning) ?? observed.containers[0]) ?? sumsOf(pod, statuses);
   const reason = failure?.reason ?? pod.status?.reason;
   const message = failure?.message ?? pod.status?.message;
+  const startTime = pod.status?.startTime ?? record.startTime ?? rfc3339(nowMs);
+  const always = { startTime, qosClass: qosClassOf(pod), observedGeneration: pod.metadata?.generation };
+  const isGivenUp = phase === 'Failed' && Boolean(reason);
+  // A rejected pod has no containers. Otherwise kubectl would show their state in place of the reason.
+  if (isGivenUp && !failure?.disruption && observed.sandboxes.length === 0 && !pod.status?.containerStatuses?.length)
+    return { ...pod.status, phase, reason, message, ...always };
+  const { init, containers } = isGivenUp ? withoutWaiting(statuses) : statuses;
   return {
     phase,
     conditions: conditionsOf(input, statuses, record.failure ? 'Failed' : phase),
@@ -183,12 +208,10 @@ export function podStatus(input: StatusInput): PodStatus {
     hostIP: hostIps[0],
     hostIPs: hostIps.map((ip) => ({ ip })),
     ...(podIps.length > 0 && { podIP: podIps[0], podIPs: podIps.map((ip) => ({ ip })) }),
-    startTime: pod.status?.startTime ?? record.startTime ?? rfc3339(nowMs),
-    ...(statuses.init.length > 0 ? { initContainerStatuses: statuses.init } : {}),
-    containerStatuses: statuses.containers,
+    ...(init.length > 0 ? { initContainerStatuses: init } : {}),
+    containerStatuses: containers,
     ...(statuses.ephemeral.length > 0 ? { ephemeralContainerStatuses: statuses.ephemeral } : {}),
     ...(resources && { resources, allocatedResources: resources.requests }),
-    qosClass: qosClassOf(pod),
-    observedGeneration: pod.metadata?.generation,
+    ...always,
   };
 }
