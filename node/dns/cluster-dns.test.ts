@@ -117,6 +117,16 @@ void t.test('answers with SRV records include the targets’ addresses', async (
   t.hasStrict(additionals, [{ data: '10.244.1.5' }, { data: '10.244.2.6' }, { data: 'fd00:244::6' }]);
 });
 
+void t.test('the SRV records of an answer share a weight of 100', async (t) => {
+  const weights = async (service: string): Promise<unknown[]> => {
+    const questions = [{ type: 'SRV' as const, name: `_http._tcp.${service}.shop.svc.cluster.local` }];
+    const { answers = [] } = decode(await dns(encode({ type: 'query', id: 7, questions })));
+    return answers.map((record) => record.type === 'SRV' && record.data.weight);
+  };
+  t.strictSame(await weights('web'), [100]);
+  t.strictSame(await weights('db'), [33, 33, 33]);
+});
+
 void t.test('an answer stays valid until something changes', async (t) => {
   let revision = 1;
   let services: Service[] = [];

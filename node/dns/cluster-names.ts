@@ -76,11 +76,12 @@ function placesOf(slices: readonly EndpointSlice[]): Place[] {
 const addressRecords = (name: string, addresses: readonly string[]): NameRecord[] =>
   [...new Set(addresses)].map((address) => addressRecord(name, address));
 
-const srv = (name: string, target: string, port: number): SrvAnswer => ({
+/** As in CoreDNS, the `count` records of an answer share a weight of 100, and each has at least 1. */
+const srv = (name: string, target: string, port: number, count: number): SrvAnswer => ({
   type: 'SRV',
   name,
   ttl,
-  data: { priority: 0, weight: 100, port, target },
+  data: { priority: 0, weight: Math.max(1, Math.floor(100 / count)), port, target },
 });
 
 type PortFilter = (port: { readonly name?: string; readonly protocol?: string }) => boolean;
@@ -101,13 +102,13 @@ function portRecords(
 ): NameRecord[] {
   if (!isHeadless(service)) {
     const ports = (service.spec?.ports ?? []).filter((port: ServicePort) => matches(port));
-    return ports.map(({ port }) => srv(asked, own, port));
+    return ports.map(({ port }) => srv(asked, own, port, ports.length));
   }
-  const records = places.flatMap(({ host, ports }) =>
-    (ports ?? []).flatMap((port) =>
-      port.port !== undefined && matches(port) ? [srv(asked, `${host}.${own}`, port.port)] : [],
-    ),
+  const targets = places.flatMap(({ host, ports }) =>
+    (ports ?? []).flatMap((port) => (port.port !== undefined && matches(port) ? [{ host, port: port.port }] : [])),
   );
+  // CoreDNS counts a pod with two addresses twice
+  const records = targets.map(({ host, port }) => srv(asked, `${host}.${own}`, port, targets.length));
   return [...new Map(records.map((record) => [`${record.data.target} ${record.data.port}`, record])).values()];
 }
 
