@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { mkdir, open, rm, stat } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { asDecompressionError, decompressed } from './decompress.ts';
 import { ImageError } from './image-error.ts';
 import { documentBytesMax } from './manifest.ts';
@@ -27,16 +27,15 @@ const readBytes = 1024 * 1024;
 
 const clean = (path: string): string => join('/', path).slice(1);
 
-async function readSmall(path: string, name: string): Promise<Buffer> {
-  const file = await open(path, 'r');
-  try {
-    const { size } = await file.stat();
-    if (size > documentBytesMax) throw new ImageError('too-large', `${name} in the archive has ${size} bytes`);
-    return await file.readFile();
-  } finally {
-    await file.close();
-  }
+/** The place of a file's content. */
+interface Extent {
+  readonly file: string;
+  readonly start: number;
+  readonly size: number;
 }
+
+const streamOf = ({ file, start, size }: Extent): Readable =>
+  size === 0 ? Readable.from([]) : createReadStream(file, { start, end: start + size - 1, highWaterMark: readBytes });
 
 abstract class Files implements ArchiveFiles {
   readonly baseName: string;
@@ -45,8 +44,7 @@ abstract class Files implements ArchiveFiles {
     this.baseName = basename(path).replace(/(\.(tar|tgz|gz|zst|oci))+$/, '');
   }
 
-  /** Returns the path of the file's content. */
-  protected abstract locate(path: string): Promise<string | undefined>;
+  protected abstract locate(path: string): Promise<Extent | undefined>;
   abstract close(): Promise<void>;
 
   async has(path: string): Promise<boolean> {
@@ -56,12 +54,15 @@ abstract class Files implements ArchiveFiles {
   async open(path: string): Promise<Readable> {
     const located = await this.locate(path);
     if (located === undefined) throw new ImageError('not-found', `the archive lacks ${path}`);
-    return createReadStream(located, { highWaterMark: readBytes });
+    return streamOf(located);
   }
 
   async read(path: string): Promise<Buffer | undefined> {
     const located = await this.locate(path);
-    return located === undefined ? undefined : readSmall(located, path);
+    if (located === undefined) return undefined;
+    if (located.size > documentBytesMax)
+      throw new ImageError('too-large', `${path} in the archive has ${located.size} bytes`);
+    return buffer(streamOf(located));
   }
 }
 
@@ -73,75 +74,69 @@ class FolderFiles extends Files {
     this.#folder = folder;
   }
 
-  protected async locate(path: string): Promise<string | undefined> {
-    const located = join(this.#folder, clean(path));
-    return (await stat(located).catch(() => undefined))?.isFile() === true ? located : undefined;
+  protected async locate(path: string): Promise<Extent | undefined> {
+    const file = join(this.#folder, clean(path));
+    const found = await stat(file).catch(() => undefined);
+    return found?.isFile() === true ? { file, start: 0, size: found.size } : undefined;
   }
 
   async close(): Promise<void> {}
 }
 
-/** Unpacks a tar archive to files with our own names, so that no name in it can refer to a file outside. */
+/** Writes the contents of a tar archive into one file. So no name in it can refer to a file outside, and many entries cost little. */
 class UnpackedFiles extends Files {
-  readonly #folder: string;
-  readonly #numbers = new Map<string, number>();
+  readonly #file: string;
+  readonly #extents = new Map<string, Extent>();
   readonly #links = new Map<string, string>();
 
-  constructor(path: string, folder: string) {
+  constructor(path: string, file: string) {
     super(path);
-    this.#folder = folder;
+    this.#file = file;
   }
 
   async unpack(source: Readable): Promise<void> {
-    await mkdir(this.#folder);
-    let steps: (() => Promise<unknown>)[] = [];
-    let file: FileHandle | undefined;
+    const parts: Buffer[] = [];
+    let entries = 0;
+    let start = 0;
     let left = 0;
     const parser = new TarParser({
       entry: ({ path, type, size, linkPath }) => {
-        if (this.#numbers.size + this.#links.size >= entriesMax)
-          throw new ImageError('too-large', 'the archive has too many files');
+        if (++entries > entriesMax) throw new ImageError('too-large', `the archive has more than ${entriesMax} files`);
         const name = clean(path);
         // older versions of Docker link shared layers, relative to the link's folder
         if (type === '2') this.#links.set(name, clean(join('/', name, '..', linkPath)));
         if (type === '1') this.#links.set(name, clean(linkPath));
-        left = size;
-        if (type !== '0') return;
-        const number = this.#numbers.size;
-        this.#numbers.set(name, number);
-        steps.push(async () => {
-          await file?.close();
-          file = await open(join(this.#folder, `${number}`), 'wx');
-        });
+        left = type === '0' ? size : 0;
+        if (type === '0') this.#extents.set(name, { file: this.#file, start, size });
+        start += left;
       },
       content: (part) => {
         const bytes = part.subarray(0, left);
         left -= bytes.length;
-        if (bytes.length > 0) steps.push(async () => file?.writeFile(bytes));
+        if (bytes.length > 0) parts.push(bytes);
       },
     });
+    const file = await open(this.#file, 'wx');
     try {
       for await (const chunk of await decompressed(source)) {
         parser.push(chunk as Buffer);
-        for (const step of steps) await step();
-        steps = [];
+        if (parts.length > 0) await file.writeFile(Buffer.concat(parts.splice(0)));
       }
       parser.end();
     } finally {
       source.destroy();
-      await file?.close();
+      await file.close();
     }
   }
 
-  protected async locate(path: string): Promise<string | undefined> {
+  protected async locate(path: string): Promise<Extent | undefined> {
     let name = clean(path);
     for (let i = 0; i < linksMax; i++) name = this.#links.get(name) ?? name;
-    const number = this.#numbers.get(name);
-    return number === undefined ? undefined : join(this.#folder, `${number}`);
+    return this.#extents.get(name);
   }
 
   close(): Promise<void> {
-    return rm(this.#folder, { recursive: true, force: true });
+    return rm(this.#file, { force: true });
   }
 }
 

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, readdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
@@ -323,4 +324,15 @@ void t.test('prune deletes the remains of interrupted pulls, but not those of cu
   await store.prune();
   t.strictSame(await readdir(layers ?? ''), [`.${live}.new-1`]);
   t.strictSame(await readdir(incoming ?? ''), ['growing']);
+});
+
+void t.test('load refuses an archive with too many entries of any kind, and leaves nothing', async (t) => {
+  const root = t.testdir();
+  const store = await ImageStore.open(root);
+  for (const path of ['file', 'folder/']) {
+    const thousand = Buffer.concat(Array.from({ length: 1000 }, () => tarOf({ path }).subarray(0, 512)));
+    const archive = Readable.from(Array.from({ length: 101 }, () => thousand));
+    await t.rejects(store.load(archive), { code: 'too-large', message: /more than 100000 files/ }, path);
+  }
+  t.strictSame(await readdir(join(root, 'incoming')), []);
 });
