@@ -17,6 +17,7 @@ import type { LayerRules } from './layer-entries.ts';
 import { LayerStore } from './layer-store.ts';
 import { abandonedIn } from './leftovers.ts';
 import { withLease } from './lease.ts';
+import { copiesIdsOf } from './lower-links.ts';
 import { parseDescription, requirePlatform, thisPlatform } from './manifest.ts';
 import type { ImageConfig, Platform } from './manifest.ts';
 import { pullImage } from './pull-image.ts';
@@ -275,18 +276,16 @@ export class ImageStore {
     const bytes = await readFile(this.#blob(id)).catch(() => undefined);
     if (bytes === undefined) return undefined;
     const { diffIds, config } = parseDescription(bytes);
-    // the upper one of two equal layers hides the lower one
-    const distinct = diffIds.filter((diffId, i) => diffIds.lastIndexOf(diffId) === i);
-    const sizes = await Promise.all(distinct.map((diffId) => this.#layers.sizeOf(diffId)));
-    if (sizes.includes(undefined)) return undefined;
+    const stack = await this.#layers.stackOf(diffIds);
+    if (stack === undefined) return undefined;
     const names = records.filter(({ image, name }) => image === id && !isDigest(name)).map(({ name }) => name);
     const builtIn = builtInConfig(id, config, this.#nodeName);
     return {
       id,
       names: names.filter((name) => !name.includes('@')).sort(),
       digests: names.filter((name) => name.includes('@')).sort(),
-      sizeBytes: sizes.reduce<number>((sum, size) => sum + (size ?? 0), bytes.length),
-      layers: distinct.map((diffId) => this.#layers.filesOf(diffId)),
+      sizeBytes: [...stack.values()].reduce((sum, size) => sum + size, bytes.length),
+      layers: [...stack.keys()].map((diffId) => this.#layers.filesOf(diffId)),
       config: builtIn ?? config,
       ...(used !== undefined && { isInUse: used.has(id) }),
       isBuiltIn: builtIn !== undefined,
@@ -323,6 +322,7 @@ export class ImageStore {
     for (let attempt = 1; attempt <= attemptsMax; attempt++) {
       const layers = new Map(description.diffIds.map((diffId, index) => [diffId, index]));
       await eachAtMost(layersAtOnce, layers, ([diffId, index]) => this.#layers.ensure(diffId, () => openLayer(index)));
+      await this.#layers.ensureCopies(description.diffIds);
       let image: StoredImage | undefined;
       await this.#changes.run(async () => {
         const before = await this.#names.list();
@@ -349,7 +349,8 @@ export class ImageStore {
     const diffIds = new Set<string>();
     for (const id of ids) {
       const bytes = await readFile(this.#blob(id)).catch(() => undefined);
-      if (bytes !== undefined) for (const diffId of parseDescription(bytes).diffIds) diffIds.add(diffId);
+      const own = bytes === undefined ? [] : parseDescription(bytes).diffIds;
+      for (const diffId of [...own, ...copiesIdsOf(own)]) diffIds.add(diffId);
     }
     return diffIds;
   }

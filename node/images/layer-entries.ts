@@ -15,17 +15,27 @@ export interface LayerRules {
   readonly entriesMax: number;
 }
 
+/** A hard link to a file that its own layer does not have. */
+export interface LowerLink {
+  readonly path: string;
+  readonly original: string;
+}
+
 const whiteoutPrefix = '.wh.';
 const opaqueMark = '.wh..wh..opq';
 const noAttributes: ReadonlyMap<string, string> = new Map();
 /** The least disk space of a file. */
 const fileBytesMin = 4096;
 /** The most symbolic links in a path, as in Linux. */
-const linksMax = 40;
+export const linksMax = 40;
+/** Each of them costs a process. */
+const lowerLinksMax = 10_000;
 const pathBytesMax = 4096;
 
 type Folder = Pick<TarHeader, 'mode' | 'uid' | 'gid' | 'mtime' | 'attributes'>;
 const undeclaredFolder: Folder = { mode: 0o755, uid: 0, gid: 0, mtime: 0, attributes: noAttributes };
+
+const asText = (path: string): string => Buffer.from(path, 'latin1').toString();
 
 /** Returns a clean relative path: `/usr//./bin/` → `usr/bin`. It is empty for the layer's own folder. */
 function insideLayer(path: string): string {
@@ -35,7 +45,7 @@ function insideLayer(path: string): string {
 }
 
 /** `usr/lib/x` → `usr`, `usr/lib` */
-const parentsOf = (path: string): string[] => [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));
+export const parentsOf = (path: string): string[] => [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));
 
 /**
  * Turns a layer's tar stream into one that `tar` can unpack to a lower directory of overlayfs:
@@ -59,6 +69,8 @@ export class LayerEntries {
   readonly #seen = new Map<string, Folder | undefined>();
   /** the targets of symbolic links */
   readonly #links = new Map<string, string>();
+  /** the originals of hard links to lower layers */
+  readonly #lowerLinks = new Map<string, string>();
   readonly #undeclared = new Set<string>();
   readonly #skipped = new Set<string>();
   readonly #whiteouts = new Set<string>();
@@ -77,7 +89,14 @@ export class LayerEntries {
 
   /** The folders that have no entry of their own. */
   get undeclared(): string[] {
-    return [...this.#undeclared].map((path) => Buffer.from(path, 'latin1').toString());
+    return [...this.#undeclared].map(asText);
+  }
+
+  /** The hard links that the new archive lacks. Those whose folder was replaced later do not count. */
+  get lowerLinks(): LowerLink[] {
+    return [...this.#lowerLinks]
+      .filter(([path]) => parentsOf(path).every((parent) => this.#seen.get(parent) !== undefined))
+      .map(([path, original]) => ({ path: asText(path), original: asText(original) }));
   }
 
   /** Returns the next part of the new archive. */
@@ -159,9 +178,8 @@ export class LayerEntries {
       this.#skipped.add(path);
       return false;
     }
-    if (original !== undefined && !this.#seen.has(original)) {
-      throw new ImageError('invalid', `${path} is a hard link to ${original}, which is not in the same layer`);
-    }
+    const lower = original !== undefined && this.#seen.has(original) ? this.#lowerLinks.get(original) : original;
+    this.#lowerLinks.delete(path);
     this.#addParents(path, out);
     this.#undeclared.delete(path);
     const target = type === '2' ? header.linkPath : original === undefined ? undefined : this.#links.get(original);
@@ -173,6 +191,10 @@ export class LayerEntries {
     }
     if (path === '') throw new ImageError('invalid', 'the layer replaces its own folder with a file');
     this.#seen.set(path, undefined);
+    if (lower !== undefined) {
+      if (this.#lowerLinks.set(path, lower).size <= lowerLinksMax) return false;
+      throw new ImageError('too-large', `the layer has more than ${lowerLinksMax} hard links to lower layers`);
+    }
     const linkPath = original === undefined ? (target ?? '') : `./${original}`;
     out.push(...encodeHeader({ ...header, path: `./${path}`, linkPath, attributes: this.#attributes(header) }));
     return true;

@@ -8,9 +8,10 @@ import { syncDirectory } from '../../base/files/sync-directory.ts';
 import type { AsRoot } from '../namespaces/as-root-of-user.ts';
 import { hexOf } from './digest.ts';
 import { ImageError, asImageError } from './image-error.ts';
-import type { LayerRules } from './layer-entries.ts';
+import type { LayerRules, LowerLink } from './layer-entries.ts';
 import { abandonedIn } from './leftovers.ts';
 import { isHeld, withLease } from './lease.ts';
+import { copiesIdsOf, copyOriginals } from './lower-links.ts';
 import { saveUndeclared } from './undeclared-folders.ts';
 import { unpackLayer } from './unpack.ts';
 
@@ -39,11 +40,18 @@ async function removeTree(folder: string, asRoot: AsRoot | undefined): Promise<v
   }
 }
 
+interface LayerFacts {
+  readonly sizeBytes: number;
+  readonly lowerLinks?: readonly LowerLink[];
+}
+/** Puts the files of a layer into an empty folder. */
+type Fill = (files: string) => Promise<LayerFacts & { readonly undeclared: readonly string[] }>;
+
 /**
  * Unpacked layers by diff id:
  *
  *     layers/3f4a…/files        a lower directory for overlayfs
- *     layers/3f4a…/layer.json   its size
+ *     layers/3f4a…/layer.json   its size, and its hard links to lower layers
  *     layers/.3f4a….new…        an unfinished layer
  */
 export class LayerStore {
@@ -68,8 +76,40 @@ export class LayerStore {
 
   /** Returns undefined if the layer is absent. */
   async sizeOf(diffId: string): Promise<number | undefined> {
+    return (await this.#factsOf(diffId))?.sizeBytes;
+  }
+
+  async #factsOf(diffId: string): Promise<LayerFacts | undefined> {
     const text = await readFile(join(this.#folder, hexOf(diffId), 'layer.json'), 'utf8').catch(() => undefined);
-    return text === undefined ? undefined : (JSON.parse(text) as { sizeBytes: number }).sizeBytes;
+    return text === undefined ? undefined : (JSON.parse(text) as LayerFacts);
+  }
+
+  /** Returns the layers to mount for an image with their sizes, the lowest first. Undefined if one is absent. */
+  async stackOf(diffIds: readonly string[]): Promise<Map<string, number> | undefined> {
+    const facts = await Promise.all(diffIds.map((diffId) => this.#factsOf(diffId)));
+    const copiesIds = facts.some((each) => each?.lowerLinks) ? copiesIdsOf(diffIds) : [];
+    const stack = new Map<string, number>();
+    for (const [i, diffId] of diffIds.entries()) {
+      const layers: [string, number | undefined][] = [[diffId, facts[i]?.sizeBytes]];
+      if (facts[i]?.lowerLinks) layers.push([copiesIds[i] ?? '', await this.sizeOf(copiesIds[i] ?? '')]);
+      for (const [id, sizeBytes] of layers) {
+        if (sizeBytes === undefined) return undefined;
+        stack.delete(id); // the upper one of two equal layers hides the lower one
+        stack.set(id, sizeBytes);
+      }
+    }
+    return stack;
+  }
+
+  /** Adds the layers that stand for the hard links of an image's unpacked layers; see lower-links.ts. */
+  async ensureCopies(diffIds: readonly string[]): Promise<void> {
+    for (const [i, id] of copiesIdsOf(diffIds).entries()) {
+      const links = (await this.#factsOf(diffIds[i] ?? ''))?.lowerLinks;
+      const below = links && (await this.stackOf(diffIds.slice(0, i)));
+      if (links === undefined || below === undefined) continue;
+      const lower = [...below.keys()].map((each) => this.filesOf(each));
+      await this.#ensure(id, (files) => copyOriginals(links, lower, files, this.#rules));
+    }
   }
 
   async usedBytes(): Promise<number> {
@@ -90,19 +130,33 @@ export class LayerStore {
       if (hasWorked) return;
       // the first call's source may be damaged, so try our own
     }
-    const work = this.#ensure(diffId, open).finally(() => this.#underWay.delete(diffId));
+    const work = this.#ensure(diffId, (files) => this.#unpack(diffId, open, files)).finally(() =>
+      this.#underWay.delete(diffId),
+    );
     this.#underWay.set(diffId, work);
     await work;
   }
 
-  async #ensure(diffId: string, open: () => Promise<Readable>): Promise<void> {
+  async #ensure(diffId: string, fill: Fill): Promise<void> {
     if ((await this.sizeOf(diffId)) !== undefined) return;
     await withLease(join(this.#leases, `layer-${hexOf(diffId)}`), async () => {
-      if ((await this.sizeOf(diffId)) === undefined) await this.#unpack(diffId, await open());
+      if ((await this.sizeOf(diffId)) === undefined) await this.#make(diffId, fill);
     });
   }
 
-  async #unpack(diffId: string, source: Readable): Promise<void> {
+  async #unpack(diffId: string, open: () => Promise<Readable>, files: string): ReturnType<Fill> {
+    const source = await open();
+    try {
+      const { lowerLinks, ...layer } = await unpackLayer(source, files, this.#rules);
+      if (layer.diffId === diffId) return { ...layer, ...(lowerLinks.length > 0 && { lowerLinks }) };
+      throw new ImageError('invalid', `a layer has other content than its image says: ${layer.diffId}, not ${diffId}`);
+    } catch (error) {
+      source.destroy();
+      throw error;
+    }
+  }
+
+  async #make(diffId: string, fill: Fill): Promise<void> {
     const name = hexOf(diffId);
     await this.#removeLeftovers(`.${name}.`);
     const temporary = join(this.#folder, `.${name}.new-${randomBytes(4).toString('hex')}`);
@@ -111,15 +165,9 @@ export class LayerStore {
       await mkdir(files, { recursive: true });
       // independent of the umask; the layer may have an entry that changes this
       await chmod(files, 0o755);
-      const layer = await unpackLayer(source, files, this.#rules);
-      if (layer.diffId !== diffId) {
-        throw new ImageError(
-          'invalid',
-          `a layer has other content than its image says: ${layer.diffId}, not ${diffId}`,
-        );
-      }
-      await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes: layer.sizeBytes }));
-      await saveUndeclared(files, layer.undeclared);
+      const { sizeBytes, lowerLinks, undeclared } = await fill(files);
+      await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks }));
+      await saveUndeclared(files, undeclared);
       // a layer gets its name only when its files are durable
       await run('sync', ['-f', files]);
       await rename(temporary, join(this.#folder, name)).catch(async (error: NodeJS.ErrnoException) => {
@@ -129,7 +177,6 @@ export class LayerStore {
       });
       await syncDirectory(this.#folder);
     } catch (error) {
-      source.destroy();
       await this.#removeTree(temporary);
       throw asImageError(error);
     }

@@ -228,7 +228,6 @@ void t.test('unpackLayer refuses damaged and oversized layers by name', async (t
     ['no tar', Buffer.alloc(2000, 'hello'), {}, { code: 'invalid', message: /not a tar archive/ }],
     ['large', archive, { unpackedBytesMax: 6000 }, { code: 'too-large', message: /more than 6000 bytes/ }],
     ['many', archive, { entriesMax: 1 }, { code: 'too-large', message: /more than 1 files/ }],
-    ['lower link', tarOf(hardLinkTo('a', 'b')), {}, { code: 'invalid', message: /not in the same layer/ }],
     ['loop', tarOf(symlinkTo('a', 'a'), { path: 'a/b' }), {}, { code: 'invalid', message: /too many symbolic links/ }],
     ['unknown kind', tarOf({ path: 'a', type: 'S' }), {}, { code: 'invalid', message: /unknown kind/ }],
   ];

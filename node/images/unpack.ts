@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { asDecompressionError, decompressed } from './decompress.ts';
 import { ImageError } from './image-error.ts';
 import { LayerEntries } from './layer-entries.ts';
-import type { LayerRules } from './layer-entries.ts';
+import type { LayerRules, LowerLink } from './layer-entries.ts';
 
 const complaintBytesMax = 4096;
 
@@ -63,6 +63,7 @@ export interface UnpackedLayer {
   readonly sizeBytes: number;
   /** the folders that the archive has no entries for */
   readonly undeclared: readonly string[];
+  readonly lowerLinks: readonly LowerLink[];
 }
 
 /**
@@ -93,5 +94,6 @@ export async function unpackLayer(source: Readable, folder: string, rules: Layer
   }
   const failure = await tar.failure;
   if (failure !== undefined) throw failure;
-  return { diffId: `sha256:${hash.digest('hex')}`, sizeBytes: entries.unpackedBytes, undeclared: entries.undeclared };
+  const { unpackedBytes: sizeBytes, undeclared, lowerLinks } = entries;
+  return { diffId: `sha256:${hash.digest('hex')}`, sizeBytes, undeclared, lowerLinks };
 }
