@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { isManifestName, objectsIn, objectsOf, type ManifestObject } from '../api/codec/manifest-objects.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
-import { yamlText } from '../base/text/yaml-text.ts';
+import { readText } from '../base/files/read-text.ts';
 import type { KubeObject } from '../client/types.ts';
 import type { Manifest } from './types.ts';
 
@@ -19,13 +19,13 @@ const builders = [
   ['kustomize', 'build'],
   ['kubectl', 'kustomize'],
 ] as const;
-const builtBytesMax = 256 * 1024 * 1024;
+const bytesMax = 256 * 1024 * 1024;
 
 /** Returns the manifests that the user's kustomize or kubectl makes of the folder. */
 async function buildKustomization(folder: string): Promise<string> {
   for (const [program, verb] of builders) {
     try {
-      return (await promisify(execFile)(program, [verb, folder], { maxBuffer: builtBytesMax })).stdout;
+      return (await promisify(execFile)(program, [verb, folder], { maxBuffer: bytesMax })).stdout;
     } catch (error) {
       const { code, stderr = '' } = error as { code?: unknown; stderr?: string };
       if (code !== 'ENOENT') throw new UserError(`${program} ${verb} ${folder}: ${stderr.trim() || messageOf(error)}`);
@@ -38,7 +38,7 @@ async function buildKustomization(folder: string): Promise<string> {
 async function textsAt(path: string): Promise<{ readonly name: string; readonly text: string }[]> {
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined) throw new UserError(`${path}: no such file or folder`);
-  const read = (name: string) => ({ name, text: yamlText(readFileSync(name)) });
+  const read = (name: string) => ({ name, text: readText(name, bytesMax) });
   if (!stat.isDirectory()) return kustomizationNames.includes(basename(path)) ? textsAt(dirname(path)) : [read(path)];
   if (kustomizationNames.some((name) => existsSync(join(path, name)))) {
     return [{ name: path, text: await buildKustomization(path) }];

@@ -5,6 +5,7 @@
 import { Composer, Lexer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, stringify } from 'yaml';
 import { largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
 import type { CST, Document, Pair, ParsedNode, Scalar, ScalarTag, ToStringOptions } from 'yaml';
+import { withFirstErrors } from '../../base/text/yaml-errors.ts';
 import { withLineFeeds } from '../../base/text/yaml-text.ts';
 import { setOwn } from '../meta/clone.ts';
 import { JsonSyntaxError, nestingMax, plain, scanJson } from './json-scanner.ts';
@@ -180,7 +181,7 @@ function* documentsOf(source: string, tokensMax: number, firstLine: number): Gen
   const lines = new LineCounter();
   const composer = new Composer({ schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false, strict: false });
   try {
-    for (const document of composer.compose(tokensOf(text, lines), true, text.length)) {
+    for (const document of withFirstErrors(composer, tokensOf(text, lines), text.length)) {
       yield converted(document, (offset) => lines.linePos(offset).line + firstLine - 1);
     }
   } catch (error) {
@@ -195,12 +196,12 @@ export function parseYaml(text: string): ParsedYaml {
 }
 
 /** Reads the documents of a file, except for empty ones. Throws like `parseYaml`. */
-export const parseYamlDocuments = (text: string, firstLine = 1): ParsedYaml[] =>
-  [...documentsOf(text, Infinity, firstLine)].filter(({ value }) => value !== null);
+export const parseYamlDocuments = (text: string, firstLine = 1, tokensMax = Infinity): ParsedYaml[] =>
+  [...documentsOf(text, tokensMax, firstLine)].filter(({ value }) => value !== null);
 
 /** Reads a configuration file; null if it is empty. Also refuses what would be ignored: a second document, and duplicate keys. */
 export function readYamlFile(text: string): unknown {
-  const [first, ...others] = parseYamlDocuments(text);
+  const [first, ...others] = parseYamlDocuments(text, 1, bodyTokensMax);
   if (others.length > 0) throw refusal(`the file has ${others.length + 1} documents, and only one is allowed`);
   if (first?.duplicates[0] !== undefined) throw refusal(first.duplicates[0]);
   return first?.value ?? null;

@@ -100,3 +100,17 @@ void t.test('values are read in their units', (t) => {
   });
   t.end();
 });
+
+void t.test('absurd files are refused with a short message', (t) => {
+  const lines = (line: (i: number) => string): string => Array.from({ length: 30_000 }, (_, i) => line(i)).join('\n');
+  const cases: [name: string, text: string, message: RegExp][] = [
+    ['many keys', lines((i) => `k${i}: 1`), /^f:1: unknown key "k0"/],
+    ['many aliases', `dataDir: &a x\nreplicas:\n${lines(() => '- *a')}`, /^f:3: replicas must.{1,500}$/],
+    ['many errors', lines(() => '{}]'), /^f:1: Unexpected/],
+    ['deep', '['.repeat(1000) + ']'.repeat(1000), /^f:1: /],
+    ['two documents', 'replicas: 1\n---\nreplicas: 3\n', /^f:2: the file has several documents/],
+  ];
+  for (const [name, text, message] of cases) t.throws(() => parseClusterConfig(text, 'f'), { message }, name);
+  t.throws(() => loadDescription('/dev/zero'), { message: /^\/dev\/zero: the file has more than 1 MiB$/ });
+  t.end();
+});

@@ -1,8 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument } from 'yaml';
-import type { Document, Node, ParsedNode, YAMLMap } from 'yaml';
-import { yamlText } from '../../base/text/yaml-text.ts';
+import { Composer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, visit } from 'yaml';
+import type { Document, Node, YAMLMap } from 'yaml';
+import { mebibyte, readText } from '../../base/files/read-text.ts';
+import { withFirstErrors } from '../../base/text/yaml-errors.ts';
 import { UserError } from '../../base/user-error.ts';
 import { withFlagPaths } from './component-flags.ts';
 import { valuesOf } from './config-keys.ts';
@@ -25,23 +26,27 @@ const isRule = (entry: AnyRule | SchemaLevel): entry is AnyRule => 'fallback' in
 interface Reading {
   readonly path: string;
   readonly lines: LineCounter;
-  readonly document: Document;
+  /** the node that each alias stands for */
+  readonly targets: Map<unknown, Node | undefined>;
   /** the full names of the keys that have a value */
   readonly given: string[];
   /** the number of values so far */
   values: number;
 }
 
+/** A problem may quote a value of any length. */
+const shortened = (text: string): string => (text.length > 2000 ? `${text.slice(0, 500)}…` : text);
+
 function refuse(reading: Reading, node: Node | undefined | null, problem: string): never {
   const line = node?.range ? reading.lines.linePos(node.range[0]).line : 1;
-  throw new UserError(`${reading.path}:${line}: ${problem}`);
+  throw new UserError(`${reading.path}:${line}: ${shortened(problem)}`);
 }
 
 /** Aliases can multiply a small file, or form a circle. */
 const [valuesMax, depthMax] = [100_000, 10];
 
 function writtenOf(node: unknown, reading: Reading, depth = 0): Written {
-  const target = isAlias(node) ? node.resolve(reading.document) : node;
+  const target = isAlias(node) ? reading.targets.get(node) : node;
   if (++reading.values > valuesMax || depth > depthMax)
     refuse(reading, node as Node, 'too many values, or nested too deeply');
   const inner = (item: unknown): Written => writtenOf(item, reading, depth + 1);
@@ -87,18 +92,42 @@ function readLevel(map: YAMLMap | undefined, schema: SchemaLevel, at: string, re
   return Object.fromEntries(entries) as unknown;
 }
 
+function documentOf(source: string, { path, lines }: Reading): Document.Parsed {
+  const tokens = new Parser(lines.addNewLine).parse(source);
+  const [document, second] = withFirstErrors(new Composer({ uniqueKeys: false }), tokens, source.length);
+  const broken = document?.errors[0];
+  if (document !== undefined && broken === undefined && second === undefined) return document;
+  const { line } = lines.linePos(broken?.pos[0] ?? second?.range[0] ?? 0);
+  throw new UserError(
+    `${path}:${line}: ${shortened(broken?.message ?? 'the file has several documents, and only one is allowed')}`,
+  );
+}
+
+/** Finds the targets of aliases, and refuses repeated keys. The package `yaml` needs quadratic time for both. */
+function resolve(document: Document, reading: Reading): void {
+  const anchors = new Map<string, Node>();
+  visit(document, {
+    Node(_, node, parents) {
+      if (parents.length > 4 * depthMax) refuse(reading, node, 'too many values, or nested too deeply');
+      if (isAlias(node)) reading.targets.set(node, anchors.get(node.source));
+      else if (node.anchor !== undefined) anchors.set(node.anchor, node);
+      const keys = new Set<string>();
+      for (const { key } of isMap(node) ? node.items : []) {
+        if (!isScalar(key)) continue;
+        const name = String(key.value).toLowerCase();
+        if (keys.has(name)) refuse(reading, key, 'Map keys must be unique');
+        keys.add(name);
+      }
+    },
+  });
+}
+
 /** Reads a cluster.yaml. Errors have the form `file:line: reason`. `given` receives the names of the keys that it sets. */
 export function parseClusterConfig(source: string, path: string, given: string[] = []): ClusterConfig {
   const lines = new LineCounter();
-  const isSame = (a: ParsedNode, b: ParsedNode): boolean =>
-    isScalar(a) && isScalar(b) && String(a.value).toLowerCase() === String(b.value).toLowerCase();
-  const document = parseDocument(source, { lineCounter: lines, uniqueKeys: isSame });
-  const reading: Reading = { path, lines, document, given, values: 0 };
-  const broken = document.errors[0];
-  if (broken) {
-    const summary = broken.message.split('\n')[0]?.replace(/ at line \d+, column \d+:?$/, '') ?? 'not YAML';
-    throw new UserError(`${path}:${broken.linePos?.[0].line ?? 1}: ${summary}`);
-  }
+  const reading: Reading = { path, lines, targets: new Map(), given, values: 0 };
+  const document = documentOf(source, reading);
+  resolve(document, reading);
   const root = document.contents;
   if (root !== null && !isMap(root)) refuse(reading, root, 'expected keys with values, such as "replicas: 3"');
   if (root?.has('apiVersion')) {
@@ -120,15 +149,6 @@ export function parseClusterConfig(source: string, path: string, given: string[]
     );
   }
   return config;
-}
-
-function readText(path: string): string {
-  try {
-    return yamlText(readFileSync(path));
-  } catch (error) {
-    // errors after the file is open do not name it
-    throw Object.assign(error as NodeJS.ErrnoException, { path });
-  }
 }
 
 /** Resolves paths in the file, which are relative to its folder. */
@@ -169,7 +189,7 @@ export function loadDescription(file: string | undefined, folder = '.'): Descrip
   const path = homePath(file);
   if (!existsSync(path)) throw new UserError(`${file}: no such file`);
   const keys: string[] = [];
-  const config = withPaths(parseClusterConfig(readText(path), file, keys), dirname(path));
+  const config = withPaths(parseClusterConfig(readText(path, mebibyte), file, keys), dirname(path));
   if (config.nodes.writablePaths.includes('/')) throw new UserError(`${file}: nodes.writablePaths must not name /`);
   return { config, given: valuesOf(config, keys) };
 }

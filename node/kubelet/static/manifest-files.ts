@@ -1,7 +1,7 @@
-import { readFile, readdir, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { yamlText } from '../../../base/text/yaml-text.ts';
+import { mebibyte, readText } from '../../../base/files/read-text.ts';
 import { ManifestError, staticPod } from './manifest.ts';
 
 export interface ReadManifests {
@@ -24,6 +24,9 @@ async function filesIn(path: string): Promise<string[]> {
   return paths.filter((_, i) => stats[i]?.isFile() === true);
 }
 
+/** As in Kubernetes. */
+const manifestBytesMax = 10 * mebibyte;
+
 /** Reads a folder of manifests or a single one. An invalid file does not affect the others. */
 export async function readManifests(path: string, nodeName: string): Promise<ReadManifests> {
   const pods = new Map<string, Pod>();
@@ -31,7 +34,7 @@ export async function readManifests(path: string, nodeName: string): Promise<Rea
   const problems = new Map<string, string>();
   for (const file of await filesIn(path)) {
     try {
-      const pod = staticPod(yamlText(await readFile(file)), file, nodeName);
+      const pod = staticPod(readText(file, manifestBytesMax), file, nodeName);
       const key = `${pod.metadata?.namespace}/${pod.metadata?.name}`;
       if (pods.has(key)) throw new ManifestError(`another file has a pod of the same name, ${key}`);
       pods.set(key, pod);

@@ -1,0 +1,27 @@
+import { closeSync, openSync, readSync } from 'node:fs';
+import { yamlText } from '../text/yaml-text.ts';
+import { UserError } from '../user-error.ts';
+
+export const mebibyte = 1024 * 1024;
+const partBytes = 64 * 1024;
+
+/** Reads a file that a user has named, as `yamlText` decodes it. Counts while it reads, because a pipe or device has no size. */
+export function readText(path: string, bytesMax: number): string {
+  const file = openSync(path, 'r');
+  try {
+    const parts: Buffer[] = [];
+    const room = Buffer.allocUnsafe(partBytes);
+    for (let bytes = 0; bytes <= bytesMax;) {
+      const count = readSync(file, room);
+      if (count === 0) return yamlText(Buffer.concat(parts));
+      parts.push(Buffer.from(room.subarray(0, count)));
+      bytes += count;
+    }
+    throw new UserError(`${path}: the file has more than ${bytesMax / mebibyte} MiB`);
+  } catch (error) {
+    // errors after the file is open do not name it
+    throw Object.assign(error as NodeJS.ErrnoException, { path });
+  } finally {
+    closeSync(file);
+  }
+}

@@ -1,0 +1,28 @@
+import type { CST, Composer, Document } from 'yaml';
+
+/** The members of a Composer that collect the errors of a document. The package has no option for this. */
+interface Collector {
+  readonly errors: readonly unknown[];
+  onError(source: unknown, code: string, message: string, isWarning?: boolean): void;
+}
+
+/**
+ * Composes documents that have only their first errors. A file that is no YAML has an error for each character, and creating all of them
+ * takes minutes. Callers must stop at the first document with an error.
+ */
+export function* withFirstErrors(
+  composer: Composer,
+  tokens: Iterable<CST.Token>,
+  endOffset: number,
+): Generator<Document.Parsed, void> {
+  const collector = composer as unknown as Collector;
+  const report = collector.onError.bind(collector);
+  collector.onError = (source, code, message, isWarning) => {
+    if (isWarning !== true && collector.errors.length === 0) report(source, code, message);
+  };
+  for (const token of tokens) {
+    yield* composer.next(token);
+    if (token.type === 'error') break;
+  }
+  yield* composer.end(true, endOffset);
+}
