@@ -1,8 +1,10 @@
-import { execFile } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { isatty } from 'node:tty';
 import type { ClientPem } from '../base/crypto/client-pem.ts';
-import { machineTimeMs, systemClock } from '../base/clock.ts';
+import { machineTimeMs, startTimer, systemClock } from '../base/clock.ts';
 import type { Clock } from '../base/clock.ts';
+import { readAtMost } from '../base/http/read-at-most.ts';
 import { messageOf } from '../base/message-of.ts';
 
 /** `users[].user.exec` of a kubeconfig: a program that prints the user's credentials, such as `aws eks get-token`. */
@@ -27,35 +29,47 @@ interface Credential {
 export interface CredentialSource {
   /** returns the token, if the user has one; asks the program if the known credentials have expired */
   token(): Promise<string | undefined>;
-  /** returns the client certificate, if the user has one: the same object until it changes */
-  pem(ca: string | undefined): ClientPem;
   /** after a 401: the next call asks the program again */
   forget(): void;
+}
+
+interface ProgramCredentials extends CredentialSource {
+  /** returns the client certificate, if the user has one: the same object until it changes */
+  pem(ca: string | undefined): ClientPem;
 }
 
 const outputBytesMax = 1024 * 1024;
 /** A program may open a browser and wait for the user. */
 const programTimeoutMs = 5 * 60_000;
 
-function run(spec: ExecSpec, input: object): Promise<string> {
-  const env = { ...process.env, KUBERNETES_EXEC_INFO: JSON.stringify(input) };
-  for (const { name, value } of spec.env ?? []) Object.assign(env, { [name]: value });
-  const options = { env, maxBuffer: outputBytesMax, timeout: programTimeoutMs };
-  return new Promise((resolve, reject) => {
-    const child = execFile(spec.command, [...(spec.args ?? [])], options, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else if ((error as NodeJS.ErrnoException).code !== 'ENOENT') reject(new Error(stderr.trim() || error.message));
-      else reject(new Error(`${spec.command} is not installed${spec.installHint ? `. ${spec.installHint}` : ''}`));
-    });
-    child.stdin?.on('error', () => {}); // the program may not read its input
-    if (spec.interactiveMode === 'Never' || !isatty(0)) child.stdin?.end();
-    else if (child.stdin) process.stdin.pipe(child.stdin);
-    child.once('exit', () => child.stdin && process.stdin.unpipe(child.stdin).unref?.());
+/** As with kubectl, the program writes its prompts and errors to our error output, and reads the terminal itself. */
+async function run(spec: ExecSpec, input: object, isInteractive: boolean): Promise<string> {
+  const { command, installHint } = spec;
+  const own = Object.fromEntries((spec.env ?? []).map(({ name, value }) => [name, value]));
+  const env = { ...process.env, ...own, KUBERNETES_EXEC_INFO: JSON.stringify(input) };
+  const child = spawn(command, spec.args ?? [], {
+    env,
+    stdio: [isInteractive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
   });
+  const late = new Error(`${command} did not end within ${programTimeoutMs / 60_000} minutes`);
+  const cancel = startTimer(programTimeoutMs, () => child.emit('error', late));
+  try {
+    const tooLong = (): Error => new Error(`${command} printed more than ${outputBytesMax} bytes`);
+    const [output] = await Promise.all([readAtMost(child.stdout, outputBytesMax, tooLong), once(child, 'exit')]);
+    if (child.exitCode === 0) return output.toString();
+    throw new Error(`${command} ended with ${child.signalCode ?? `exit code ${child.exitCode}`}`);
+  } catch (error) {
+    child.kill();
+    child.stdout.destroy();
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    throw new Error(`${command} is not installed${installHint ? `. ${installHint}` : ''}`, { cause: error });
+  } finally {
+    cancel();
+  }
 }
 
-/** `cluster` is what programs get that want `provideClusterInfo`. Calls of `token` reject with the program's error output if it fails. */
-export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = systemClock): CredentialSource {
+/** `cluster` is what programs get that want `provideClusterInfo`. */
+export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = systemClock): ProgramCredentials {
   const apiVersion = spec.apiVersion ?? 'client.authentication.k8s.io/v1';
   let known: Credential | undefined;
   let asking: Promise<Credential> | undefined;
@@ -64,7 +78,8 @@ export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = s
     const interactive = spec.interactiveMode !== 'Never' && isatty(0);
     const input = { interactive, ...(spec.provideClusterInfo && { cluster }) };
     try {
-      const text = await run(spec, { apiVersion, kind: 'ExecCredential', spec: input });
+      if (spec.interactiveMode === 'Always' && !interactive) throw new Error('it needs a terminal as its input');
+      const text = await run(spec, { apiVersion, kind: 'ExecCredential', spec: input }, interactive);
       const { status } = JSON.parse(text) as { status?: Credential };
       if (!status?.token && !status?.clientCertificateData)
         throw new Error('it printed neither a token nor a certificate');

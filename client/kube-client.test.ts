@@ -152,7 +152,7 @@ void t.test('parseKubeconfig', (test) => {
     ['no context', 'clusters: []', /kubeconfig f: no current-context/],
     ['unknown context', 'current-context: x', /no context "x"/],
     ['not YAML', 'a: [', /not YAML/],
-    ['exec login', `${base}\nusers: [{name: u, user: {exec: {command: x}}}]`, /not supported/],
+    ['exec login', `${base}\nusers: [{name: u, user: {exec: {command: x}}}]`, /cannot log in by exec/],
     ['missing file', `${base}\nusers: [{name: u, user: {client-key: /nowhere}}]`, /\/nowhere cannot be read/],
   ];
   for (const [name, text, message] of cases) test.throws(() => parseKubeconfig(text, 'f'), { message }, name);

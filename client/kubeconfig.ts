@@ -1,9 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { parseYamlDocuments } from '../api/codec/yaml.ts';
-import { yamlText } from '../base/text/yaml-text.ts';
+import { parseYaml } from '../api/codec/yaml.ts';
+import { mebibyte, readText } from '../base/files/read-text.ts';
 import { execCredential } from './exec-credential.ts';
 import type { ExecSpec } from './exec-credential.ts';
+import { oidcCredential } from './oidc-credential.ts';
+import type { OidcSettings } from './oidc-refresh.ts';
 import type { ClientConfig } from './types.ts';
 
 interface Cluster {
@@ -13,6 +14,15 @@ interface Cluster {
   'tls-server-name'?: string;
   'insecure-skip-tls-verify'?: boolean;
   'proxy-url'?: string;
+  'disable-compression'?: boolean;
+  extensions?: { name: string; extension?: unknown }[] | null;
+}
+
+interface AuthProvider {
+  name?: string;
+  config?: OidcSettings | null;
+  /** the kubeconfig that it comes from, if there are several */
+  file?: string;
 }
 
 interface User {
@@ -27,7 +37,7 @@ interface User {
   'as-groups'?: string[];
   'as-user-extra'?: Record<string, string[]>;
   exec?: ExecSpec;
-  'auth-provider'?: unknown;
+  'auth-provider'?: AuthProvider;
   username?: string;
   password?: string;
 }
@@ -39,6 +49,8 @@ export interface Kubeconfig {
   users?: { name: string; user: User }[];
 }
 
+const fileBytesMax = 16 * mebibyte;
+
 export class KubeconfigError extends Error {
   override name = 'KubeconfigError';
 }
@@ -48,12 +60,12 @@ export class KubeconfigError extends Error {
  * Throws KubeconfigError naming the file and what is missing in it.
  */
 export function loadKubeconfig(path: string, contextName?: string): ClientConfig {
-  return parseKubeconfig(readText(path), path, contextName);
+  return parseKubeconfig(textOf(path), path, contextName);
 }
 
-function readText(path: string): string {
+function textOf(path: string): string {
   try {
-    return yamlText(readFileSync(path));
+    return readText(path, fileBytesMax);
   } catch (error) {
     throw new KubeconfigError(`kubeconfig ${path} cannot be read: ${(error as Error).message}`, { cause: error });
   }
@@ -61,7 +73,7 @@ function readText(path: string): string {
 
 /** Reads a kubeconfig whose file names are absolute afterwards, so that it can be merged with others. */
 export function readKubeconfig(path: string): Kubeconfig {
-  const config = parseYaml(readText(path), path);
+  const config = kubeconfigIn(textOf(path), path);
   const full = (file: string | undefined): string | undefined => (file ? besideKubeconfig(file, path) : file);
   return {
     ...config,
@@ -76,6 +88,7 @@ export function readKubeconfig(path: string): Kubeconfig {
         'client-certificate': full(user['client-certificate']),
         'client-key': full(user['client-key']),
         tokenFile: full(user.tokenFile),
+        ...(user['auth-provider'] && { 'auth-provider': { ...user['auth-provider'], file: path } }),
         ...(user.exec && { exec: { ...user.exec, command: commandBeside(user.exec.command, path) } }),
       },
     })),
@@ -86,9 +99,9 @@ export function readKubeconfig(path: string): Kubeconfig {
 const commandBeside = (command: string, path: string): string =>
   command.includes('/') ? besideKubeconfig(command, path) : command;
 
-function parseYaml(text: string, path: string): Kubeconfig {
+function kubeconfigIn(text: string, path: string): Kubeconfig {
   try {
-    return parseYamlDocuments(text)[0]?.value ?? {};
+    return parseYaml(text).value ?? {};
   } catch (error) {
     throw new KubeconfigError(`kubeconfig ${path}: not YAML: ${(error as Error).message}`, { cause: error });
   }
@@ -96,7 +109,7 @@ function parseYaml(text: string, path: string): Kubeconfig {
 
 /** `path` is for messages and relative file names. */
 export function parseKubeconfig(text: string, path: string, contextName?: string): ClientConfig {
-  return connectionOf(parseYaml(text, path), path, contextName);
+  return connectionOf(kubeconfigIn(text, path), path, contextName);
 }
 
 /** Returns the connection of a context. `allowsPrograms` also accepts users that log in with a program or a password. */
@@ -114,28 +127,31 @@ export function connectionOf(
   const cluster =
     config.clusters?.find((c) => c.name === context.cluster)?.cluster ?? fail(`no cluster "${context.cluster ?? ''}"`);
   const user = config.users?.find((u) => u.name === context.user)?.user ?? {};
-  const { exec, username, password } = user;
-  if (user['auth-provider'] !== undefined || (!allowsPrograms && (exec ?? username) !== undefined)) {
-    return fail(
-      `user "${context.user ?? ''}": exec, auth-provider and password logins are not supported; use a client certificate or a token`,
-    );
-  }
+  const { exec, username, password, 'auth-provider': provider } = user;
+  const failUser = (what: string): never => fail(`user "${context.user ?? ''}": ${what}`);
+  if (!allowsPrograms && (exec || provider || username))
+    failUser('this command cannot log in by exec, auth-provider or password; use a client certificate or a token');
+  if (exec && provider) failUser('exec and auth-provider exclude each other');
   const pem = (data: string | undefined, file: string | undefined): string | undefined => {
     if (data !== undefined && data !== '') return Buffer.from(data, 'base64').toString('utf8');
     return file === undefined || file === '' ? undefined : readReferenced(file, path);
   };
   const ca = pem(cluster['certificate-authority-data'], cluster['certificate-authority']);
+  const cert = pem(user['client-certificate-data'], user['client-certificate']);
+  // as in kubectl, what the file has itself comes first
+  const hasSecret = Boolean(user.token || user.tokenFile || username);
   return {
     servers: [cluster.server ?? fail(`cluster "${context.cluster ?? ''}" has no server`)],
     ca,
-    cert: pem(user['client-certificate-data'], user['client-certificate']),
+    cert,
     key: pem(user['client-key-data'], user['client-key']),
     ...tokenOf(user, path),
-    ...impersonationOf(user, (what) => fail(`user "${context.user ?? ''}": ${what}`)),
+    ...impersonationOf(user, failUser),
     ...proxyOf(cluster, (what) => fail(`cluster "${context.cluster ?? ''}": ${what}`)),
     tlsServerName: cluster['tls-server-name'],
     insecureSkipTlsVerify: cluster['insecure-skip-tls-verify'],
-    ...(exec && programOf(exec, cluster, ca)),
+    ...(exec && !hasSecret && !cert && programOf(exec, cluster, ca)),
+    ...(provider && !hasSecret && providerOf({ file: path, ...provider }, context.user ?? '', failUser)),
     ...(username !== undefined && { basic: { username, password: password ?? '' } }),
   };
 }
@@ -152,8 +168,25 @@ function programOf(
     'insecure-skip-tls-verify': cluster['insecure-skip-tls-verify'],
     'certificate-authority-data': ca && Buffer.from(ca).toString('base64'),
     'proxy-url': cluster['proxy-url'],
+    'disable-compression': cluster['disable-compression'],
+    config: cluster.extensions?.find(({ name }) => name === 'client.authentication.k8s.io/exec')?.extension ?? null,
   });
   return { credentials, current: () => credentials.pem(ca) };
+}
+
+/** Programs that replace the providers that kubectl has dropped. */
+const successors: Readonly<Record<string, string>> = { gcp: 'gke-gcloud-auth-plugin', azure: 'kubelogin' };
+
+function providerOf(
+  { name = '', config, file = '' }: AuthProvider,
+  user: string,
+  fail: (what: string) => never,
+): Pick<ClientConfig, 'credentials'> {
+  if (name !== 'oidc')
+    fail(`there is no auth-provider "${name}"; use exec with ${successors[name] ?? 'a login program'}`);
+  if (!config?.['idp-issuer-url'] || !config['client-id'])
+    fail('the auth-provider oidc needs idp-issuer-url and client-id');
+  return { credentials: oidcCredential(config, file, user) };
 }
 
 /** Like kubectl, an unreadable token file is an error only if there is no other token. */
@@ -188,7 +221,7 @@ const besideKubeconfig = (file: string, kubeconfigPath: string): string =>
 function readReferenced(file: string, kubeconfigPath: string): string {
   const full = besideKubeconfig(file, kubeconfigPath);
   try {
-    return readFileSync(full, 'utf8');
+    return readText(full, fileBytesMax);
   } catch (error) {
     throw new KubeconfigError(`kubeconfig ${kubeconfigPath}: ${full} cannot be read: ${(error as Error).message}`, {
       cause: error,

@@ -86,7 +86,23 @@ export class Transport {
   }
 
   /** Returns the parsed JSON body (or text) of a successful answer; otherwise throws ApiError. */
-  async request(request: TransportRequest): Promise<unknown> {
+  request(request: TransportRequest): Promise<unknown> {
+    return this.#credentials ? this.#afterLogin(request, this.#credentials) : this.#request(request);
+  }
+
+  /** A login may wait for the user, so it does not count for the request's time. After a 401, tries once more with a new token. */
+  async #afterLogin(request: TransportRequest, credentials: CredentialSource): Promise<unknown> {
+    for (let attempt = 1; ; attempt++) {
+      await credentials.token();
+      try {
+        return await this.#request(request);
+      } catch (error) {
+        if (attempt > 1 || !(error instanceof ApiError) || error.code !== 401) throw error;
+      }
+    }
+  }
+
+  async #request(request: TransportRequest): Promise<unknown> {
     const { controller, unlink } = linkedAbort(request.signals ?? []);
     const cancel = this.#clock.after(this.#requestTimeoutMs, () =>
       controller.abort(new Error(`no answer within ${this.#requestTimeoutMs} ms`)),
@@ -95,7 +111,6 @@ export class Transport {
       for (let attempt = 1; ; attempt++) {
         const answer = await this.#exchange(request, controller.signal);
         if (answer.code < 400) return answer.body;
-        if (answer.code === 401 && attempt === 1 && this.#credentials) continue; // with a new token
         const waitMs = attempt < retryAfterAttemptsMax ? answer.retryAfterMs : undefined;
         if (waitMs === undefined) throw apiErrorFrom(answer.code, answer.body, `${request.method} ${request.path}`);
         await sleep(waitMs, this.#clock, controller.signal);
@@ -110,6 +125,7 @@ export class Transport {
 
   /** Opens a watch. Throws ApiError if the server refuses it. */
   async stream(request: TransportRequest): Promise<ByteStream> {
+    if (this.#credentials) await this.#credentials.token();
     const { controller, unlink } = linkedAbort(request.signals ?? []);
     try {
       const sent = await this.#send(request, controller.signal, true);

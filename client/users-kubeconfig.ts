@@ -1,4 +1,6 @@
 import { existsSync } from 'node:fs';
+import { messageOf } from '../base/message-of.ts';
+import { environmentProxy } from '../base/net/environment-proxy.ts';
 import { inClusterConfig } from './in-cluster-config.ts';
 import { connectionOf, KubeconfigError, readKubeconfig } from './kubeconfig.ts';
 import type { Kubeconfig } from './kubeconfig.ts';
@@ -26,6 +28,18 @@ const mergeKubeconfigs = (configs: readonly Kubeconfig[]): Kubeconfig => ({
   users: byName(configs.map(({ users }) => users)),
 });
 
+/** Without a `proxy-url`, the environment names the proxy. */
+function withProxy(config: ClientConfig, environment: NodeJS.ProcessEnv): ClientConfig {
+  const [server = ''] = config.servers;
+  if (config.proxyUrl !== undefined || !URL.canParse(server)) return config;
+  try {
+    const proxyUrl = environmentProxy(new URL(server), environment);
+    return proxyUrl === undefined ? config : { ...config, proxyUrl };
+  } catch (error) {
+    throw new KubeconfigError(messageOf(error), { cause: error });
+  }
+}
+
 /**
  * Returns the cluster that kubectl would use with these files ($KUBECONFIG or ~/.kube/config), also if its user logs in with a program. In a pod
  * without a kubeconfig, it is the pod's cluster. Throws a KubeconfigError.
@@ -39,11 +53,11 @@ export function loadUsersCluster(
   const source = paths.join(', ');
   if (existing.length === 0) {
     const config = context === undefined ? inClusterConfig(environment) : undefined;
-    if (config) return { config, namespace: 'default', context: 'in-cluster' };
+    if (config) return { config: withProxy(config, environment), namespace: 'default', context: 'in-cluster' };
     throw new KubeconfigError(`there is no kubeconfig: ${source} does not exist`);
   }
   const merged = mergeKubeconfigs(existing.map(readKubeconfig));
-  const config = connectionOf(merged, source, context, true);
+  const config = withProxy(connectionOf(merged, source, context, true), environment);
   const name = context ?? merged['current-context'] ?? '';
   const namespace = merged.contexts?.find((entry) => entry.name === name)?.context.namespace || 'default';
   return { config, namespace, context: name };

@@ -1,6 +1,10 @@
+import { isIP } from 'node:net';
+import type { Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { WebSocket } from 'ws';
 import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
+import { proxyTunnel } from '../../client/http/proxy-tunnel.ts';
 import { identityHeaders } from '../../client/identity-headers.ts';
 import type { ClientConfig } from '../../client/types.ts';
 import type { TerminalRequest } from '../model/terminal.ts';
@@ -16,17 +20,28 @@ const shell = ['/bin/sh', '-c', 'TERM=xterm-256color; export TERM; command -v ba
 
 const frame = (channel: number, text: string): Buffer => Buffer.concat([Buffer.from([channel]), Buffer.from(text)]);
 
-function dial(config: ClientConfig, path: string): WebSocket {
+async function dial(config: ClientConfig, path: string, signal: AbortSignal): Promise<WebSocket> {
+  // a login program may also bring the certificate
+  const token = await config.credentials?.token();
+  signal.throwIfAborted();
   const { ca, cert, key } = clientPemNow(config);
-  const [server = ''] = config.servers;
+  const {
+    servers: [server = ''],
+    proxyUrl,
+    tlsServerName,
+  } = config;
+  const url = new URL(server);
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const servername = tlsServerName || (isIP(host) ? '' : host);
+  const tls = { ca, cert, key, servername, rejectUnauthorized: config.insecureSkipTlsVerify !== true };
+  const socket = proxyUrl === undefined ? undefined : ((await proxyTunnel(proxyUrl, url, signal)) as Socket);
   return new WebSocket(`${server.replace(/^http/, 'ws').replace(/\/$/, '')}${path}`, protocols, {
-    ca,
-    cert,
-    key,
-    headers: identityHeaders(config, systemClock)(),
+    ...tls,
+    headers: { ...identityHeaders(config, systemClock)(), ...(token && { authorization: `Bearer ${token}` }) },
     handshakeTimeout: handshakeMs,
-    rejectUnauthorized: config.insecureSkipTlsVerify !== true,
-    ...(config.tlsServerName && { servername: config.tlsServerName }),
+    ...(socket && {
+      createConnection: () => (url.protocol === 'https:' ? connectTls({ ...tls, host, socket }) : socket),
+    }),
   });
 }
 
@@ -43,7 +58,7 @@ export const openTerminal =
     const query = new URLSearchParams({ container: first.container, stdin: 'true', stdout: 'true', tty: 'true' });
     for (const word of shell) query.append('command', word);
     const path = await api.pathOf('pods', first.namespace, first.pod, 'exec');
-    const socket = dial(config, `${path}?${query.toString()}`);
+    const socket = await dial(config, `${path}?${query.toString()}`, signal);
     const resize = ({ columns, rows }: TerminalRequest): void =>
       socket.send(frame(channels.resize, JSON.stringify({ Width: columns, Height: rows })));
     signal.addEventListener('abort', () => socket.close());

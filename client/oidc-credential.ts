@@ -1,0 +1,39 @@
+import { machineTimeMs, systemClock } from '../base/clock.ts';
+import { messageOf } from '../base/message-of.ts';
+import type { CredentialSource } from './exec-credential.ts';
+import type { OidcSettings } from './oidc-refresh.ts';
+
+/** A token that expires so soon may not reach the server in time. */
+const marginMs = 10_000;
+
+/** The API server checks the signature, so this reads only the expiry. */
+function isValid(idToken: string): boolean {
+  try {
+    const { exp } = JSON.parse(Buffer.from(idToken.split('.')[1] ?? '', 'base64url').toString()) as { exp?: number };
+    return (exp ?? 0) * 1000 - marginMs > machineTimeMs(systemClock);
+  } catch (error) {
+    throw new Error('its id-token is not a valid JWT', { cause: error });
+  }
+}
+
+/**
+ * The `auth-provider` named `oidc` of a kubeconfig. Like kubectl, it renews an expired token at the issuer and writes the new tokens into
+ * `file`, because issuers may accept a refresh token only once.
+ */
+export function oidcCredential(initial: OidcSettings, file: string, user: string): CredentialSource {
+  let settings = initial;
+  let asking: Promise<string | undefined> | undefined;
+  const ask = async (): Promise<string | undefined> => {
+    try {
+      if (settings['id-token'] && isValid(settings['id-token'])) return settings['id-token'];
+      const { refreshTokens, saveTokens } = await import('./oidc-refresh.ts');
+      const tokens = await refreshTokens(settings);
+      settings = { ...settings, ...tokens };
+      await saveTokens(file, user, tokens);
+      return tokens['id-token'];
+    } catch (error) {
+      throw new Error(`the kubeconfig's oidc login failed: ${messageOf(error)}`, { cause: error });
+    }
+  };
+  return { token: () => (asking ??= ask().finally(() => (asking = undefined))), forget() {} };
+}
