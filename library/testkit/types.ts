@@ -26,8 +26,9 @@ export interface KubernetesObject {
 export type Stored<T> = T extends Date ? string : T extends object ? { [Field in keyof T]: Stored<T[Field]> } : T;
 
 // oxlint-disable-next-line typescript/no-explicit-any
+type UntypedTime = any;
 type WithUntypedTimes<T> = T extends Date
-  ? any
+  ? UntypedTime
   : T extends object
     ? { [Field in keyof T]: WithUntypedTimes<T[Field]> }
     : T;

@@ -43,7 +43,7 @@ void t.test('a hard link to a lower layer gets the file that its own image has t
   await store.prune();
   t.equal((await store.resolve('two:1'))?.layers.length, 4, 'the copies are no orphans');
   for (const name of ['one', 'two']) await store.remove(`${name}:1`);
-  const left = await Promise.all((await store.list()).map(({ layers }) => layers.length));
+  const left = (await store.list()).map(({ layers }) => layers.length);
   t.equal(
     (await readdir(join(root, 'store', 'layers'))).length,
     left.reduce((sum, count) => sum + count, 0),

@@ -11,7 +11,6 @@ import type {
   ResourceRequirements,
 } from '../../../api/types/core-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
-import type { ContainerStatus } from '../../../api/types/core-v1.ts';
 import { containerStatuses } from './container-statuses.ts';
 import type { ContainerStatuses, StatusInput } from './container-statuses.ts';
 import { isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
