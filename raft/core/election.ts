@@ -16,6 +16,7 @@ export function maybeCampaign(raft: Raft, reason: string, transfer = false): boo
   if (raft.role === 'leader' || !raft.isPromotable || hasUnappliedConfChange(raft)) return false;
   // A new campaign would need a new vote, so with a slow disk no election would ever end.
   if (!transfer && raft.isSavingVote) return false;
+  if (!transfer && raft.stalls.abstains) return false;
   raft.campaignReason = reason;
   campaign(raft, transfer ? 'transfer' : raft.config.preVote ? 'pre-election' : 'election');
   return true;

@@ -6,6 +6,7 @@ import type { Message, SnapshotMeta } from './types.ts';
 /** Section 5.3. The answer leaves once the acknowledged entries are on disk. */
 export function handleAppend(raft: Raft, message: Message): void {
   hearLeader(raft, message.from);
+  raft.gotAppend = true;
   const { log, term } = raft;
   const { from: to, index = 0, logTerm = 0, commit = 0, entries = [] } = message;
   if (index < log.committed) {
@@ -27,13 +28,9 @@ export function handleHeartbeat(raft: Raft, message: Message): void {
   hearLeader(raft, message.from);
   raft.log.commitTo(message.commit ?? 0);
   const { from: to, context, index } = message;
-  raft.outbox.send({
-    type: 'heartbeat-resp',
-    to,
-    term: raft.term,
-    index,
-    context,
-  });
+  const reject = raft.gotAppend ? undefined : true;
+  raft.gotAppend = false;
+  raft.outbox.send({ type: 'heartbeat-resp', to, term: raft.term, index, context, reject });
 }
 
 /** Section 7. */

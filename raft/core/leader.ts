@@ -11,6 +11,7 @@ export function handleAppendResponse(raft: Raft, message: Message): void {
   const progress = raft.tracker.progress.get(message.from);
   if (!progress || message.from === raft.id) return;
   progress.recentActive = true;
+  progress.starvedTicks = 0;
   if (message.reject) handleRejection(raft, message, progress);
   else handleAcknowledgement(raft, message, progress);
 }
@@ -50,6 +51,7 @@ export function handleHeartbeatResponse(raft: Raft, message: Message): void {
   const progress = raft.tracker.progress.get(message.from);
   if (!progress) return;
   progress.recentActive = true;
+  if (!message.reject) progress.starvedTicks = 0;
   progress.resume();
   if (progress.match < raft.log.lastIndex || progress.state === 'probe') sendAppend(raft, message.from);
   if (message.context !== undefined) confirmRound(raft, message.context, message.from);
@@ -85,6 +87,11 @@ function isAtRest(raft: Raft): boolean {
 export function tickLeader(raft: Raft): void {
   raft.heartbeatElapsed++;
   raft.timer.elapsed++;
+  if (raft.config.checkQuorum && starvesQuorum(raft)) {
+    raft.stalls.steppedDown();
+    becomeFollower(raft, raft.term, '', 'entries reach no majority');
+    return;
+  }
   if (raft.timer.elapsed >= raft.config.electionTicks) {
     raft.timer.elapsed = 0;
     if (raft.config.checkQuorum && !hearsQuorum(raft)) {
@@ -95,6 +102,21 @@ export function tickLeader(raft: Raft): void {
     abortTransfer(raft);
   }
   if (raft.heartbeatElapsed >= heartbeatInterval(raft)) broadcastHeartbeat(raft);
+}
+
+/**
+ * Counts a tick for each follower that lacks entries. True if those that answer heartbeats but receive no appends could elect
+ * a leader by themselves. A follower with a slow disk does receive them, so it does not count.
+ */
+function starvesQuorum({ id: own, tracker, log, stalls }: Raft): boolean {
+  const isStarved = (peer: Progress | undefined): boolean => (peer?.starvedTicks ?? 0) >= stalls.starvedTicksMax;
+  let anyIsStarved = false;
+  for (const [id, peer] of tracker.progress) {
+    const waits = id !== own && peer.isAlive && peer.match < log.lastIndex && peer.state !== 'snapshot';
+    peer.starvedTicks = waits ? peer.starvedTicks + 1 : 0;
+    anyIsStarved ||= isStarved(peer);
+  }
+  return anyIsStarved && tracker.quorumOf((id) => isStarved(tracker.progress.get(id)));
 }
 
 /** True if a quorum has answered since the last check (thesis, section 6.2). */

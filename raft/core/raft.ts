@@ -4,6 +4,7 @@ import { RaftLog } from './log/raft-log.ts';
 import { Outbox } from './outbox.ts';
 import { Tracker } from './progress/tracker.ts';
 import { ReadOnly } from './read-only.ts';
+import { StallGuard } from './stall-guard.ts';
 import type { HardState, LeaderChange, LogIndex, Message, NodeId, RaftConfig, ReadState, Role, Term } from './types.ts';
 
 /** Undelivered notes on leader changes; older ones are dropped. */
@@ -25,7 +26,10 @@ export class Raft {
   readonly tracker: Tracker;
   readonly outbox: Outbox;
   readonly timer: ElectionTimer;
+  readonly stalls: StallGuard;
   heartbeatElapsed = 0;
+  /** A follower's: an append has arrived since it last answered a heartbeat. */
+  gotAppend = false;
 
   /** A leader's: reads confirmed by heartbeats, and those that wait for its first commit. */
   reads = new ReadOnly();
@@ -70,6 +74,7 @@ export class Raft {
     const limits = { maxMessages: config.maxInflightMessages, maxBytes: config.maxInflightBytes };
     this.tracker = new Tracker(configurationOf(confState), limits, this.log.lastIndex);
     this.outbox = new Outbox(config.id);
+    this.stalls = new StallGuard(config.electionTicks);
     this.timer = new ElectionTimer(config.electionTicks, config.heartbeatTicks, config.random, () => this.#rank());
   }
 

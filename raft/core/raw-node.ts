@@ -75,6 +75,7 @@ export class RawNode implements RawNodeApi {
   }
 
   tick(): void {
+    this.#raft.stalls.tick();
     if (this.#raft.role === 'leader') {
       tickLeader(this.#raft);
       return;

@@ -90,6 +90,7 @@ export interface Message {
   readonly commit?: LogIndex;
   /** vote requests and refusals: the term of the entry at `commit`, so that members with that entry can commit it */
   readonly commitTerm?: Term;
+  /** a refusal; in `heartbeat-resp`: no append has arrived since the last heartbeat */
   readonly reject?: boolean;
   /** `app-resp` with `reject`: the follower's hint where logs may agree (with its term in `logTerm`) */
   readonly rejectHint?: LogIndex;

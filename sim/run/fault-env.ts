@@ -168,6 +168,16 @@ export class FaultEnv {
     });
   }
 
+  /** Applies faults to the links from a member to the others, but not to those back. */
+  outboundFaults({ place }: SimMember, faults: Partial<LinkFaults>): () => void {
+    const others = this.members.filter((other) => other.place !== place);
+    const set = (to: Partial<LinkFaults> | undefined): void => {
+      for (const other of others) this.sim.network.setLinkFaults(place, other.place, to);
+    };
+    set(faults);
+    return () => set(undefined);
+  }
+
   /** Changes the members, one change at a time. */
   membership(change: () => Promise<void>): void {
     if (this.membershipBusy) return;

@@ -243,14 +243,9 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   duplicate: (env, { strength }) => env.peerFaults({ duplicate: 0.02 + 0.3 * strength }),
   reorder: (env, { strength }) => env.peerFaults({ reorder: 0.02 + 0.3 * strength }),
   delay: (env, { pick, strength }) => {
-    const { network } = env.sim;
-    const [a, ...others] = env.shuffled(pick);
-    if (a === undefined) return undefined;
+    const [member] = env.shuffled(pick);
     const delay = { latencyMinMs: 1 + 50 * strength, latencyMeanMs: 2 + 150 * strength ** 2 };
-    for (const b of others) network.setLinkFaults(a.place, b.place, delay);
-    return () => {
-      for (const b of others) network.setLinkFaults(a.place, b.place, undefined);
-    };
+    return member && env.outboundFaults(member, delay);
   },
   clog: (env, { pick, atMs, untilMs }) => {
     const [a, b] = env.shuffled(pick);
@@ -293,6 +288,13 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
     return env.members.filter((m) => leader && m !== leader).map(({ place }) => [place, leader!.place] as const);
   }),
   'one way: one link': oneLink,
+  'one way: leader loses large messages': onMember(leaderOf, (env, member, { strength }) =>
+    env.outboundFaults(member, { messageBytesMax: 160 + 400 * strength }),
+  ),
+  'one way: slow': onMember(
+    (env, pick) => (pick < 0.5 ? env.leader(pick) : env.any(2 * pick - 1)),
+    (env, member, { strength }) => env.outboundFaults(member, { latencyMinMs: 50 + 3000 * strength ** 2 }),
+  ),
 
   'clients lose messages': (env, { strength }) => {
     env.sim.network.setClientFaults({ loss: 0.01 + 0.1 * strength, breaks: 0.02 * strength });

@@ -16,6 +16,7 @@ const outages: Readonly<Record<string, Outage>> = {
   stuck: (_env, { disk }) => disk.setStuck(true),
   deaf: (env, { place }, others) => env.block(others.map((other) => [other.place, place])),
   mute: (env, { place }, others) => env.block(others.map((other) => [place, other.place])),
+  'behind a small MTU': (env, member) => env.outboundFaults(member, { messageBytesMax: 160 }),
   paused: (env, member) => env.pause(member),
   killed: (env, member) => env.crash(member, { kind: 'process' }),
   'without power': (env, member) => env.crash(member, { kind: 'power' }),

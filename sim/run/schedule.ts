@@ -61,6 +61,8 @@ export const faultPlans = {
   'one way: leader sends to nobody': partition,
   'one way: leader hears nobody': partition,
   'one way: one link': partition,
+  'one way: leader loses large messages': { ...partition, forMs: [2000, 15_000] },
+  'one way: slow': network,
 
   'clients lose messages': { group: 'clients', weight: 1, forMs: [500, 6000] },
   'clients cut off': { group: 'clients', weight: 2, forMs: [500, 6000] },

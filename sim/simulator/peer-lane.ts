@@ -1,4 +1,5 @@
 import type { Message, NodeId } from '../../raft/core/types.ts';
+import { messageBytes } from '../../raft/runtime/transport/message-codec.ts';
 import type { PeerAddress } from '../../raft/runtime/types.ts';
 import type { SimEvent } from './event-queue.ts';
 import { OrderedStream } from './sim-path.ts';
@@ -17,6 +18,7 @@ const heldMax = 2_000;
 const lateMsMax = 1_500;
 /** How often TCP tries again on a blocked path. */
 const retryUs = 1_000_000;
+const stalledUs = 6_000_000;
 
 /** A connection between two members. */
 interface Link {
@@ -25,6 +27,8 @@ interface Link {
   readonly forth: SimPath;
   readonly back: SimPath;
   readonly connection: Connection;
+  /** TCP repeats a packet that is too large, until the keep-alive ends the connection */
+  isStalled?: boolean;
 }
 
 /** One of the two streams to a peer, which reopens after a break. It simulates OutboundLane. */
@@ -61,7 +65,11 @@ export class PeerLane {
     const link = this.#link;
     if (link === undefined || link.stream.held >= heldMax) return false;
     const { random, faults, queue } = link.forth;
-    if (chance(random, faults.drop)) return true;
+    if (!link.isStalled && messageBytes(message) > faults.messageBytesMax) {
+      link.isStalled = true;
+      queue.plan(stalledUs, undefined, () => link.connection.expire());
+    }
+    if (link.isStalled || chance(random, faults.drop)) return true;
     if (chance(random, faults.duplicate)) this.#deliverLate(link, message);
     if (chance(random, faults.reorder)) {
       this.#deliverLate(link, message);

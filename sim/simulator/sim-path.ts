@@ -11,6 +11,7 @@ export const calmLink: LinkFaults = {
   duplicate: 0,
   reorder: 0,
   drop: 0,
+  messageBytesMax: Infinity,
 };
 /** TCP's first retransmission comes after this time. Each further one takes twice as long. */
 const retransmitMs = 200;

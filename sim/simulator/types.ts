@@ -215,6 +215,8 @@ export interface LinkFaults {
   readonly reorder: number;
   /** the chance that a message is lost without any other effect */
   readonly drop: number;
+  /** a larger message never arrives, nor does any later one on its connection, as with a wrong MTU */
+  readonly messageBytesMax: number;
 }
 
 export interface SimNetworkControl {

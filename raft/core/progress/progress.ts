@@ -18,6 +18,8 @@ export class Progress {
   recentActive = false;
   /** heard from in the period before that */
   #wasActive = false;
+  /** how long it has lacked entries, with no sign that appends arrive */
+  starvedTicks = 0;
   isLearner: boolean;
   /** the snapshot on its way, in state 'snapshot' */
   pendingSnapshot: LogIndex = 0;

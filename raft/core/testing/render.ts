@@ -26,7 +26,7 @@ export function renderConfState(state: ConfState): string {
 export function renderMessage(m: Message): string {
   const parts = [`${m.from}->${m.to} ${m.type}`];
   if (m.term > 0) parts.push(`t${m.term}`);
-  if (m.reject) parts.push('reject');
+  if (m.reject) parts.push(m.type === 'heartbeat-resp' ? 'no append' : 'reject');
   if (m.type === 'app') parts.push(`after ${m.index}@${m.logTerm}`);
   else if (m.type === 'vote' || m.type === 'pre-vote') parts.push(`last ${m.index}@${m.logTerm}`);
   else if (m.type.startsWith('heartbeat') && m.index !== undefined) parts.push(`tick ${m.index}`);

@@ -14,6 +14,7 @@ const kinds: ReadonlySet<string> = new Set([
   'leadership transfer',
   'leader forgotten on request',
   'quorum lost',
+  'entries reach no majority',
   'higher term',
   'election lost',
   'leader removed from the configuration',

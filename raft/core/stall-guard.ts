@@ -1,0 +1,39 @@
+/** A leader steps down when a majority has received none of its appends for this many election timeouts. */
+const stalledTimeouts = 2;
+/** It then leaves the elections of this many timeouts to the others. */
+const abstainedTimeouts = 5;
+/** Links may only be slow. So each further time within `rememberedTimeouts`, it waits twice as long, up to 2^this times. */
+const doublingsMax = 4;
+const rememberedTimeouts = 60;
+
+/**
+ * The memory of a member that stepped down because its heartbeats arrived and its appends did not, as on a link that loses large packets.
+ * Check-quorum does not notice that, and the followers would never campaign.
+ */
+export class StallGuard {
+  readonly #electionTicks: number;
+  #ticksSinceStall = Infinity;
+  #doublings = 0;
+
+  constructor(electionTicks: number) {
+    this.#electionTicks = electionTicks;
+  }
+
+  tick(): void {
+    if (++this.#ticksSinceStall > rememberedTimeouts * this.#electionTicks) this.#doublings = 0;
+  }
+
+  /** how long a follower may receive no append before it counts as starved */
+  get starvedTicksMax(): number {
+    return stalledTimeouts * this.#electionTicks * 2 ** this.#doublings;
+  }
+
+  get abstains(): boolean {
+    return this.#ticksSinceStall < abstainedTimeouts * this.#electionTicks;
+  }
+
+  steppedDown(): void {
+    this.#ticksSinceStall = 0;
+    this.#doublings = Math.min(doublingsMax, this.#doublings + 1);
+  }
+}
