@@ -9,6 +9,7 @@ import type { Layout } from '../layout/layout.ts';
 import { findState, loadState } from '../layout/state.ts';
 import { joinReplica, removeReplica } from '../start/join-replica.ts';
 import type { Say } from '../membership/set-aside.ts';
+import { clockWarning } from '../pki/cluster-pki.ts';
 import { killComponent, pauseComponent, resumeComponent } from '../processes/component-signals.ts';
 import { isInFleet, setHalt } from '../processes/fleet.ts';
 import type { Halt } from '../processes/fleet.ts';
@@ -54,6 +55,8 @@ export class Cluster {
     if (machines !== undefined) wanted = { ...wanted, config: { ...wanted.config, machines } };
     const layout = layoutDuring(wanted.config, existing?.replicas.length);
     await checkConfig(layout, existing, say);
+    const warning = clockWarning(layout);
+    if (warning !== undefined) say(warning);
     const planned = plan(wanted, observe(layout, existing));
     for (const note of planned.notes) say(note);
     return planned;

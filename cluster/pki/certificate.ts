@@ -44,9 +44,18 @@ async function newKeys(): Promise<{ keys: webcrypto.CryptoKeyPair; keyPem: strin
   return { keys, keyPem: pem('PRIVATE KEY', await webcrypto.subtle.exportKey('pkcs8', keys.privateKey)) };
 }
 
-function validity(days: number): { notBefore: Date; notAfter: Date } {
+/** The time in which a certificate is valid, in milliseconds since 1970. */
+export interface Validity {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** This machine's clock may be wrong. So a certificate is also valid at all times at which the one that it replaces still was or would be. */
+function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);
-  return { notBefore: new Date(now - backdateMs), notAfter: new Date(now + days * dayMs) };
+  const fromMs = Math.min(now - backdateMs, replaced?.fromMs ?? Infinity);
+  const toMs = Math.max(now + days * dayMs, replaced !== undefined && replaced.fromMs > now ? replaced.toMs : 0);
+  return { notBefore: new Date(fromMs), notAfter: new Date(toMs) };
 }
 
 /** Creates a certificate authority. */
@@ -98,9 +107,14 @@ function issuerOf(ca: KeyPair): Promise<Issuer> {
 }
 
 /** Issues a certificate for `subject` with a new key, signed by `ca`. */
-export async function issueCertificate(ca: KeyPair, subject: Subject, days: number): Promise<KeyPair> {
+export async function issueCertificate(
+  ca: KeyPair,
+  subject: Subject,
+  days: number,
+  replaced?: Validity,
+): Promise<KeyPair> {
   const { keys, keyPem } = await newKeys();
-  return { cert: await signCertificate(ca, subject, days, keys.publicKey), key: keyPem };
+  return { cert: await signCertificate(ca, subject, days, keys.publicKey, replaced), key: keyPem };
 }
 
 /** Returns the PEM of a certificate. A key in bytes is an SPKI. */
@@ -109,6 +123,7 @@ export async function signCertificate(
   subject: Subject,
   days: number,
   publicKey: webcrypto.CryptoKey | Uint8Array<ArrayBuffer>,
+  replaced?: Validity,
 ): Promise<string> {
   const issuer = await issuerOf(ca);
   const names = (subject.names ?? []).map((value) => ({
@@ -119,7 +134,7 @@ export async function signCertificate(
     serialNumber: serialNumber(),
     subject: distinguishedName(subject),
     issuer: issuer.name,
-    ...validity(days),
+    ...validity(days, replaced),
     signingAlgorithm: algorithm,
     publicKey,
     signingKey: issuer.signingKey,

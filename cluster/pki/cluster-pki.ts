@@ -6,9 +6,10 @@ import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { writeWhole, writeWholeSync } from '../../base/files/write-whole.ts';
 import { type Layout, fleetName } from '../layout/layout.ts';
-import type { KeyPair, Subject } from './certificate.ts';
+import type { KeyPair, Subject, Validity } from './certificate.ts';
 
 const caDays = 3650;
+const dayMs = 24 * 3_600_000;
 
 /**
  * There are three authorities, because clients of the API server must not have access to the store, and only the API servers
@@ -109,15 +110,37 @@ function certificateOf({ cert, key }: KeyPair): X509Certificate | undefined {
   }
 }
 
+const validityOf = ({ validFrom, validTo }: X509Certificate): Validity => ({
+  fromMs: Date.parse(validFrom),
+  toMs: Date.parse(validTo),
+});
+
+const leafIn = (dir: string, name: string): X509Certificate | undefined =>
+  existsSync(join(dir, `${name}.crt`)) ? certificateOf(readPair(dir, name)) : undefined;
+
+/** Returns a warning if this machine's clock is before the creation of the cluster. */
+export function clockWarning({ pkiDir }: Layout): string | undefined {
+  const file = join(pkiDir, 'ca.crt');
+  let validFrom: string;
+  try {
+    validFrom = new X509Certificate(readFileSync(file)).validFrom;
+  } catch {
+    return undefined; // the cluster is new, or the start reports the damage
+  }
+  const now = new Date(machineTimeMs(systemClock));
+  if (now >= new Date(validFrom)) return undefined;
+  return `This machine's clock shows ${now.toISOString()}, but the cluster was created on ${validFrom}. It works as soon as the clock is right`;
+}
+
 /** True if less than a third of the certificate's life remains, or if its start is in the future, its names have changed, or another authority signed it. */
-function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject: Subject): boolean {
-  const from = Date.parse(certificate.validFrom);
-  const to = Date.parse(certificate.validTo);
+function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject: Subject, days: number): boolean {
+  const { fromMs: from, toMs: to } = validityOf(certificate);
+  const life = Math.min(to - from, days * dayMs);
   const left = to - machineTimeMs(systemClock);
   const missing = (subject.names ?? []).some((name) =>
     /^[\d.]+$|:/.test(name) ? certificate.checkIP(name) === undefined : certificate.checkHost(name) === undefined,
   );
-  return from > machineTimeMs(systemClock) || left < (to - from) / 3 || missing || !certificate.verify(ca.publicKey);
+  return from > machineTimeMs(systemClock) || left < life / 3 || missing || !certificate.verify(ca.publicKey);
 }
 
 /** Returns undefined if the authority does not exist yet. */
@@ -160,9 +183,9 @@ export function dueLeaves(layout: Layout): string[] {
       : new Map(caNames.map((name) => [name, readCa(dir, name)?.cert]));
   const isGood = (name: string, { ca, subject }: Leaf): boolean => {
     const authority = cas.get(ca);
-    if (authority === undefined || !existsSync(join(dir, `${name}.crt`))) return false;
-    const current = certificateOf(readPair(dir, name));
-    return current !== undefined && !needsRenewal(current, new X509Certificate(authority), subject);
+    const current = leafIn(dir, name);
+    if (authority === undefined || current === undefined) return false;
+    return !needsRenewal(current, new X509Certificate(authority), subject, layout.config.tls.certificateDays);
   };
   return Object.entries(leavesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
 }
@@ -190,7 +213,9 @@ export async function ensurePki(
   // Node.js' thread pool generates the keys and signs
   const issue = async ([name, { ca, subject }]: [string, Leaf]): Promise<void> => {
     const { issueCertificate } = await import('./certificate.ts');
-    const pair = await issueCertificate(cas[caNames.indexOf(ca)]!, subject, config.tls.certificateDays);
+    const old = leafIn(dir, name);
+    const days = config.tls.certificateDays;
+    const pair = await issueCertificate(cas[caNames.indexOf(ca)]!, subject, days, old && validityOf(old));
     await writePair(dir, name, pair, isDurable);
   };
   await Promise.all(
