@@ -13,6 +13,10 @@ replicas: 3
 # With false, it stays down until you run `kuorum replace`.
 healReplicas: true
 
+# Whether components that crash start again, with a growing delay. auto means: in a cluster of several machines, and under
+# `kuorum service install`. Components that you end with `kuorum kill` or `kuorum stop` always stay down.
+restartComponents: auto
+
 # Port for kubectl on 127.0.0.1. A proxy, the balancer, spreads connections over the API servers that work.
 # Replica n also uses port + 10n (API server), port + 10n + 1 (etcd clients) and port + 10n + 2 (etcd peers).
 # Fixed once the cluster has data.

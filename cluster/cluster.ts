@@ -31,13 +31,22 @@ export { type UpOptions, folderToStart, onWantedPorts, wantedFor } from './plan/
 export { isInFleet } from './processes/fleet.ts';
 export { onFreePorts } from './processes/free-port.ts';
 export { ownComponents } from './processes/own-components.ts';
-export { type RunState, isStoppedByCommand, logFileOf, runningComponents, stateOf } from './processes/processes.ts';
+export {
+  type RunState,
+  hasCrashed,
+  isStoppedByCommand,
+  logFileOf,
+  runningComponents,
+  stateOf,
+  stopReasonOf,
+} from './processes/processes.ts';
 export { namespacesOf } from './processes/real-nodes.ts';
 export { onReservedPorts } from './processes/reserve-ports.ts';
 export { removeFolder, removeLinks, renewLinks } from './project/links.ts';
 export { forgetGoneClusters, knownClusters } from './project/state-home.ts';
 export { runtimeNoteOf, switchHint } from './runtime/choose-runtime.ts';
 export { nodeNotes } from './runtime/node-notes.ts';
+export { componentRestarter } from './start/restart-crashed.ts';
 export { healReplicas, replicasToHeal } from './start/heal-replicas.ts';
 export { joinReplica, removeReplica } from './start/join-replica.ts';
 export { checkLoopback } from './start/loopback.ts';

@@ -7,18 +7,21 @@ import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
+  componentRestarter,
   dataDirFor,
   folderToStart,
+  hasCrashed,
   isStoppedByCommand,
   notifyReady,
   onWantedPorts,
+  stopReasonOf,
   switchHint,
   wantedFor,
   withClusterFolder,
   withClusterLock,
 } from '../../cluster/cluster.ts';
 import type { Plan, UpOptions } from '../../cluster/cluster.ts';
-import { clusterFolderFault, findState, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
+import { clusterFolderFault, componentsOf, findState, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
 import type { FoundFolder } from '../../cluster/files.ts';
 import { componentOptionsOf } from '../../cluster/process.ts';
 import { colors as pc } from '../colors.ts';
@@ -52,18 +55,26 @@ async function listenForDashboard({ layout }: Cluster): Promise<void> {
  * Shows the cluster's state until this process is interrupted, or another command has stopped the cluster. On a terminal it
  * redraws one line; elsewhere it prints a line when more than the revision has changed.
  */
-async function watchStatus(cluster: Cluster, signal: AbortSignal): Promise<void> {
+async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boolean): Promise<void> {
   const terminal = process.stdout.isTTY;
   if (terminal) await listenForDashboard(cluster);
+  const say = (line: string): void => print(`${terminal ? '\r\x1b[2K' : ''}${line}`);
+  const restarter = isService ? componentRestarter(cluster.layout, { covers: () => true, isService, say }) : undefined;
   let shown = '';
+  let crashed: string[] = [];
   while (!signal.aborted && !isStoppedByCommand(cluster.layout)) {
-    const line = statusLine(await current(cluster).status(), terminal ? process.stdout.columns : undefined);
+    const { layout } = current(cluster);
+    const known = crashed;
+    crashed = componentsOf(layout).filter((name) => hasCrashed(layout, name));
+    for (const name of crashed) if (!known.includes(name)) say(`${name} ${stopReasonOf(layout, name)}`);
+    const line = statusLine(await new Cluster(layout).status(), terminal ? process.stdout.columns : undefined);
     if (terminal) process.stdout.write(`\r\x1b[2K${line}`);
     const essence = line.replace(/revision \d+/, '');
     if (!terminal && essence !== shown) print(line);
     shown = essence;
     await sleep(statusPeriodMs, systemClock, signal).catch(() => {});
   }
+  await restarter?.stop();
   if (terminal) print('');
 }
 
@@ -132,8 +143,9 @@ export async function up(options: UpOptions): Promise<void> {
   print(greeting(layout, systemClock.monotonicMs() - began));
   const hint = await switchHint(layout);
   if (hint !== undefined) print(`${hint}\n`);
+  const isService = Boolean(process.env['NOTIFY_SOCKET']);
   // a unit of systemd takes a running cluster over
-  const leavesRunning = ranBefore && !process.env['NOTIFY_SOCKET'];
+  const leavesRunning = ranBefore && !isService;
   const endsHere = options.detach === true || leavesRunning;
   const trouble = faults.map((fault) => `\n  ${fault}`).join('');
   if (faults.length > 0 && endsHere) throw new UserError(`the cluster works, but some components failed:${trouble}`);
@@ -141,7 +153,7 @@ export async function up(options: UpOptions): Promise<void> {
   if (leavesRunning) print('The cluster was already running and stays up; `kuorum down` stops it');
   if (endsHere) process.exit(0);
   void notifyReady({ warn: (_fields, text) => print(text) });
-  await watchStatus(cluster, interrupted);
+  await watchStatus(cluster, interrupted, isService);
   if (!interrupted.aborted) {
     print('The cluster was stopped by another command');
     process.exit(0);

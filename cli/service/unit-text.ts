@@ -45,6 +45,8 @@ export function unitText({ clusterName, dataDir, program: [node, kuorum], enviro
     '',
     '[Service]',
     'Type=notify',
+    '# without an optional package, `kuorum up` sends its message by systemd-notify',
+    'NotifyAccess=all',
     ...(isSystem ? [`User=${uid}`] : []),
     ...Object.entries(environment).map(([name, value]) => `Environment=${quoted(`${name}=${value}`)}`),
     `ExecStart=${command('up')}`,

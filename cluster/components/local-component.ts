@@ -23,6 +23,7 @@ import { installClockFault } from '../faults/clock-fault.ts';
 import type { NamedServices } from '../balancer/names/serve-names.ts';
 import { exportedKinds } from '../log-export/export-settings.ts';
 import { auditLogOf } from '../log-export/log-names.ts';
+import { componentRestarter } from '../start/restart-crashed.ts';
 import { certificateRenewal } from './certificate-renewal.ts';
 import { componentOptionsOf } from './component-options.ts';
 import type { FlagReader } from './component-options.ts';
@@ -44,6 +45,13 @@ function folderGuard(layout: Layout): Part {
     });
   });
   return { name: 'folder', failed, stop: () => Promise.resolve(cancel()) };
+}
+
+/** The balancer starts the other components again after a crash. The link, or else a replica, does that for the balancer. */
+function restarter(layout: Layout, own: string, log: Log): Part[] {
+  if (process.env['KUORUM_FRONT_HEALS'] === undefined) return [];
+  const covers = (component: string): boolean => (own === 'front') !== (component === 'front');
+  return [componentRestarter(layout, { covers, say: (line) => log.warn({}, line) })];
 }
 
 /** Connects nodes with their own network to this machine, in both directions. Only Linux has such nodes. */
@@ -144,6 +152,7 @@ async function runBalancer(layout: Layout): Promise<void> {
     ...startLogExport(layout, log),
     certificateRenewal(layout, log),
     ...(process.env['KUORUM_FRONT_HEALS'] === undefined ? [] : [replicaHealer(layout, log)]),
+    ...restarter(layout, 'front', log),
     { name: 'front', stop: () => balancer.stop() },
     ...names,
     ...(await routerSockets(layout, log)),
@@ -155,7 +164,8 @@ async function runLink(layout: Layout): Promise<void> {
   const log = createLog(linkName);
   dieLoudly(log);
   const { startLink } = await import('../machines/start-link.ts');
-  await liveUntilSignal([folderGuard(layout), logBound(layout, linkName, log), ...(await startLink(layout, log))], log);
+  const guards = [folderGuard(layout), logBound(layout, linkName, log), ...restarter(layout, linkName, log)];
+  await liveUntilSignal([...guards, ...(await startLink(layout, log))], log);
 }
 
 async function runManyNodes(layout: Layout): Promise<void> {
@@ -192,7 +202,8 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   for (const { failed } of parts) void failed?.then(noteDamage);
   onEndClients(layout, name, endClients);
   const bounds = [name, ...(audit ? [auditLogOf(name)] : [])].map((each) => logBound(layout, each, log));
-  await liveUntilSignal([folderGuard(layout), ...bounds, ...parts], log);
+  const restarts = layout.config.restartComponents === 'true' ? restarter(layout, name, log) : [];
+  await liveUntilSignal([folderGuard(layout), ...bounds, ...restarts, ...parts], log);
 }
 
 /** Runs one process of a cluster that `kuorum up` created. */

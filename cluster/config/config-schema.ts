@@ -221,6 +221,7 @@ export const configSchema = {
   name: text('kuorum', dnsLabel, 'a DNS label (lower-case letters, digits and -)'),
   replicas: oneOf(3, [1, 3, 5, 7], 'an even number survives no more failures than the next lower odd one'),
   healReplicas: yesOrNo(true),
+  restartComponents: word('auto', ['auto', 'true', 'false']),
   port: integer(6443, 1024, 65_000),
   dataDir: text('.kuorum', /^[^\0]+$/, 'a folder'),
   cloud,

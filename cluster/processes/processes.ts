@@ -21,6 +21,8 @@ interface RunFile {
   readonly logBytes?: number;
   /** true after `kuorum kill` */
   readonly killed?: boolean;
+  /** true once a command has begun to stop it */
+  readonly isStopping?: boolean;
   /** the damage of its data that has ended a replica */
   readonly damage?: string;
   /** true if the process is a shell that restarts the component, which is its only child */
@@ -133,8 +135,8 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
       ...process.env,
       ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedAuthorities()),
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
-      // the balancer cannot start replicas whose environment it does not know
-      KUORUM_FRONT_HEALS: component === 'front' && layout.environment === undefined ? '1' : undefined,
+      // components cannot start others whose environment they do not know
+      KUORUM_FRONT_HEALS: layout.environment === undefined ? '1' : undefined,
       ...layout.environment?.[component],
     },
   };
@@ -183,7 +185,7 @@ export function noteStart(
 export function noteEnd(
   layout: Layout,
   component: string,
-  why: Pick<RunFile, 'killed' | 'damage' | 'hasNoClients'>,
+  why: Pick<RunFile, 'killed' | 'isStopping' | 'damage' | 'hasNoClients'>,
 ): void {
   try {
     writeWholeSync(runFileOf(layout, component), JSON.stringify({ ...readRun(layout, component), ...why }), {
@@ -220,6 +222,13 @@ export function signalComponent(layout: Layout, component: string, signal: NodeJ
 export const isStoppedByCommand = (layout: Layout): boolean =>
   everyComponent(layout).every((component) => readRun(layout, component) === undefined);
 
+/** True if the component has ended, and neither a command nor damaged data is the cause. */
+export function hasCrashed(layout: Layout, component: string): boolean {
+  if (stateOf(layout, component).state !== 'stopped') return false;
+  const run = readRun(layout, component);
+  return run !== undefined && run.killed !== true && run.isStopping !== true && run.damage === undefined;
+}
+
 const reasonLines = 50;
 
 /** Tells the user why a component does not run. Undefined if it runs. */
@@ -228,6 +237,7 @@ export function stopReasonOf(layout: Layout, component: string): string | undefi
   const run = readRun(layout, component);
   if (run === undefined) return existsSync(logFileOf(layout, component)) ? 'stopped by a command' : 'never started';
   if (run.killed === true) return 'killed with `kuorum kill`';
+  if (run.isStopping === true) return 'stopped by a command';
   const words = exitMessage(linesOfLastRun(layout, component, reasonLines));
   return `ended by itself: ${words ?? 'its log has no error, so it was probably killed or ran out of memory, or the machine restarted'}`;
 }
@@ -250,6 +260,7 @@ export async function stopProcesses(layout: Layout, components: readonly string[
     }
   };
   for (const component of components) endRestarts(layout, component);
+  for (const { component } of alive()) noteEnd(layout, component, { isStopping: true });
   send(alive(), 'SIGTERM');
   send(alive(), 'SIGCONT');
   const deadline = systemClock.monotonicMs() + graceMs;

@@ -1,0 +1,58 @@
+import { nextRound, systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { changeCluster } from '../changes/cluster-lock.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { componentsOf, routerName, type Layout } from '../layout/layout.ts';
+import { latestLayout } from '../layout/state.ts';
+import type { Part } from '../lifecycle/process-life.ts';
+import { hasCrashed, stopReasonOf } from '../processes/processes.ts';
+import { RestartDelays } from './restart-delays.ts';
+
+const periodMs = 2000;
+
+/** True if crashed components come back. `isService` means that `kuorum up` runs under systemd. */
+export const restartsComponents = ({ restartComponents, machines }: ClusterConfig, isService: boolean): boolean =>
+  restartComponents === 'auto' ? isService || machines !== undefined : restartComponents === 'true';
+
+export interface RestarterOptions {
+  /** true for the components that this process looks after */
+  readonly covers: (component: string) => boolean;
+  readonly isService?: boolean;
+  readonly say: (line: string) => void;
+}
+
+/** Starts components again that ended by themselves. Several processes may do that, because each takes the cluster's lock. */
+export function componentRestarter(first: Layout, { covers, isService = false, say }: RestarterOptions): Part {
+  const latest = latestLayout(first);
+  const delays = new RestartDelays();
+  const ending = new AbortController();
+  const restart = async (layout: Layout, component: string): Promise<void> => {
+    // a command or another process may have dealt with it meanwhile
+    if (ending.signal.aborted || !hasCrashed(layout, component)) return;
+    say(`starting ${component} again, which ${stopReasonOf(layout, component)}`);
+    const { beginStart } = await import('./start-one.ts');
+    await beginStart(layout, component);
+  };
+  const look = async (): Promise<void> => {
+    const layout = latest();
+    if (!restartsComponents(layout.config, isService)) return;
+    // a shell restarts the router
+    const crashed = componentsOf(layout).filter(
+      (name) => name !== routerName && covers(name) && hasCrashed(layout, name),
+    );
+    for (const component of delays.due(crashed, systemClock.monotonicMs())) {
+      await changeCluster(layout.dataDir, (now) => restart(now, component), say).catch((error: unknown) =>
+        say(`cannot start ${component} again: ${messageOf(error)}`),
+      );
+    }
+  };
+  const run = async (): Promise<void> => {
+    for (;;) {
+      await nextRound(periodMs, systemClock, ending.signal);
+      if (ending.signal.aborted) return;
+      await look().catch((error: unknown) => say(`cannot look for crashed components: ${messageOf(error)}`));
+    }
+  };
+  void run();
+  return { name: 'restarts of components', stop: () => Promise.resolve(ending.abort()) };
+}

@@ -1,0 +1,39 @@
+const delayMsMin = 1000;
+const delayMsMax = 120_000;
+/** A component that has run for this long starts again with the shortest delay. */
+const stableMs = 600_000;
+
+interface Crashes {
+  readonly delayMs: number;
+  /** the time of the next start; undefined after the start */
+  dueMs: number | undefined;
+  lastSeenMs: number;
+}
+
+/** Decides when crashed components start again: after 1 s, and after twice as long for each further crash, up to two minutes. */
+export class RestartDelays {
+  readonly #crashes = new Map<string, Crashes>();
+
+  /** Returns those of the crashed components that must start now. */
+  due(crashed: readonly string[], nowMs: number): string[] {
+    for (const [component, known] of this.#crashes) {
+      if (crashed.includes(component)) continue;
+      known.dueMs = undefined;
+      if (nowMs - known.lastSeenMs >= stableMs) this.#crashes.delete(component);
+    }
+    return crashed.filter((component) => this.#isDue(component, nowMs));
+  }
+
+  #isDue(component: string, nowMs: number): boolean {
+    const known = this.#crashes.get(component);
+    if (known?.dueMs === undefined) {
+      const delayMs = known === undefined ? delayMsMin : Math.min(delayMsMax, 2 * known.delayMs);
+      this.#crashes.set(component, { delayMs, dueMs: nowMs + delayMs, lastSeenMs: nowMs });
+      return false;
+    }
+    known.lastSeenMs = nowMs;
+    if (nowMs < known.dueMs) return false;
+    known.dueMs = undefined;
+    return true;
+  }
+}
