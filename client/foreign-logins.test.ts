@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, fstatSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -69,6 +69,13 @@ void t.test(
     t.equal(await authorizationBy(write({ server: url }, {}, { token: 'own' })), 'Bearer own', 'a token comes first');
   },
 );
+
+void t.test('a login program writes its prompts to our own error output', async (t) => {
+  const { url: server } = await serve(t, echo);
+  const script = 'console.log(JSON.stringify({ status: { token: String(fs.fstatSync(2).ino) } }))';
+  const paths = withProgram(t, '').write({ server }, { command: process.execPath, args: ['-e', script] });
+  t.equal(await authorizationBy(paths), `Bearer ${fstatSync(2).ino}`);
+});
 
 void t.test('a login program that fails runs once, and is named', async (t) => {
   const { url: server } = await serve(t, echo);
