@@ -291,9 +291,8 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
   'one way: leader loses large messages': onMember(leaderOf, (env, member, { strength }) =>
     env.outboundFaults(member, { messageBytesMax: 160 + 400 * strength }),
   ),
-  'one way: slow': onMember(
-    (env, pick) => (pick < 0.5 ? env.leader(pick) : env.any(2 * pick - 1)),
-    (env, member, { strength }) => env.outboundFaults(member, { latencyMinMs: 50 + 3000 * strength ** 2 }),
+  'one way: slow': onMember(anyOf, (env, member, { strength }) =>
+    env.outboundFaults(member, { latencyMinMs: 50 + 3000 * strength ** 2 }),
   ),
 
   'clients lose messages': (env, { strength }) => {
