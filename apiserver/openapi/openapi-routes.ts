@@ -16,7 +16,7 @@ export interface OpenApiOptions {
   readonly catchUp?: () => Promise<void>;
 }
 
-/** The limit of cached documents, one per group version. There can be more after changes. */
+/** The limit of cached documents, one per group version. */
 const cachedDocumentsMax = 64;
 /** the limit for all cached documents except the newest */
 const cachedBytesMax = 64 * 1024 * 1024;
@@ -25,20 +25,23 @@ const yearSeconds = 365 * 24 * 3600;
 type Body = string | Uint8Array;
 
 class DocumentCache {
-  readonly #bodies = new Map<string, Body>();
+  /** the newest document of each place */
+  readonly #bodies = new Map<string, { readonly hash: string; readonly body: Body }>();
   /** documents that are being created, which clients share */
   readonly #making = new Map<string, Promise<Body>>();
 
   /** Returns the document with this hash, and creates it if necessary. */
-  async get(form: DocumentForm, hash: string, resources: Served): Promise<Body> {
+  async get(form: DocumentForm, hash: string, resources: Served, place: string = form): Promise<Body> {
     const key = `${form} ${hash}`;
-    const known = this.#bodies.get(key) ?? this.#making.get(key);
+    const kept = this.#bodies.get(place);
+    const known = kept?.hash === hash ? kept.body : this.#making.get(key);
     if (known !== undefined) return known;
     const making = makeDocument(form, resources);
     this.#making.set(key, making);
     try {
       const body = await making;
-      this.#bodies.set(key, body);
+      this.#bodies.delete(place);
+      this.#bodies.set(place, { hash, body });
       this.#forget();
       return body;
     } finally {
@@ -47,12 +50,12 @@ class DocumentCache {
   }
 
   #forget(): void {
-    let bytes = [...this.#bodies.values()].reduce((sum, { length }) => sum + length, 0);
-    for (const [key, { length }] of this.#bodies) {
+    let bytes = [...this.#bodies.values()].reduce((sum, { body }) => sum + body.length, 0);
+    for (const [key, { body }] of this.#bodies) {
       const isEnough = this.#bodies.size <= cachedDocumentsMax && bytes <= cachedBytesMax;
       if (isEnough || this.#bodies.size === 1) return;
       this.#bodies.delete(key);
-      bytes -= length;
+      bytes -= body.length;
     }
   }
 }
@@ -105,7 +108,7 @@ async function sendDocument(options: OpenApiOptions, cache: DocumentCache, ctx: 
     return;
   }
   if (asked !== null) ctx.reply.header('cache-control', `public, max-age=${yearSeconds}, immutable`);
-  await sendTagged(ctx, hash, json, () => cache.get('v3', hash, resources));
+  await sendTagged(ctx, hash, json, () => cache.get('v3', hash, resources, path));
 }
 
 /** Older names of the protobuf format, which older clients try. */
