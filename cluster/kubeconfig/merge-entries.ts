@@ -22,9 +22,11 @@ export const userOf = (name: string): string => `${name}-admin`;
 
 /** Parses the text. All scalars stay texts, so that the user's other entries do not change. */
 function read(source: string): Document {
-  const document: Document = parseDocument(source, { schema: 'failsafe', uniqueKeys: false });
+  const document: Document = parseDocument(source, { schema: 'failsafe', uniqueKeys: false, prettyErrors: false });
   const [error] = document.errors;
-  if (error !== undefined) throw new KubeconfigMergeError(error.message.split('\n')[0]);
+  if (error !== undefined) {
+    throw new KubeconfigMergeError(`${error.message} at line ${source.slice(0, error.pos[0]).split('\n').length}`);
+  }
   if (document.contents === null || isEmpty(document.contents)) {
     document.contents = document.createNode({});
     document.set('apiVersion', 'v1');
