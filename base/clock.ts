@@ -1,3 +1,4 @@
+import { linkedAbort } from './abort.ts';
 import { Beat } from './time/beat.ts';
 
 export { rfc3339, rfc3339Micro } from './time/rfc3339.ts';
@@ -146,13 +147,14 @@ export const awakeFrom = (fromMs: number): number =>
   Math.ceil((fromMs + originMs) / 1000) * 1000 - originMs + afterBeatMs;
 
 /** Like `sleep`, but also resolves when the wall clock is advanced. For work that looks at deadlines now and then. */
-export async function sleepOrAdvance(delayMs: number, clock: Clock, signal: AbortSignal): Promise<void> {
-  const woken = new AbortController();
+export async function sleepOrAdvance(delayMs: number, clock: Clock, ...signals: AbortSignal[]): Promise<void> {
+  const { controller: woken, unlink } = linkedAbort(signals);
   const forget = clock.onAdvance?.(() => woken.abort());
   try {
-    await sleep(delayMs, clock, AbortSignal.any([signal, woken.signal])).catch(() => {});
+    await sleep(delayMs, clock, woken.signal).catch(() => {});
   } finally {
     forget?.();
+    unlink();
   }
 }
 

@@ -42,6 +42,11 @@ const rules: readonly Rule[] = [
     what: 'may overtake an answer after a stall; use timeoutSignal',
     except: (file) => outsideProduct(file) || file.startsWith('library/testkit/'),
   },
+  {
+    pattern: /\bAbortSignal\.any\(/,
+    what: 'leaves a reference on a long-lived signal for each call; use linkedAbort',
+    except: (file) => !isShipped(file),
+  },
   { pattern: /\bMath\.random\(/, what: 'uses random numbers outside base/', except: outsideProduct },
   { pattern: /\b(TODO|FIXME|XXX)\b/, what: 'a mark of unfinished work', except: (file) => file.startsWith('tools/') },
   {

@@ -1,3 +1,4 @@
+import { linkedAbort } from '../../base/abort.ts';
 import { readAtMost } from '../../base/http/read-at-most.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
@@ -182,6 +183,7 @@ export class Aggregator {
       condition: { type: 'Available', status: 'False', reason, message },
     });
     let url = '';
+    const { controller, unlink } = linkedAbort([this.#ended.signal]);
     try {
       const host = await endpointOf(store, egress, remote);
       url = `https://${host}/apis/${remote.group}/${remote.version}`;
@@ -189,7 +191,7 @@ export class Aggregator {
         method: 'GET',
         body: null,
         headers: { accept: 'application/json', ...userHeaders(ownUser) },
-        signal: AbortSignal.any([timeoutSignal(askTimeoutMs), this.#ended.signal]),
+        signal: linkedAbort([timeoutSignal(askTimeoutMs), controller.signal]).controller.signal,
         timeoutMs: askTimeoutMs,
       });
       const text = (await readAtMost(answer.body, answerBytesMax, tooLong)).toString();
@@ -206,6 +208,8 @@ export class Aggregator {
       if (error instanceof NoEndpoint) return failed(error.reason, error.message);
       const why = messageOf(error);
       return failed('FailedDiscoveryCheck', `failing or missing response from ${url}: ${why}`);
+    } finally {
+      unlink();
     }
   }
 

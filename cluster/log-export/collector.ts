@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { request as httpsRequest, Agent as TlsAgent } from 'node:https';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { linkedAbort } from '../../base/abort.ts';
 import { sleep } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -125,6 +126,7 @@ export class Collector {
   #post(body: Uint8Array, signal: AbortSignal): Promise<Answer> {
     const { url, headers, encoding, isGzipped, timeoutMs } = this.#settings;
     const request = url.startsWith('https:') ? httpsRequest : httpRequest;
+    const { controller, unlink } = linkedAbort([signal, timeoutSignal(timeoutMs)]);
     return new Promise((resolve, reject) => {
       const sent = request(url, {
         method: 'POST',
@@ -136,10 +138,10 @@ export class Collector {
           'content-length': body.length,
           ...(isGzipped && { 'content-encoding': 'gzip' }),
         },
-        signal: AbortSignal.any([signal, timeoutSignal(timeoutMs)]),
+        signal: controller.signal,
       });
       sent.on('response', (response) => void answerOf(response).then(resolve, reject));
-      sent.on('error', reject);
+      sent.on('error', reject).on('close', unlink);
       sent.end(body);
     });
   }

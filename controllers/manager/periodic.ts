@@ -28,7 +28,7 @@ export function periodicController(
         if (!abort.signal.aborted)
           log.warn({ error: messageOf(error) }, 'a periodic check failed; trying again in the next round');
       }
-      await sleepOrAdvance(periodMs, clock, AbortSignal.any([abort.signal, pause.signal]));
+      await sleepOrAdvance(periodMs, clock, abort.signal, pause.signal);
     }
   };
   return {

@@ -1,3 +1,4 @@
+import { linkedAbort } from '../../../base/abort.ts';
 import { containerFieldPath } from '../../../api/pods/pod-references.ts';
 import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
 import { elapsedMs, sleep } from '../../../base/clock.ts';
@@ -327,10 +328,11 @@ export class PodActions {
     const hook = container.lifecycle?.postStart;
     if (!hook) return;
     const { uid, startHooks, hookFailures, deletion } = record;
-    const signal = AbortSignal.any([deletion.signal, this.#closing.signal]);
+    const { controller, unlink } = linkedAbort([deletion.signal, this.#closing.signal]);
     startHooks.add(containerId);
     this.#run(async () => {
-      const failure = await runHook(hook, { pod, container, containerId, podIp }, this.#options, signal);
+      const failure = await runHook(hook, { pod, container, containerId, podIp }, this.#options, controller.signal);
+      unlink();
       startHooks.delete(containerId);
       if (failure === undefined || this.#closing.signal.aborted) return;
       this.#options.log.debug({ pod: keyOf(pod), container: container.name, failure }, 'a postStart hook failed');

@@ -1,3 +1,4 @@
+import { linkedAbort } from '../../../base/abort.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
 import type { CriClient } from '../../cri/client.ts';
@@ -45,10 +46,9 @@ function isForSimulator(request: Target, simulator: SimulatorPart): boolean {
 /** Joins both event streams. It ends when one of them ends, so that the caller connects again to a restarted runtime. */
 async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): AsyncGenerator<ContainerEvent> {
   const queue = new MessageQueue<ContainerEvent>();
-  const ending = new AbortController();
-  const either = AbortSignal.any([signal, ending.signal]);
+  const { controller: ending, unlink } = linkedAbort([signal]);
   const readings = parts.map(async (cri) => {
-    for await (const event of cri.events(either)) queue.push(event, 0);
+    for await (const event of cri.events(ending.signal)) queue.push(event, 0);
   });
   const first = Promise.race(readings).finally(() => queue.end());
   first.catch(() => {}); // the code below handles it
@@ -57,6 +57,7 @@ async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): 
     await first;
   } finally {
     ending.abort();
+    unlink();
     await Promise.allSettled(readings);
   }
 }

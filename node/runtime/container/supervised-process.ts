@@ -2,6 +2,7 @@ import { closeSync, constants, existsSync, openSync, readFileSync, writeSync } f
 import { readFile, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
+import { linkedAbort } from '../../../base/abort.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
 import { runProgram } from '../run-program.ts';
@@ -119,9 +120,9 @@ export class SupervisedProcess {
   async #follow(): Promise<Ending> {
     const { folder, log, onExit } = this.#options;
     const allRead = Promise.all(this.#pumps);
-    const known = new AbortController();
     const { signal } = this.#released;
-    const exited = appearingFile(folder, ['exit'], AbortSignal.any([signal, known.signal]));
+    const known = linkedAbort([signal]).controller;
+    const exited = appearingFile(folder, ['exit'], known.signal);
     if (onExit !== undefined) {
       // runc reports the end only when all processes have closed the output
       await Promise.race([exited, allRead, this.#firstEnded()]);
