@@ -19,7 +19,8 @@ type Json = Record<string, unknown>;
 /** Reads an embedded object whose raw bytes are protobuf themselves. */
 export type DecodeEmbedded = (bytes: Uint8Array) => unknown;
 
-const utf8 = new TextDecoder('utf-8');
+// a string may begin with a byte order mark, for example a file in a ConfigMap
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Throws ProtobufError. */
 export function decodeMessage(schema: StructSchema, bytes: Uint8Array, embedded: DecodeEmbedded): Json {
