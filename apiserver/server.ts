@@ -1,6 +1,7 @@
 import { featuresOf, type Features } from '../api/schema/features.ts';
 import { machineTimeMs, sleep, systemClock } from '../base/clock.ts';
 import { createLog, type Log } from '../base/log.ts';
+import { UserError } from '../base/user-error.ts';
 import type { Aggregator } from './aggregation/aggregator.ts';
 import { authenticationConfigMapHook } from './aggregation/authentication-config-map.ts';
 import { createAggregator } from './aggregation/create-aggregator.ts';
@@ -44,6 +45,7 @@ import type { ApiServerOptions } from './server-options.ts';
 import { EncryptingEtcdClient } from './storage/encryption/encrypting-etcd-client.ts';
 import type { EtcdClient } from './storage/etcd-client.ts';
 import { GrpcEtcdClient } from './storage/grpc-etcd-client.ts';
+import { kineRefusal } from './storage/kine.ts';
 import { keyPrefixOf, Storages } from './objects/storages.ts';
 import { requestTimeoutMsDefault } from './request/request-deadline.ts';
 import { resourceOfPath } from './registry/resource-of-path.ts';
@@ -67,10 +69,19 @@ const graceMsDefault = 2_000;
 /** The longest time that a server which stops waits for its watch caches. */
 const readyPollMs = 100;
 
-function connect(options: ApiServerOptions, log: Log): EtcdClient {
+async function connectToMembers(options: ApiServerOptions, log: Log): Promise<EtcdClient> {
   const { etcdServers: servers, currentEtcdServers: current, etcdTls: tls, ownMember, egress } = options;
-  const client =
-    options.etcdClient ?? new GrpcEtcdClient({ servers, current, tls, ownMember, proxy: egress?.proxyTo('etcd'), log });
+  // a member in this process cannot get older data without a restart of the server
+  const checksHistory = ownMember === undefined;
+  const proxy = egress?.proxyTo('etcd');
+  const client = new GrpcEtcdClient({ servers, current, tls, ownMember, proxy, log, checksHistory });
+  if (ownMember !== undefined || !(await client.isKine())) return client;
+  await client.close();
+  throw new UserError(kineRefusal);
+}
+
+async function connect(options: ApiServerOptions, log: Log): Promise<EtcdClient> {
+  const client = options.etcdClient ?? (await connectToMembers(options, log));
   const { encryption: transformers } = options;
   if (transformers === undefined) return client;
   const prefix = keyPrefixOf(options.etcdPrefix ?? etcdPrefixDefault);
@@ -179,7 +190,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const log = options.log ?? createLog('apiserver');
   const host = options.bindAddress ?? '127.0.0.1';
   const ranges = new ServiceRanges(options.serviceClusterIpRange ?? serviceRangeDefault, () => added());
-  const client = connect(options, log);
+  const client = await connect(options, log);
   const storages = new Storages(client, options.etcdPrefix ?? etcdPrefixDefault, systemClock, log);
   const added = addedRanges(storages.of(serviceCidr).store.cache);
   const egress = guardedEgress(options, storages, ranges);
@@ -252,7 +263,7 @@ function startTasks(
   features: Features,
   enables: ReturnType<typeof enablement>,
 ): (() => void)[] {
-  const tasks = [startCompactor(client, log), startAddressRepairer({ client, storages, log })];
+  const tasks = [startCompactor(client, storages.prefix, log), startAddressRepairer({ client, storages, log })];
   const hasCandidates = enables('coordination.k8s.io', 'v1beta1', 'leasecandidates');
   if (hasCandidates && features.has('CoordinatedLeaderElection')) {
     tasks.push(startElector({ storages, objects, clock: systemClock, log }));

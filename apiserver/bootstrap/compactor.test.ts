@@ -20,7 +20,7 @@ void t.test('the history reaches back five to six minutes, while two of three se
   const random = seededRandom(1);
   const clock = new TestClock();
   const client = new MemoryEtcd().client();
-  const stops = [0, 1, 2].map(() => startCompactor(client, silentLog, clock));
+  const stops = [0, 1, 2].map(() => startCompactor(client, '/registry/', silentLog, clock));
   /** one for each ten seconds */
   const revisions: number[] = [];
   const wrong: string[] = [];
@@ -29,7 +29,7 @@ void t.test('the history reaches back five to six minutes, while two of three se
     if (random.below(10) === 0) {
       const server = random.below(2);
       stops[server]?.();
-      stops[server] = startCompactor(client, silentLog, clock);
+      stops[server] = startCompactor(client, '/registry/', silentLog, clock);
     }
     clock.advance(10_000);
     await nextTurn();
@@ -45,8 +45,27 @@ void t.test('a full store loses its history at the next turn', async (t) => {
   const first = await put(client);
   await put(client);
   const write = () => Promise.reject(new EtcdError('no-space', 'etcdserver: mvcc: database space exceeded'));
-  startCompactor({ ...client, write }, silentLog, clock);
+  startCompactor({ ...client, write }, '/registry/', silentLog, clock);
   clock.advance(30_000);
   await nextTurn();
   t.equal(await isReadable(client, first), false);
+});
+
+void t.test('a limited user compacts without the mark, or says once that it may not', async (t) => {
+  const clock = new TestClock();
+  const client = new MemoryEtcd().client();
+  const first = await put(client);
+  await put(client);
+  const deny = () => Promise.reject(new EtcdError('denied', 'etcdserver: permission denied'));
+  const warnings: string[] = [];
+  const log = { ...silentLog, warn: (_: object, message: string) => void warnings.push(message) };
+  startCompactor({ ...client, write: deny }, '/registry/', log, clock);
+  startCompactor({ ...client, write: deny, compact: deny }, '/registry/', log, clock);
+  for (let turn = 0; turn < 20; turn++) {
+    clock.advance(30_000);
+    await nextTurn();
+  }
+  t.equal(await isReadable(client, first), false);
+  t.equal(warnings.length, 1);
+  t.match(warnings[0], /--auto-compaction-retention/);
 });

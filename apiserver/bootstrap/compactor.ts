@@ -11,18 +11,29 @@ const markKey = 'compact_rev_key';
 /** No key has this mod revision, because the first write gets revision 2. */
 const impossibleRevision = 1;
 
+const isOfKind = (error: unknown, kind: EtcdError['kind']): boolean =>
+  error instanceof EtcdError && error.kind === kind;
+
 /**
  * Drops history that is older than five minutes. Of several servers, the one that writes the mark first compacts.
  * A full store loses its whole history, so that the deletion of objects frees space.
  */
-export function startCompactor(client: EtcdClient, log: Log, clock: Clock = systemClock): () => void {
+export function startCompactor(client: EtcdClient, prefix: string, log: Log, clock: Clock = systemClock): () => void {
   /** the revisions of earlier turns, oldest first */
   let seen: { readonly revision: number; readonly atMs: number }[] = [];
+  let hasReportedDenial = false;
+  const currentRevision = async (): Promise<number> => (await client.range({ key: `${prefix}health` })).revision;
   const writeMark = (modRevision: number, value: number): Promise<GuardedWriteResult> =>
-    client.write({
-      guards: [{ key: markKey, modRevision }],
-      operations: [{ put: { key: markKey, value: Buffer.from(String(value)) } }],
-    });
+    client
+      .write({
+        guards: [{ key: markKey, modRevision }],
+        operations: [{ put: { key: markKey, value: Buffer.from(String(value)) } }],
+      })
+      .catch(async (error: unknown) => {
+        if (!isOfKind(error, 'denied')) throw error;
+        // The mark is outside the prefix. Without it, each server compacts.
+        return { succeeded: true, revision: await currentRevision(), current: [] };
+      });
   const turn = async (): Promise<void> => {
     // This changes nothing. Unlike a read, it fails if the store is full.
     const { revision, current } = await writeMark(impossibleRevision, 0);
@@ -36,12 +47,20 @@ export function startCompactor(client: EtcdClient, log: Log, clock: Clock = syst
     if ((await writeMark(mark?.modRevision ?? 0, target)).succeeded) await client.compact(target);
   };
   const freeSpace = async (error: unknown): Promise<void> => {
-    if (!(error instanceof EtcdError && error.kind === 'no-space')) throw error;
-    await client.compact((await client.range({ key: markKey })).revision);
+    if (!isOfKind(error, 'no-space')) throw error;
+    await client.compact(await currentRevision());
+  };
+  const report = (error: unknown): void => {
+    if (!isOfKind(error, 'denied')) log.warn({ err: error }, 'could not compact the store; trying again later');
+    else if (!hasReportedDenial) {
+      hasReportedDenial = true;
+      log.warn(
+        {},
+        'our etcd user may not compact; give it the role root, or start etcd with --auto-compaction-retention',
+      );
+    }
   };
   return clock.every(periodMs, () => {
-    turn()
-      .catch(freeSpace)
-      .catch((error: unknown) => log.warn({ err: error }, 'could not compact the store; trying again later'));
+    turn().catch(freeSpace).catch(report);
   });
 }

@@ -13,6 +13,7 @@ export function unavailable(message: string): StatusError {
 
 const storeErrors: Partial<Record<EtcdErrorKind, (message: string) => StatusError>> = {
   unavailable: (why) => unavailable(`the store cannot be reached or has no leader: ${why}`),
+  unusable: newServiceUnavailable,
   closed: () => unavailable('the API server is shutting down'),
   'unknown-outcome': (why) =>
     newTimeout(`the store did not answer in time, so the request may or may not have taken effect: ${why}`),

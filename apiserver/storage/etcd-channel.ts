@@ -2,14 +2,20 @@ import { systemClock } from '../../base/clock.ts';
 import { startTimeout } from '../../base/time/timeout.ts';
 import { etcdCoreProto } from '../../wire/proto/etcd.ts';
 import { loadProto } from '../../wire/proto/load.ts';
-import type { EtcdStream, EtcdTransport, StreamListener } from './etcd-transport.ts';
+import { grpcCode } from '../../wire/grpc/server.ts';
+import { isCallFailure, type EtcdStream, type EtcdTransport, type StreamListener } from './etcd-transport.ts';
+import { PatientCalls } from './patient-calls.ts';
 
 export const etcdWire = loadProto(etcdCoreProto);
 
-/** The time that a member has to answer a status call before we drop its connection. */
+/** The time that a member has to answer a status call, or to send anything else. */
 const pingTimeoutMs = 1_000;
 /** the same limit if this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
+/** Some releases tell their status only to root. This is the oldest of them. */
+const versionWithoutStatus = '3.5.28';
+/** stands for a leader whose id we may not know. Without one, calls fail and move to another member anyway */
+const unknownLeader = -1n;
 
 interface StatusMessage {
   version: string;
@@ -31,6 +37,8 @@ export class EtcdChannel {
   readonly #connect: () => EtcdTransport;
   /** created with the first call, because most members are never used */
   #transport: EtcdTransport | undefined;
+  /** absent for a member in this process */
+  #patient: PatientCalls | undefined;
   #pinging: Promise<boolean> | undefined;
   /** the number of running calls with a single answer */
   #unaryCalls = 0;
@@ -44,11 +52,14 @@ export class EtcdChannel {
     return this.#transport !== undefined;
   }
 
+  get isRemote(): boolean {
+    return this.#patient !== undefined;
+  }
+
   unary(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     this.#unaryCalls++;
-    return this.#connected()
-      .unary(path, request, timeoutMs)
-      .finally(() => this.#unaryCalls--);
+    const transport = this.#connected();
+    return (this.#patient ?? transport).unary(path, request, timeoutMs).finally(() => this.#unaryCalls--);
   }
 
   stream(path: string, metadata: Record<string, string>, listener: StreamListener): EtcdStream {
@@ -76,7 +87,10 @@ export class EtcdChannel {
       // A member in this process answers at once. A timer would wake an idle process once more, even if it was cancelled.
       const turn = new Promise<undefined>((resolve) => systemClock.soon(() => resolve(undefined)));
       let bytes = await Promise.race([answer, turn]);
-      if (bytes === undefined) {
+      // on a slow link, the answer waits behind other data
+      let heardBytes = -1;
+      while (bytes === undefined && heardBytes !== (this.#transport?.receivedBytes ?? 0)) {
+        heardBytes = this.#transport?.receivedBytes ?? 0;
         const late = new Promise<undefined>(
           (resolve) => (cancel = startTimeout(pingTimeoutMs, () => resolve(undefined))),
         );
@@ -89,8 +103,11 @@ export class EtcdChannel {
       this.leader = status.isLearner ? 0n : status.leader;
       this.dbSizeBytes = status.dbSize;
       return true;
-    } catch {
-      return false;
+    } catch (error) {
+      if (!isCallFailure(error) || error.code !== grpcCode.permissionDenied) return false;
+      this.version = versionWithoutStatus;
+      this.leader = unknownLeader;
+      return true;
     } finally {
       cancel();
     }
@@ -114,6 +131,9 @@ export class EtcdChannel {
   }
 
   #connected(): EtcdTransport {
-    return (this.#transport ??= this.#connect());
+    if (this.#transport !== undefined) return this.#transport;
+    const transport = this.#connect();
+    this.#patient = transport.receivedBytes === undefined ? undefined : new PatientCalls(transport);
+    return (this.#transport = transport);
   }
 }

@@ -47,6 +47,13 @@ export interface Guard {
   readonly modRevision: number;
 }
 
+/** Requires that no key from `key` to before `rangeEnd` was put after `revision`. */
+export interface RangeGuard {
+  readonly key: string;
+  readonly rangeEnd: string;
+  readonly revision: number;
+}
+
 export type Operation =
   | { readonly put: { readonly key: string; readonly value: Uint8Array; readonly lease?: string } }
   | { readonly delete: { readonly key: string } };
@@ -54,6 +61,9 @@ export type Operation =
 /** If all guards hold, all operations happen at one revision. Otherwise nothing happens, and `current` shows the reason. */
 export interface GuardedWrite {
   readonly guards: readonly Guard[];
+  /** has no entry in `current` */
+  readonly rangeGuard?: RangeGuard;
+  /** their number has no limit, unlike that of the guards */
   readonly operations: readonly Operation[];
   /** leaves out the values in `current` */
   readonly keysOnly?: boolean;
@@ -107,7 +117,7 @@ export interface EtcdClient {
   /** compacts the history before `revision`; does nothing if it is already compacted */
   compact(revision: number): Promise<void>;
   status(): Promise<MemberStatus>;
-  /** false if progress notifications can overtake events (etcd < 3.4.25, 3.5.0 to 3.5.7: issue 15220) */
+  /** false if we cannot rely on progress requests; see etcd-version.ts */
   progressIsOrdered(): Promise<boolean>;
   close(): Promise<void>;
   /** the encryption key for a new value of this key; absent if the store does not encrypt */
@@ -140,6 +150,10 @@ export type EtcdErrorKind =
   | 'lease-not-found'
   | 'no-space'
   | 'too-large'
+  /** our etcd user lacks a right */
+  | 'denied'
+  /** we refuse to work with this store; the message says why */
+  | 'unusable'
   | 'closed'
   | 'other';
 

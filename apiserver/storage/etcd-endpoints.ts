@@ -11,6 +11,8 @@ const pingPeriodMs = 1_000;
 const leaderlessPingsMax = 2;
 /** the number of successful pings to our own member before we disconnect from the others */
 const settledPings = 3;
+/** The number of lost pings before we reconnect to the only member. It may be busy, and there is no other to go to. */
+const silentPingsMax = 5;
 /** how long we avoid a member after a failure */
 const avoidMs = 1_000;
 
@@ -27,6 +29,7 @@ export class EtcdEndpoints {
   readonly #stopPinging: () => void;
   #inUse: EtcdChannel;
   #leaderlessPings = 0;
+  #silentPings = 0;
   /** the number of consecutive pings while we use our own member */
   #ownPings = 0;
   /** true if the current member has a leader. Without a quorum, no member has one, and we try them in turn */
@@ -47,6 +50,11 @@ export class EtcdEndpoints {
     this.#log = log;
     this.#stopPinging = systemClock.every(pingPeriodMs, () => void this.#watchOver());
     void this.#watchOver();
+  }
+
+  /** True if the only member is in another process, so that waiting for it is all we can do. */
+  get hasNoChoice(): boolean {
+    return this.#channels.length === 1 && this.#inUse.isRemote;
   }
 
   pick(): EtcdChannel {
@@ -106,7 +114,10 @@ export class EtcdEndpoints {
     const others = this.#channels.filter((channel) => channel !== inUse && (channel === own || channel.isConnected));
     const [alive, ...answers] = await Promise.all([inUse.ping(), ...others.map((channel) => channel.pingOrReset())]);
     const ownAlive = answers[others.indexOf(own)] === true;
+    this.#silentPings = alive ? 0 : this.#silentPings + 1;
     if (!alive) {
+      if (this.hasNoChoice && this.#silentPings < silentPingsMax) return;
+      this.#silentPings = 0;
       this.#ownPings = 0;
       this.avoid(inUse);
       inUse.reset();

@@ -56,7 +56,8 @@ const kinds: readonly (readonly [RegExp, EtcdErrorKind])[] = [
   [/future revision/, 'future-revision'],
   [/requested lease not found/, 'lease-not-found'],
   [/database space exceeded/, 'no-space'],
-  [/request is too large/, 'too-large'],
+  [/request is too large|received message larger than max/i, 'too-large'],
+  [/permission denied/, 'denied'],
 ];
 
 /** Errors that guarantee that nothing was written, so we can repeat a write. */

@@ -27,6 +27,8 @@ export interface EtcdStream {
  * Requests and answers are protobuf messages.
  */
 export interface EtcdTransport {
+  /** counts the bytes from the member; absent without a network between */
+  readonly receivedBytes?: number;
   /** rejects with a CallFailure */
   unary(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   stream(path: string, metadata: Record<string, string>, listener: StreamListener): EtcdStream;

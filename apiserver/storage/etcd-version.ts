@@ -1,7 +1,10 @@
-/** The first patch release of each minor version in which a progress notification never overtakes events. */
-const orderedSincePatch: Readonly<Record<string, number>> = { '3.4': 25, '3.5': 8 };
+/** The first patch release of each minor version in which progress requests work. */
+const orderedSincePatch: Readonly<Record<string, number>> = { '3.4': 31, '3.5': 13 };
 
-/** etcd issue 15220: before 3.4.25 and 3.5.8, the answer to a progress request may come before events it covers. */
+/**
+ * Before 3.4.25 and 3.5.8, the answer to a progress request may come before events it covers (etcd issue 15220). Before
+ * 3.4.31 and 3.5.13, one request that comes too early makes etcd ignore the next ones (issue 17507).
+ */
 export function progressIsOrderedIn(version: string): boolean {
   const match = /^(\d+)\.(\d+)\.(\d+)/.exec(version);
   if (match === null) return false;

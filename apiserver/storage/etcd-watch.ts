@@ -35,6 +35,7 @@ export class EtcdWatch implements StoreWatch {
   readonly #prefix: string;
   readonly #observer: WatchObserver;
   readonly #log: Log;
+  readonly #onLost: () => void;
   #nextRevision: number;
   #stream: EtcdStream | undefined;
   #channel: EtcdChannel | undefined;
@@ -45,13 +46,14 @@ export class EtcdWatch implements StoreWatch {
 
   constructor(
     endpoints: EtcdEndpoints,
-    watch: { prefix: string; startRevision: number; observer: WatchObserver; log: Log },
+    watch: { prefix: string; startRevision: number; observer: WatchObserver; log: Log; onLost: () => void },
   ) {
     this.#endpoints = endpoints;
     this.#prefix = watch.prefix;
     this.#nextRevision = watch.startRevision;
     this.#observer = watch.observer;
     this.#log = watch.log;
+    this.#onLost = watch.onLost;
     this.#open();
   }
 
@@ -62,6 +64,13 @@ export class EtcdWatch implements StoreWatch {
   cancel(): void {
     this.#ended = true;
     this.#close();
+  }
+
+  /** Ends the watch, and tells the observer why. */
+  fail(error: EtcdError): void {
+    if (this.#ended) return;
+    this.cancel();
+    this.#observer.closed(error);
   }
 
   #close(): void {
@@ -103,6 +112,7 @@ export class EtcdWatch implements StoreWatch {
     this.#log.debug({ prefix: this.#prefix, member: this.#channel?.url, why }, 'watch stream of the store lost');
     if (this.#channel) this.#endpoints.avoid(this.#channel);
     this.#close();
+    this.#onLost();
     this.#cancelTimer = systemClock.after(this.#delayMs, () => this.#open());
     this.#delayMs = Math.min(this.#delayMs * 2, reopenDelayMaxMs);
   }
@@ -110,9 +120,7 @@ export class EtcdWatch implements StoreWatch {
   #receive(stream: EtcdStream, message: WatchResponse): void {
     if (message.canceled) {
       if (message.compactRevision > 0) {
-        this.#ended = true;
-        this.#close();
-        this.#observer.closed(new EtcdError('compacted', 'etcdserver: mvcc: required revision has been compacted'));
+        this.fail(new EtcdError('compacted', 'etcdserver: mvcc: required revision has been compacted'));
       } else this.#lost(stream, message.cancelReason);
       return;
     }

@@ -7,10 +7,10 @@ import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import {
   EtcdError,
   type EtcdClient,
+  type EtcdErrorKind,
   type GuardedWrite,
   type GuardedWriteResult,
   type MemberStatus,
-  type Operation,
   type RangeRequest,
   type RangeResponse,
   type StoreWatch,
@@ -31,13 +31,15 @@ import {
   rangeRequest,
   rangeResponse,
   revokeRequest,
-  txnRequest,
   txnResponse,
   utf8,
 } from './etcd-messages.ts';
 import { progressIsOrderedIn } from './etcd-version.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
+import { encodeWrite } from './etcd-transaction.ts';
 import { EtcdWatch } from './etcd-watch.ts';
+import { HistoryCheck } from './history-check.ts';
+import { isKine, isKineError, kineRefusal } from './kine.ts';
 
 export interface GrpcEtcdClientOptions {
   /** for example `http://127.0.0.1:2379`; our own member is first */
@@ -52,6 +54,8 @@ export interface GrpcEtcdClientOptions {
   readonly log?: Log;
   /** the time limit of a call with retries at all members; default 10 s */
   readonly callTimeoutMs?: number;
+  /** true to refuse all calls once the store has lost writes that we saw */
+  readonly checksHistory?: boolean;
 }
 
 const etcdPort = '2379';
@@ -69,13 +73,10 @@ const methods = {
   revoke: '/etcdserverpb.Lease/LeaseRevoke',
   keepAlive: '/etcdserverpb.Lease/LeaseKeepAlive',
 };
-const compareMod = { result: 0, target: 2 };
 
-function wireOperation(operation: Operation): object {
-  if ('delete' in operation) return { requestDeleteRange: { key: utf8.encode(operation.delete.key) } };
-  const { key, value, lease } = operation.put;
-  return { requestPut: { key: utf8.encode(key), value, lease: BigInt(lease ?? 0) } };
-}
+const wentBack = (revision: number): string =>
+  `the store went back in time: it lost writes up to revision ${revision}. ` +
+  'Restart all API servers, controllers and nodes, because they remember the lost objects';
 
 /** Completes a URL, because `--etcd-servers` may omit `http://` and the port. */
 function memberUrl(text: string): string {
@@ -89,7 +90,10 @@ export class GrpcEtcdClient implements EtcdClient {
   readonly #endpoints: EtcdEndpoints;
   readonly #log: Log;
   readonly #callTimeoutMs: number;
-  readonly #watches = new Set<StoreWatch>();
+  readonly #watches = new Set<EtcdWatch>();
+  readonly #history: HistoryCheck | undefined;
+  /** the answer to all calls, once we know that we cannot work with this store */
+  #unusable: EtcdError | undefined;
   #closed = false;
 
   constructor(options: GrpcEtcdClientOptions) {
@@ -101,9 +105,39 @@ export class GrpcEtcdClient implements EtcdClient {
     const connect = (url: string): EtcdTransport =>
       url === servers[0] && ownMember !== undefined ? ownMember() : new GrpcClient(memberUrl(url), tls, dial);
     this.#endpoints = new EtcdEndpoints(servers, connect, this.#log, options.current);
+    const onLoss = (revision: number): void => void this.#giveUp(wentBack(revision));
+    if (options.checksHistory === true) this.#history = new HistoryCheck((request) => this.#range(request), onLoss);
+  }
+
+  /** Asks once, and does not wait for a store that is down. */
+  isKine(): Promise<boolean> {
+    return isKine(this.#endpoints.pick(), attemptTimeoutMs);
   }
 
   async range(request: RangeRequest): Promise<RangeResponse> {
+    const known = request.serializable === true ? 0 : (this.#history?.revision ?? 0);
+    const answer = await this.#range(request);
+    this.#checkRevision(request.key, answer.revision, known, 'unavailable');
+    return answer;
+  }
+
+  /** Throws if an answer is older than what we knew before the call. */
+  #checkRevision(key: string, revision: number, known: number, kind: EtcdErrorKind): void {
+    this.#history?.saw(revision);
+    if (revision >= known) return;
+    this.#history?.start(key);
+    throw new EtcdError(kind, `the store answered at revision ${revision}, after it had reached ${known}`);
+  }
+
+  #giveUp(why: string): EtcdError {
+    if (this.#unusable !== undefined) return this.#unusable;
+    this.#unusable = new EtcdError('unusable', why);
+    this.#log.error({}, why);
+    for (const watch of this.#watches) watch.fail(this.#unusable);
+    return this.#unusable;
+  }
+
+  async #range(request: RangeRequest): Promise<RangeResponse> {
     const { key, rangeEnd, ...rest } = request;
     const bytes = rangeRequest.encode({
       ...rest,
@@ -119,25 +153,32 @@ export class GrpcEtcdClient implements EtcdClient {
     };
   }
 
-  async write({ guards, operations, keysOnly }: GuardedWrite): Promise<GuardedWriteResult> {
-    const bytes = txnRequest.encode({
-      compare: guards.map((guard) => ({
-        ...compareMod,
-        key: utf8.encode(guard.key),
-        modRevision: guard.modRevision,
-      })),
-      success: operations.map(wireOperation),
-      failure: guards.map((guard) => ({ requestRange: { key: utf8.encode(guard.key), keysOnly } })),
-    });
+  async write(request: GuardedWrite): Promise<GuardedWriteResult> {
+    const bytes = encodeWrite(request);
+    const known = this.#history?.revision ?? 0;
     const answer = txnResponse.decode(await this.#call(methods.txn, bytes, false));
     const current = answer.succeeded
       ? []
       : answer.responses.map(({ responseRange }) => responseRange?.kvs[0] && keyValueOf(responseRange.kvs[0]));
-    return { succeeded: answer.succeeded, revision: answer.header?.revision ?? 0, current };
+    const revision = answer.header?.revision ?? 0;
+    const [first] = request.operations;
+    const put = first !== undefined && 'put' in first ? first.put : undefined;
+    this.#checkRevision(put?.key ?? request.guards[0]?.key ?? '/', revision, known, 'unknown-outcome');
+    if (answer.succeeded && put !== undefined) this.#history?.saw(revision, { ...put, modRevision: revision });
+    return { succeeded: answer.succeeded, revision, current };
   }
 
   watch(prefix: string, startRevision: number, observer: WatchObserver): StoreWatch {
-    const watch = new EtcdWatch(this.#endpoints, { prefix, startRevision, observer, log: this.#log });
+    const noting: WatchObserver = {
+      events: (events, revision) => {
+        this.#history?.saw(revision, events.findLast(({ type }) => type === 'put')?.kv);
+        observer.events(events, revision);
+      },
+      progress: (revision) => observer.progress(revision),
+      closed: (error) => observer.closed(error),
+    };
+    const onLost = (): void => this.#history?.start(prefix);
+    const watch = new EtcdWatch(this.#endpoints, { prefix, startRevision, observer: noting, log: this.#log, onLost });
     this.#watches.add(watch);
     return {
       requestProgress: () => watch.requestProgress(),
@@ -195,6 +236,7 @@ export class GrpcEtcdClient implements EtcdClient {
   }
 
   async status(): Promise<MemberStatus> {
+    if (this.#unusable !== undefined) throw this.#unusable;
     const channel = this.#endpoints.pick();
     if (!(await channel.ping())) throw new EtcdError('unavailable', `store member ${channel.url} does not answer`);
     return { version: channel.version, leader: String(channel.leader), dbSizeBytes: channel.dbSizeBytes };
@@ -219,11 +261,15 @@ export class GrpcEtcdClient implements EtcdClient {
     let delayMs = retryDelayMs;
     for (;;) {
       if (this.#closed) throw new EtcdError('closed', 'the connection to the store is closed');
+      if (this.#unusable !== undefined) throw this.#unusable;
       const channel = this.#endpoints.pick();
       const leftMs = deadlineMs - systemClock.monotonicMs();
+      // the only member would have to begin a large page again
+      const limitMs = path === methods.range && this.#endpoints.hasNoChoice ? leftMs : attemptTimeoutMs;
       try {
-        return await channel.unary(path, request, Math.max(1, Math.min(attemptTimeoutMs, leftMs)));
+        return await channel.unary(path, request, Math.max(1, Math.min(limitMs, leftMs)));
       } catch (error) {
+        if (isKineError(error)) throw this.#giveUp(kineRefusal);
         const failure = failureOf(error);
         if (failure instanceof EtcdError) throw failure;
         this.#endpoints.avoid(channel);

@@ -7,6 +7,7 @@ import { EtcdError, prefixEnd, type EtcdClient, type KeyValue } from './etcd-cli
 import type { FreshRevision } from './fresh-revision.ts';
 import { decodeAll } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
+import { PageReader } from './page-reader.ts';
 import type { WatchCache } from './watch-cache.ts';
 
 export interface ListQuery {
@@ -44,7 +45,6 @@ const foundMax = 32;
 const freshnessTimeoutMs = 3_000;
 /** how long the first list of a resource waits for its cache */
 const fillingTimeoutMs = 500;
-const storePageSize = 1_000;
 /** the number of objects that a selector checks without a pause */
 const selectedAtOnceMax = 2_000;
 
@@ -58,6 +58,7 @@ const expiredVersion = 'The resourceVersion for the provided list is too old.';
 /** Answers lists from the cache if that is new enough, and otherwise from the store. */
 export class ListReader {
   readonly #client: EtcdClient;
+  readonly #pages: PageReader;
   readonly #cache: WatchCache;
   readonly #fresh: FreshRevision;
 
@@ -69,6 +70,7 @@ export class ListReader {
   constructor(client: EtcdClient, cache: WatchCache, fresh: FreshRevision, codec?: ObjectCodec) {
     this.#codec = codec;
     this.#client = client;
+    this.#pages = new PageReader(client);
     this.#cache = cache;
     this.#fresh = fresh;
   }
@@ -213,8 +215,8 @@ export class ListReader {
     let revision = atRevision;
     let key = from;
     for (;;) {
-      const wanted = limit > 0 && selects === undefined ? limit - items.length : storePageSize;
-      const page = await this.#client.range({ key, rangeEnd, limit: wanted, revision });
+      const wanted = limit > 0 && selects === undefined ? limit - items.length : undefined;
+      const page = await this.#pages.read({ key, rangeEnd, limit: wanted, revision });
       if (revision === 0) revision = page.revision;
       let taken = 0;
       const decoded = await this.#decode(page.kvs);

@@ -117,9 +117,11 @@ export class MemoryEtcd {
     };
   }
 
-  #write({ guards, operations, keysOnly = false }: GuardedWrite): GuardedWriteResult {
+  #write({ guards, rangeGuard, operations, keysOnly = false }: GuardedWrite): GuardedWriteResult {
     const current = guards.map((guard) => this.#at(guard.key, this.#revision));
-    if (!guards.every((guard, i) => (current[i]?.modRevision ?? 0) === guard.modRevision)) {
+    const inRange = rangeGuard === undefined ? [] : this.#range({ ...rangeGuard, revision: 0 }).kvs;
+    const isTouched = inRange.some(({ modRevision }) => modRevision > (rangeGuard?.revision ?? 0));
+    if (isTouched || !guards.every((guard, i) => (current[i]?.modRevision ?? 0) === guard.modRevision)) {
       const shown = keysOnly ? current.map((kv) => kv && { ...kv, value: new Uint8Array() }) : current;
       return { succeeded: false, revision: this.#revision, current: shown };
     }

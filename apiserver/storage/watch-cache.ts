@@ -17,10 +17,10 @@ import { EventRing, type CacheEvent } from './event-ring.ts';
 import { decodeAll } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
 import { OrderedMap } from './ordered-map.ts';
+import { PageReader } from './page-reader.ts';
 
 /** The number of stored events per resource, from which watches can resume. */
 const watchCacheEventsMax = 10_000;
-const listPageSize = 2_000;
 const retryDelayMs = 200;
 const progressRetryMs = 100;
 /** larger batches of events are decoded in slices first */
@@ -59,6 +59,7 @@ interface Waiter {
  */
 export class WatchCache {
   readonly #client: EtcdClient;
+  readonly #pages: PageReader;
   readonly #prefix: string;
   readonly #clock: Clock;
   readonly #log: Log;
@@ -88,6 +89,7 @@ export class WatchCache {
 
   constructor(options: WatchCacheOptions) {
     this.#client = options.client;
+    this.#pages = new PageReader(options.client);
     this.#prefix = options.prefix;
     this.#clock = options.clock ?? systemClock;
     this.#log = options.log ?? silentLog;
@@ -267,7 +269,7 @@ export class WatchCache {
     let revision = 0;
     const slices = new Slices(this.#clock);
     for (;;) {
-      const page = await this.#client.range({ key, rangeEnd, limit: listPageSize, revision });
+      const page = await this.#pages.read({ key, rangeEnd, revision });
       if (revision === 0) revision = page.revision;
       if (this.#codec === undefined) {
         for (const kv of page.kvs) {

@@ -1,3 +1,4 @@
+import { isKine, kineRefusal } from '../../apiserver/storage/kine.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
@@ -34,14 +35,15 @@ function checkKeys({ store: { endpoints, caFile, certFile, keyFile } }: ClusterC
     throw new UserError('store.certFile and store.keyFile must be used together');
 }
 
-/** Resolves with true if the etcd has the data of a cluster. Rejects if no endpoint answers. */
+/** Resolves with true if the etcd has the data of a cluster. Rejects if no endpoint answers, or if it is kine. */
 async function hasClusterData(config: ClusterConfig): Promise<boolean> {
   const tls = externalTls(config);
   const clients: GrpcClient[] = [];
-  const ask = async (url: string): Promise<boolean> => {
+  const ask = async (url: string): Promise<boolean | 'kine'> => {
     try {
       const client = new GrpcClient(url, pemTls(tls));
       clients.push(client);
+      if (await isKine(client, askTimeoutMs / 2)) return 'kine';
       const request = { key: Buffer.from(firstKey), countOnly: true };
       return (await callEtcd<{ count: number }>(client, 'KV/Range', request, askTimeoutMs)).count > 0;
     } catch (error) {
@@ -49,8 +51,11 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
     }
   };
   try {
-    return await Promise.any(config.store.endpoints.map(ask));
+    const answer = await Promise.any(config.store.endpoints.map(ask));
+    if (answer === 'kine') throw new UserError(`store.endpoints: ${kineRefusal}`);
+    return answer;
   } catch (error) {
+    if (error instanceof UserError) throw error;
     const reasons = (error as AggregateError).errors.map((each) => `\n  ${messageOf(each)}`).join('');
     const next =
       'Check that etcd runs, and that store.caFile, store.certFile and store.keyFile are those for its clients';

@@ -32,6 +32,7 @@ export class CallError extends GrpcError {
 }
 
 export interface ClientConnectionOptions {
+  readonly onReceived?: (bytes: number) => void;
   readonly onClosed?: () => void;
   /** the limit of an answer's message */
   readonly messageBytesMax?: number;
@@ -71,7 +72,10 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
       headerListBytesMax,
     });
     socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => this.#up());
-    socket.on('data', (chunk: Buffer) => this.#connection.receive(chunk));
+    socket.on('data', (chunk: Buffer) => {
+      options.onReceived?.(chunk.length);
+      this.#connection.receive(chunk);
+    });
     socket.on('drain', () => this.#connection.drained());
     socket.on('error', (error) => this.#connection.lost(messageOf(error)));
     socket.on('close', () => {

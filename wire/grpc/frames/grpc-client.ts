@@ -53,6 +53,8 @@ export class GrpcClient {
   readonly #connections = new Set<ClientConnection>();
   readonly #deadlines = new DeadlineTimer(systemClock, (nowMs) => this.#expire(nowMs));
   #closed = false;
+  /** counts the bytes from the server on all connections */
+  receivedBytes = 0;
 
   /** `url` is `http://h:1`, `https://h:1` or `unix:///run/s.sock`. */
   constructor(url: string, tls?: ClientTls, dial?: Dial) {
@@ -142,7 +144,8 @@ export class GrpcClient {
     if (this.#closed) throw new CallError(grpcCode.cancelled, 'the client is closed', true);
     for (const connection of this.#connections) if (connection.hasRoom) return connection;
     const onClosed = (): void => void this.#connections.delete(connection);
-    const connection = new ClientConnection(openSocket(this.#url, this.#tls, this.#dial), { onClosed });
+    const onReceived = (bytes: number): void => void (this.receivedBytes += bytes);
+    const connection = new ClientConnection(openSocket(this.#url, this.#tls, this.#dial), { onClosed, onReceived });
     this.#connections.add(connection);
     return connection;
   }

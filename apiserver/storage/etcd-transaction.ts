@@ -1,0 +1,51 @@
+import type { GuardedWrite, Operation, RangeGuard } from './etcd-client.ts';
+import { txnRequest, utf8 } from './etcd-messages.ts';
+
+const modIsEqual = { result: 0, target: 2 };
+const modIsLess = { result: 2, target: 2 };
+/** etcd's default of --max-txn-ops */
+const operationsMax = 128;
+/**
+ * The width of nested transactions. etcd adds up the widths along each path, so 64 guards and two nested levels fit into its limit.
+ * With 64 operations at the top, that makes 65,536: more than a request has room for.
+ */
+const nestedWidth = 32;
+const topWidth = 64;
+
+function wireOperation(operation: Operation): object {
+  if ('delete' in operation) return { requestDeleteRange: { key: utf8.encode(operation.delete.key) } };
+  const { key, value, lease } = operation.put;
+  return { requestPut: { key: utf8.encode(key), value, lease: BigInt(lease ?? 0) } };
+}
+
+/** Groups many operations into nested transactions. They still happen together, at one revision. */
+function nested(operations: object[], widthMax: number): object[] {
+  if (operations.length <= widthMax) return operations;
+  const groups: object[] = [];
+  for (let from = 0; from < operations.length; from += nestedWidth) {
+    groups.push({ requestTxn: { success: operations.slice(from, from + nestedWidth) } });
+  }
+  return nested(groups, topWidth);
+}
+
+const wireRangeGuard = ({ key, rangeEnd, revision }: RangeGuard): object => ({
+  ...modIsLess,
+  key: utf8.encode(key),
+  rangeEnd: utf8.encode(rangeEnd),
+  modRevision: revision + 1,
+});
+
+/** Returns the TxnRequest for a write. */
+export function encodeWrite({ guards, rangeGuard, operations, keysOnly }: GuardedWrite): Uint8Array {
+  const compare: object[] = guards.map(({ key, modRevision }) => ({
+    ...modIsEqual,
+    key: utf8.encode(key),
+    modRevision,
+  }));
+  if (rangeGuard !== undefined) compare.push(wireRangeGuard(rangeGuard));
+  return txnRequest.encode({
+    compare,
+    success: nested(operations.map(wireOperation), operationsMax),
+    failure: guards.map(({ key }) => ({ requestRange: { key: utf8.encode(key), keysOnly } })),
+  });
+}

@@ -1,0 +1,14 @@
+import { encodeWrite } from './etcd-transaction.ts';
+import type { EtcdTransport } from './etcd-transport.ts';
+
+export const kineRefusal =
+  'the store is kine, which takes only the transactions of kube-apiserver; Kuorum needs etcd or `kuorum etcd`';
+
+export const isKineError = (error: unknown): boolean =>
+  error instanceof Error && /unsupported operations in txn request|not implemented by kine/.test(error.message);
+
+/** kine calls itself etcd, so we send a transaction without writes that it refuses. False if the store does not answer. */
+export async function isKine(transport: Pick<EtcdTransport, 'unary'>, timeoutMs: number): Promise<boolean> {
+  const probe = encodeWrite({ guards: [{ key: '/registry/health', modRevision: 0 }], operations: [] });
+  return transport.unary('/etcdserverpb.KV/Txn', probe, timeoutMs).then(() => false, isKineError);
+}

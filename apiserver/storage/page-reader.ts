@@ -1,0 +1,33 @@
+import type { EtcdClient, RangeRequest, RangeResponse } from './etcd-client.ts';
+
+/** Even with the largest objects, such a page fits into memory. */
+const firstKeys = 64;
+const keysMax = 2_000;
+const wantedBytes = 8 * 1024 * 1024;
+const growth = 8;
+
+/** Reads pages of about 8 MB. etcd limits a page only by its number of keys, so each page sets the number for the next. */
+export class PageReader {
+  readonly #client: EtcdClient;
+  #keys = firstKeys;
+
+  constructor(client: EtcdClient) {
+    this.#client = client;
+  }
+
+  /** The page may be shorter than `request.limit` although more keys follow. */
+  async read(request: RangeRequest): Promise<RangeResponse> {
+    const limit = Math.min(request.limit || keysMax, this.#keys);
+    try {
+      const page = await this.#client.range({ ...request, limit });
+      const bytes = page.kvs.reduce((sum, { value }) => sum + value.length, 0);
+      const fitting = Math.ceil((page.kvs.length * wantedBytes) / bytes);
+      if (bytes > 0) this.#keys = Math.min(fitting, this.#keys * growth, keysMax);
+      return page;
+    } catch (error) {
+      // the page may have been too large for the store
+      this.#keys = Math.ceil(this.#keys / growth);
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,55 @@
+import { startTimeout } from '../../base/time/timeout.ts';
+import { grpcCode, GrpcError } from '../../wire/grpc/server.ts';
+import type { EtcdTransport } from './etcd-transport.ts';
+
+/** A member that sends this much within one time limit is at work. Answers to pings are far less. */
+const busyBytes = 16 * 1024;
+/** We cannot see how much of a request has arrived, so we assume a link of at least 1 Mbit/s. */
+const sentBytesPerMs = 125;
+
+/**
+ * Makes calls with a single answer over a network. Their time limit does not count the transfer: on a slow link, a large
+ * page takes long, and so do the calls that wait behind it.
+ */
+export class PatientCalls {
+  readonly #transport: EtcdTransport;
+  /** the size of all requests without an answer */
+  #requestBytes = 0;
+
+  constructor(transport: EtcdTransport) {
+    this.#transport = transport;
+  }
+
+  unary(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    this.#requestBytes += request.length;
+    let cancelTimer = (): void => {};
+    return new Promise<Uint8Array>((resolve, reject) => {
+      let answer: Uint8Array | undefined;
+      const stream = this.#transport.stream(
+        path,
+        {},
+        {
+          message: (bytes) => void (answer = bytes),
+          ended: (error) => {
+            if (error === undefined && answer !== undefined) resolve(answer);
+            else reject(error ?? new GrpcError(grpcCode.internal, 'the server answered nothing'));
+          },
+        },
+      );
+      const wait = (): void => {
+        const before = this.#transport.receivedBytes ?? 0;
+        cancelTimer = startTimeout(timeoutMs + this.#requestBytes / sentBytesPerMs, () => {
+          if ((this.#transport.receivedBytes ?? 0) - before >= busyBytes) return wait();
+          reject(new GrpcError(grpcCode.deadlineExceeded, 'no answer in time'));
+          stream.cancel();
+        });
+      };
+      wait();
+      stream.write(request);
+      stream.end();
+    }).finally(() => {
+      cancelTimer();
+      this.#requestBytes -= request.length;
+    });
+  }
+}
