@@ -3,8 +3,10 @@ import type { Log } from '../base/log.ts';
 import type { HealthCheck } from './health/health-check.ts';
 import type { ObjectStore } from './objects/object-store.ts';
 import type { PostStartHook } from './bootstrap/post-start-hook.ts';
+import { EtcdError } from './storage/etcd-client.ts';
 
 const retryDelayMs = 100;
+const fullStoreDelayMs = 5_000;
 
 /** Runs the hooks one after another, each until it succeeds, and reports their state as health checks. */
 export class HookRunner {
@@ -35,12 +37,22 @@ export class HookRunner {
 
   async #run(hook: PostStartHook, store: ObjectStore): Promise<void> {
     const { signal } = this.#abort;
-    for (let attempt = 1; !signal.aborted && !this.#done.has(hook.name); attempt++) {
+    for (let attempt = 1; !signal.aborted; attempt++) {
       try {
         await hook.run(store, signal);
         this.#done.add(hook.name);
+        return;
       } catch (error) {
         if (signal.aborted) return;
+        if (error instanceof EtcdError && error.kind === 'no-space') {
+          // Clients free space through this server, so it gets ready now and runs the hook again later.
+          this.#done.add(hook.name);
+          sleep(fullStoreDelayMs, systemClock, signal).then(
+            () => this.#run(hook, store),
+            () => {},
+          );
+          return;
+        }
         if (attempt % 10 === 1) this.#log.debug({ hook: hook.name, err: error }, 'start hook failed; trying again');
         await sleep(retryDelayMs, systemClock, signal).catch(() => {});
       }
