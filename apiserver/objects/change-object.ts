@@ -89,7 +89,7 @@ async function nextVersion(
   // an allocator may have added the values of the current version
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;
   if (isSame ?? isUnchanged(complete, current)) return undefined;
-  return { object: toStored(entry, complete, stored), ...reserved };
+  return { object: toStored(entry, complete, stored), ...reserved, keepsManagers: write.keepsManagers };
 }
 
 /** Adds the defaults and the managers of the fields. */

@@ -1,6 +1,6 @@
 import { clone } from '../../api/meta/clone.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { newAlreadyExists, newGenerateNameConflict, StatusError } from '../../api/meta/status.ts';
+import { newAlreadyExists, newConflict, newGenerateNameConflict, StatusError } from '../../api/meta/status.ts';
 import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 import { noLease } from '../storage/etcd-client.ts';
@@ -21,7 +21,7 @@ import { validateNew } from './validate.ts';
 /** The most names to try if `generateName` produces one that exists. */
 const generateTriesMax = 8;
 /** The most tries with new addresses or ports if another server has taken the chosen ones. */
-const allocateTriesMax = 16;
+const allocateTriesMax = 64;
 
 /** Stores a new object after defaults, admission and validation. Throws AlreadyExists if the name exists. */
 export async function createObject(
@@ -95,7 +95,12 @@ async function store(write: ObjectWrite, object: KubeObject): Promise<CachedObje
     const onTaken = (): void => {
       lostRace = true;
     };
-    const made = await withLease(write, (lease) => storage.store.create(key, stored, lease, { ...reserved, onTaken }));
-    if (made !== undefined || !lostRace || attempt === allocateTriesMax) return made;
+    const details = { ...reserved, onTaken, keepsManagers: write.keepsManagers };
+    const made = await withLease(write, (lease) => storage.store.create(key, stored, lease, details));
+    if (made !== undefined || !lostRace) return made;
+    if (attempt === allocateTriesMax) {
+      const why = 'other Services took the chosen addresses or ports first; please try again';
+      throw newConflict(groupResourceOf(entry), object.metadata?.name ?? '', why);
+    }
   }
 }

@@ -43,6 +43,8 @@ export interface ObjectWrite extends ObjectPlace {
   /** the manager of the fields that this write sets */
   readonly fieldManager: string;
   readonly dryRun: boolean;
+  /** true for server-side apply, which needs the managers of an object even if it is too large with them */
+  readonly keepsManagers?: boolean;
   /** the request's options for webhooks and policies. Their kind depends on the operation */
   readonly options?: KubeObject;
   /** the length of the request's body. Another thread handles large ones */

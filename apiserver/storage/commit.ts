@@ -7,6 +7,7 @@ import {
   type GuardedWriteResult,
   type KeyValue,
   type Operation,
+  type RangeGuard,
 } from './etcd-client.ts';
 
 /** A change of an object, with other keys in the same transaction. */
@@ -18,6 +19,7 @@ export interface Commit {
   readonly value: Uint8Array | undefined;
   readonly lease?: string;
   readonly guards?: readonly Guard[];
+  readonly rangeGuard?: RangeGuard;
   readonly operations?: readonly Operation[];
 }
 
@@ -48,7 +50,7 @@ const historyStepsMax = 16;
  * the earlier write, and looks if that had succeeded.
  */
 export async function commit(client: EtcdClient, change: Commit, creation?: Creation): Promise<CommitResult> {
-  const { key, expected, value, lease } = change;
+  const { key, expected, value, lease, rangeGuard } = change;
   const own: Operation = value === undefined ? { delete: { key } } : { put: { key, value, lease } };
   const guards = [{ key, modRevision: expected }, ...(change.guards ?? [])];
   const operations = [own, ...(change.operations ?? [])];
@@ -62,7 +64,7 @@ export async function commit(client: EtcdClient, change: Commit, creation?: Crea
         doubtful = false;
       }
       const fenced = creation?.fence.guard;
-      const result = await client.write({ guards: fenced ? [...guards, fenced] : guards, operations });
+      const result = await client.write({ guards: fenced ? [...guards, fenced] : guards, rangeGuard, operations });
       if (result.succeeded) return { done: true, revision: result.revision };
       if (fenced && creation.fence.follow(fenced, result.current.at(-1))) continue;
       const earlier = doubtful ? await revisionOfOwn(client, change, result) : undefined;

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { CachedObject } from './cached-object.ts';
-import { commit, type Creation } from './commit.ts';
+import { commit, type Commit, type CommitResult, type Creation } from './commit.ts';
 import type { CreateFence } from './create-fence.ts';
 import {
   EtcdError,
@@ -10,22 +10,29 @@ import {
   type Guard,
   type KeyValue,
   type Operation,
+  type RangeGuard,
 } from './etcd-client.ts';
 import { decodeAll } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
-import { encodeForStore } from './stored-json.ts';
+import { storedForms, withoutManagers } from './stored-forms.ts';
 import type { LatestVersions } from './latest-versions.ts';
 import type { WatchCache } from './watch-cache.ts';
 
 /** Keys that change in the same transaction as the object, for example addresses and ports of Services. */
 export interface ReservedKeys {
   readonly guards?: readonly Guard[];
+  readonly rangeGuard?: RangeGuard;
   readonly operations?: readonly Operation[];
   /** Called if a guard of these keys failed, with their values. Throw an error, or return to try again. */
   readonly onTaken?: (guarded: readonly (KeyValue | undefined)[]) => void;
 }
 
-export interface Change extends ReservedKeys {
+export interface WriteDetails extends ReservedKeys {
+  /** true if the write must fail rather than drop managedFields to make the object fit */
+  readonly keepsManagers?: boolean;
+}
+
+export interface Change extends WriteDetails {
   /** 'delete' deletes the object; the unchanged object means that there is nothing to write */
   readonly object: KubeObject | 'delete';
   /** true for a dry run, which writes nothing */
@@ -37,6 +44,8 @@ export interface ChangeResult {
   readonly object: CachedObject;
   readonly deleted: boolean;
 }
+
+type Refused = Extract<CommitResult, { done: false }>;
 
 const cacheLagMsMax = 5000;
 
@@ -93,15 +102,36 @@ export class ResourceStore {
     key: string,
     object: KubeObject,
     lease = noLease,
-    reserved: ReservedKeys = {},
+    details: WriteDetails = {},
   ): Promise<CachedObject | undefined> {
-    const value = await this.#encode(object);
-    const { guards, operations } = reserved;
-    const creation = this.#creation(key, object);
-    const result = await commit(this.#client, { key, expected: 0, value, lease, guards, operations }, creation);
-    if (result.done) return this.#written(key, object, value, result.revision, lease);
-    if (result.current === undefined) reserved.onTaken?.(result.guarded);
+    const result = await this.#put({ key, expected: 0, lease }, object, details);
+    if (result.done) return result.object;
+    if (result.current === undefined) details.onTaken?.(result.guarded);
     return undefined;
+  }
+
+  /** Writes the first form of the object that the store does not find too large. */
+  async #put(
+    place: Required<Pick<Commit, 'key' | 'expected' | 'lease'>>,
+    object: KubeObject,
+    { guards, rangeGuard, operations, keepsManagers = false }: WriteDetails,
+  ): Promise<Refused | { done: true; object: CachedObject }> {
+    const { key, expected, lease } = place;
+    const converted = this.#codec === undefined ? object : await this.#codec.toStored(object);
+    const creation = expected === 0 ? this.#creation(key, object) : undefined;
+    let tooLarge: unknown;
+    for (const { value, isStripped } of storedForms(converted, keepsManagers)) {
+      try {
+        const result = await commit(this.#client, { ...place, value, guards, rangeGuard, operations }, creation);
+        if (!result.done) return result;
+        const written = isStripped ? withoutManagers(object) : object;
+        return { done: true, object: await this.#written(key, written, value, result.revision, lease) };
+      } catch (error) {
+        if (!(error instanceof EtcdError) || error.kind !== 'too-large') throw error;
+        tooLarge = error;
+      }
+    }
+    throw tooLarge;
   }
 
   /** Recognizes the object by its uid among the cache's events from now on. */
@@ -164,24 +194,24 @@ export class ResourceStore {
   async #carryOut(
     key: string,
     current: CachedObject | undefined,
-    { object, guards, operations, onTaken, checksOnly = false }: Change,
+    change: Change,
     ownLease?: string,
   ): Promise<ChangeResult | { current: CachedObject | undefined }> {
+    const { object, guards, operations, onTaken, checksOnly = false } = change;
     if (current !== undefined && object === current.object && (checksOnly || !(await this.#isOutdated(current)))) {
       return { object: current, deleted: false };
     }
     const expected = current?.modRevision ?? 0;
     const lease = ownLease ?? current?.lease ?? noLease;
-    const value = object === 'delete' ? undefined : await this.#encode(object);
-    const creation = current === undefined && object !== 'delete' ? this.#creation(key, object) : undefined;
-    const result = await commit(this.#client, { key, expected, value, lease, guards, operations }, creation);
+    const result =
+      object === 'delete'
+        ? await commit(this.#client, { key, expected, value: undefined, guards, operations })
+        : await this.#put({ key, expected, lease }, object, change);
     if (!result.done) {
       if ((result.current?.modRevision ?? 0) === expected) onTaken?.(result.guarded);
       return { current: result.current && (await this.#decode(result.current)) };
     }
-    if (object !== 'delete' && value !== undefined) {
-      return { object: await this.#written(key, object, value, result.revision, lease), deleted: false };
-    }
+    if ('object' in result) return { object: result.object, deleted: false };
     if (current === undefined) throw new Error(`${key}: nothing to delete`);
     return { object: current.deletedAt(result.revision), deleted: true };
   }
@@ -196,10 +226,6 @@ export class ResourceStore {
     if (wanted === undefined) return false;
     const { kvs } = await this.#client.range({ key });
     return kvs[0] !== undefined && CachedObject.decode(kvs[0]).object.apiVersion !== wanted;
-  }
-
-  async #encode(object: KubeObject): Promise<Uint8Array> {
-    return encodeForStore(this.#codec === undefined ? object : await this.#codec.toStored(object));
   }
 
   async #written(

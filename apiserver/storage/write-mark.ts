@@ -46,3 +46,12 @@ export function markedJsonBytes(value: Uint8Array): number | undefined {
   if (end < 0 || value[end] !== lineFeed || readBits(value, end + 1) === undefined) return undefined;
   return readBits(value, end + 1 + bits) === checksumOf(value.subarray(0, end)) ? end : undefined;
 }
+
+/** The tag of a fixed64 with the number 15, which the envelope of Kubernetes does not have. */
+const markTag = (15 << 3) | 1;
+
+/** Adds 64 random bits to an object in protobuf, as a field that all readers skip. */
+export function withProtobufMark(encoded: Uint8Array, random: Random = systemRandom): Uint8Array {
+  const mark = Uint8Array.of(markTag, ...Array.from({ length: 8 }, () => random.below(256)));
+  return Buffer.concat([encoded, mark]);
+}

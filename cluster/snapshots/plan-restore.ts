@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { decodeObject, hasProtobufPrefix } from '../../api/codec/protobuf.ts';
 import type { Pod, PodStatus } from '../../api/types/core-v1.ts';
 import type { StoredState, StoredValue } from './stored-state.ts';
 
@@ -28,6 +29,7 @@ export const saysWhoLives = (key: string): boolean => alwaysCurrent.some((patter
 /** Undefined for encrypted values. */
 function objectOf({ value }: StoredValue): StoredObject | undefined {
   try {
+    if (hasProtobufPrefix(value)) return decodeObject(value);
     return JSON.parse(new TextDecoder().decode(value)) as StoredObject;
   } catch {
     return undefined;

@@ -18,7 +18,7 @@ export async function apply(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
   const form = formOf(ctx, entry);
   const options = writeOptions(ctx, 'PatchOptions');
-  const write = writeOf(request, options.dryRun);
+  const write = { ...writeOf(request, options.dryRun), keepsManagers: true };
   const applier = (): Applier => applierOf(ctx, options, fieldScopeOf(entry, ctx.info.subresource), services.clock);
   const large = isLarge(write);
   const { object, created } = await applyObject(write, {

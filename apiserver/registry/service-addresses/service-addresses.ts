@@ -10,7 +10,7 @@ import {
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { IpFamily } from '../../../base/net/ip-block.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
-import type { EtcdClient, Guard, Operation } from '../../storage/etcd-client.ts';
+import { prefixEnd, type EtcdClient, type Guard, type Operation } from '../../storage/etcd-client.ts';
 import type { ReservedKeys } from '../../storage/resource-store.ts';
 import type { WatchCache } from '../../storage/watch-cache.ts';
 import type { Allocator } from '../resource-entry.ts';
@@ -22,6 +22,8 @@ const serviceKind = { group: '', kind: 'Service' };
 const nodePortsDefault = { first: 30_000, last: 32_767 };
 /** The random tries before a search through all. */
 const randomPicksMax = 64;
+/** A transaction has room for few guards. With more new ports, one guard covers the keys of all ports. */
+const portGuardsMax = 32;
 
 export interface ServiceAddressesOptions {
   readonly client: EtcdClient;
@@ -30,9 +32,15 @@ export interface ServiceAddressesOptions {
   readonly ranges: ServiceRanges;
   /** the range of node ports, with both ends */
   readonly nodePorts?: { readonly first: number; readonly last: number };
-  /** the cache of Services, which shows the values that are probably free */
+  /** the cache of Services, which shows the addresses that are probably free */
   readonly services: WatchCache;
   readonly random?: Random;
+}
+
+/** The node ports in use at one revision of the store. */
+interface TakenPorts {
+  readonly ports: ReadonlySet<number>;
+  readonly revision: number;
 }
 
 const usesNodePorts = ({ spec }: Service): boolean =>
@@ -42,6 +50,11 @@ const nodePortsOf = (service: Service | undefined): number[] => {
   const { ports = [], healthCheckNodePort = 0 } = service?.spec ?? {};
   return [...new Set([...ports.map((port) => port.nodePort ?? 0), healthCheckNodePort].filter((port) => port > 0))];
 };
+
+function onlyIn<T>(values: readonly T[], others: readonly T[]): T[] {
+  const known = new Set(others);
+  return values.filter((value) => !known.has(value));
+}
 
 const needsHealthCheck = (service: Service | undefined): boolean =>
   service?.spec?.type === 'LoadBalancer' && service.spec.externalTrafficPolicy === 'Local';
@@ -69,9 +82,10 @@ export class ServiceAddresses implements Allocator {
     const before = old as unknown as Service | undefined;
     settleIpFamilies(service, before, this.#options.ranges.families);
     await this.#settleClusterIps(service, before);
-    const chosen = await this.#settleNodePorts(service, before);
-    await this.#settleHealthCheck(service, before, chosen);
-    return this.#difference(service, before);
+    const taken = await this.#takenPorts(service, before);
+    const chosen = this.#settleNodePorts(service, before, taken.ports);
+    this.#settleHealthCheck(service, before, new Set([...taken.ports, ...chosen]));
+    return this.#difference(service, before, taken.revision);
   }
 
   release(object: KubeObject): ReservedKeys {
@@ -87,8 +101,26 @@ export class ServiceAddresses implements Allocator {
     return `${this.#options.prefix}ipaddresses/${canonical(ip)}`;
   }
 
-  #portKey(port: number): string {
+  #portKey(port: number | ''): string {
     return `${this.#options.prefix}servicenodeports/${port}`;
+  }
+
+  #allPortKeys(): { key: string; rangeEnd: string } {
+    const key = this.#portKey('');
+    return { key, rangeEnd: prefixEnd(key) };
+  }
+
+  /** Reads nothing if the Service needs no new port. */
+  async #takenPorts(service: Service, before: Service | undefined): Promise<TakenPorts> {
+    const own = new Set(nodePortsOf(before));
+    const needsMore =
+      nodePortsOf(service).some((port) => !own.has(port)) ||
+      (usesNodePorts(service) && (service.spec?.ports ?? []).some(({ nodePort }) => !nodePort)) ||
+      (needsHealthCheck(service) && !needsHealthCheck(before));
+    if (!needsMore) return { ports: own, revision: 0 };
+    const range = this.#allPortKeys();
+    const { kvs, revision } = await this.#options.client.range({ ...range, keysOnly: true });
+    return { ports: new Set(kvs.map(({ key }) => Number(key.slice(range.key.length)))), revision };
   }
 
   async #isTaken(key: string): Promise<boolean> {
@@ -153,7 +185,7 @@ export class ServiceAddresses implements Allocator {
   }
 
   /** Chooses the node ports, and returns those of the Service. */
-  async #settleNodePorts(service: Service, before: Service | undefined): Promise<Set<number>> {
+  #settleNodePorts(service: Service, before: Service | undefined, taken: ReadonlySet<number>): Set<number> {
     const ports = service.spec?.ports ?? [];
     const own = new Set(nodePortsOf(before));
     if (!usesNodePorts(service)) {
@@ -171,31 +203,31 @@ export class ServiceAddresses implements Allocator {
       if (port.nodePort < first || port.nodePort > last) {
         throw refuse(nodePortOutOfRange(index, port.nodePort, `${first}-${last}`));
       }
-      const isNew = !own.has(port.nodePort) && !chosen.has(port.nodePort);
-      if (isNew && (await this.#isTaken(this.#portKey(port.nodePort))))
-        throw refuse(nodePortTaken(index, port.nodePort));
+      if (!own.has(port.nodePort) && taken.has(port.nodePort)) throw refuse(nodePortTaken(index, port.nodePort));
       chosen.add(port.nodePort);
     }
     if (!usesNodePorts(service)) return chosen;
+    const used = new Set([...taken, ...chosen]);
     for (const port of ports) {
       if (port.nodePort) continue;
-      port.nodePort = this.#freePort(chosen);
+      port.nodePort = this.#freePort(used);
+      used.add(port.nodePort);
       chosen.add(port.nodePort);
     }
     return chosen;
   }
 
   /** Chooses the port at which load balancers ask whether a node has pods of the Service. */
-  async #settleHealthCheck(service: Service, before: Service | undefined, chosen: ReadonlySet<number>): Promise<void> {
+  #settleHealthCheck(service: Service, before: Service | undefined, used: ReadonlySet<number>): void {
     const { spec } = service;
     if (spec === undefined || !needsHealthCheck(service) || needsHealthCheck(before)) return;
     const wanted = spec.healthCheckNodePort ?? 0;
     if (wanted === 0) {
-      spec.healthCheckNodePort = this.#freePort(chosen);
+      spec.healthCheckNodePort = this.#freePort(used);
       return;
     }
     const { first, last } = this.#nodePorts;
-    const isTaken = chosen.has(wanted) || (await this.#isTaken(this.#portKey(wanted)));
+    const isTaken = used.has(wanted);
     if (wanted >= first && wanted <= last && !isTaken) return;
     const why = isTaken
       ? 'provided port is already allocated'
@@ -203,12 +235,7 @@ export class ServiceAddresses implements Allocator {
     throw newInternalError(`failed to allocate requested HealthCheck NodePort ${wanted}: ${why}`);
   }
 
-  #freePort(chosen: ReadonlySet<number>): number {
-    const { services } = this.#options;
-    const used = new Set(chosen);
-    for (const { object } of services.range(services.prefix)) {
-      for (const port of nodePortsOf(object)) used.add(port);
-    }
+  #freePort(used: ReadonlySet<number>): number {
     const { first, last } = this.#nodePorts;
     const count = last - first + 1;
     for (let i = 0; i < randomPicksMax; i++) {
@@ -219,25 +246,26 @@ export class ServiceAddresses implements Allocator {
     throw newInternalError('failed to allocate a nodePort: range is full');
   }
 
-  #difference(service: Service, before: Service | undefined): ReservedKeys {
+  /** `freeAt` is the revision at which the new ports were free. */
+  #difference(service: Service, before: Service | undefined, freeAt: number): ReservedKeys {
     const guards: Guard[] = [];
     const operations: Operation[] = [];
     const { name = '', namespace = '' } = service.metadata ?? {};
-    const take = (key: string, value: Uint8Array): void => {
-      guards.push({ key, modRevision: 0 });
-      operations.push({ put: { key, value } });
-    };
-    const [oldIps, newIps] = [clusterIpsOf(before), clusterIpsOf(service)];
-    const [oldPorts, newPorts] = [nodePortsOf(before), nodePortsOf(service)];
-    for (const ip of newIps) {
-      if (!oldIps.includes(ip)) take(this.#ipKey(ip), encodeForStore(addressOf(ip, service)));
+    for (const ip of onlyIn(clusterIpsOf(service), clusterIpsOf(before))) {
+      guards.push({ key: this.#ipKey(ip), modRevision: 0 });
+      operations.push({ put: { key: this.#ipKey(ip), value: encodeForStore(addressOf(ip, service)) } });
     }
-    for (const port of newPorts) {
-      if (!oldPorts.includes(port)) take(this.#portKey(port), encodeForStore({ service: `${namespace}/${name}` }));
+    const added = onlyIn(nodePortsOf(service), nodePortsOf(before)).map((port) => this.#portKey(port));
+    const value = Buffer.from(JSON.stringify({ service: `${namespace}/${name}` }));
+    for (const key of added) operations.push({ put: { key, value } });
+    const released = [
+      ...onlyIn(clusterIpsOf(before), clusterIpsOf(service)).map((ip) => this.#ipKey(ip)),
+      ...onlyIn(nodePortsOf(before), nodePortsOf(service)).map((port) => this.#portKey(port)),
+    ];
+    for (const key of released) operations.push({ delete: { key } });
+    if (added.length > portGuardsMax) {
+      return { guards, rangeGuard: { ...this.#allPortKeys(), revision: freeAt }, operations };
     }
-    for (const ip of oldIps) if (!newIps.includes(ip)) operations.push({ delete: { key: this.#ipKey(ip) } });
-    for (const port of oldPorts)
-      if (!newPorts.includes(port)) operations.push({ delete: { key: this.#portKey(port) } });
-    return { guards, operations };
+    return { guards: [...guards, ...added.map((key) => ({ key, modRevision: 0 }))], operations };
   }
 }

@@ -4,6 +4,7 @@ import { GrpcEtcdClient } from '../../../apiserver/storage/grpc-etcd-client.ts';
 import { prefixEnd } from '../../../apiserver/storage/etcd-client.ts';
 import type { KeyValue } from '../../../apiserver/storage/etcd-client.ts';
 import { sleep } from '../../../base/clock.ts';
+import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import { readPair } from '../../../cluster/cluster.ts';
 import type { Layout } from '../../../cluster/files.ts';
@@ -27,6 +28,7 @@ const prefix = '/registry/';
 export const changesMax = 20_000;
 
 function objectOf({ value }: KeyValue): KubeObject | undefined {
+  if (hasProtobufPrefix(value)) return decodeObject(value);
   const text = Buffer.from(value).toString();
   return text.startsWith('{') ? (JSON.parse(text) as KubeObject) : undefined;
 }

@@ -1,0 +1,42 @@
+import { encodeObject } from '../../api/codec/protobuf.ts';
+import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { parseGroupVersion, typeOf } from '../../api/schema/schema.ts';
+import { encodeForStore } from './stored-json.ts';
+import { withProtobufMark } from './write-mark.ts';
+
+/** etcd's default limit of a request */
+const requestBytesMax = 1.5 * 1024 * 1024;
+
+export interface StoredForm {
+  readonly value: Uint8Array;
+  /** true if it lacks the object's managedFields */
+  readonly isStripped: boolean;
+}
+
+/** Returns the encodings of an object that are worth a try. Custom objects have only JSON. */
+function* encodings(object: KubeObject): Generator<Uint8Array> {
+  const json = encodeForStore(object);
+  const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };
+  const mayFit = json.length <= requestBytesMax;
+  if (mayFit) yield json;
+  if (typeOf(gvk.group, gvk.version, gvk.kind) !== undefined) {
+    const metadata = { ...object.metadata, resourceVersion: undefined };
+    yield withProtobufMark(encodeObject({ ...object, metadata }, gvk));
+  } else if (!mayFit) yield json; // the store may have a higher limit
+}
+
+/**
+ * Yields the forms of an object to try, while the store finds them too large. JSON comes first, because we serve it without
+ * decoding. But it takes up to six bytes for one byte of a ConfigMap, so Kubernetes' protobuf follows. In the end an object loses
+ * its managedFields, as in Kubernetes.
+ */
+export function* storedForms(object: KubeObject, keepsManagers: boolean): Generator<StoredForm> {
+  for (const value of encodings(object)) yield { value, isStripped: false };
+  if (keepsManagers || object.metadata?.managedFields === undefined) return;
+  for (const value of encodings(withoutManagers(object))) yield { value, isStripped: true };
+}
+
+export function withoutManagers(object: KubeObject): KubeObject {
+  const { managedFields: _, ...metadata } = object.metadata ?? {};
+  return { ...object, metadata };
+}
