@@ -136,7 +136,7 @@ export function createAuth(options: AuthOptions): Auth {
       authenticationStage(authenticators, anonymousPolicy(options.anonymous, options.bootstrapTokens)),
       ...(forgetful === undefined ? [] : [forgetful]),
       ...(audit === undefined ? [] : [auditStage(audit)]),
-      impersonationStage(authorizer),
+      impersonationStage(authorizer, options.features?.has('ConstrainedImpersonation')),
       ...(options.fairness === undefined ? [] : [options.fairness]),
       authorizationStage(authorizer),
     ],

@@ -116,7 +116,7 @@ const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: 
 async function answerResource(options: DispatchOptions, ctx: RequestContext): Promise<boolean> {
   const { group, version, resource, subresource, namespace, verb } = ctx.info;
   const { services, catalog } = options;
-  if (options.enables?.(group, version, resource) === false) return false;
+  if (verb === 'proxy' || options.enables?.(group, version, resource) === false) return false;
   const entry = await findEntry(catalog, group, version, resource);
   if (entry === undefined) return answerUnstored(options, ctx);
   const { namespaced } = entry.info;

@@ -81,7 +81,7 @@ function unescapeValue(text: string): string {
 }
 
 /** Parses the terms of a selector for any kind. All must match. Throws SelectorError. */
-function fieldRequirements(selector: string): FieldRequirement[] {
+export function fieldRequirements(selector: string): FieldRequirement[] {
   return splitTerms(selector)
     .sort()
     .map((term) => {
@@ -117,7 +117,7 @@ function readerOf(labels: FieldLabels | undefined, field: string): FieldReader {
   return metadataLabels[field] as FieldReader;
 }
 
-const escapeValue = (value: string): string => value.replaceAll(/[\\,=]/g, (c) => `\\${c}`);
+export const escapeValue = (value: string): string => value.replaceAll(/[\\,=]/g, (c) => `\\${c}`);
 
 /** Parses `fieldSelector=` for a kind with these labels. Throws SelectorError with Kubernetes' text. */
 export function parseFieldSelector(selector: string, labels?: FieldLabels): FieldMatcher {

@@ -8,6 +8,7 @@ const since = {
   AllowUnsafeMalformedObjectDeletion: 37,
   ClusterTrustBundle: 37,
   ClusterTrustBundleProjection: 37,
+  ConstrainedImpersonation: 36,
   CoordinatedLeaderElection: Infinity,
   DRAPartitionableDevicesType: Infinity,
   DRAResourcePoolStatus: Infinity,

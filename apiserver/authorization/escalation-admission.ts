@@ -4,10 +4,9 @@ import type { EscalationGuard } from './escalation-guard.ts';
 /** Runs the guard in admission. It ignores the server's own writes, which have no user. */
 export const escalationAdmission = (guard: EscalationGuard): AdmissionPlugin => ({
   name: 'RBACEscalation',
-  async validate({ operation, entry, namespace, name, object, old, user }) {
+  async validate({ operation, entry, namespace, name, object, old, user, verb = '' }) {
     if (operation === 'DELETE' || object === undefined || user === undefined) return;
     const { group, version, resource } = entry.info;
-    const verb = operation === 'CREATE' ? 'create' : 'update';
     const info = {
       isResourceRequest: true,
       verb,
@@ -17,7 +16,8 @@ export const escalationAdmission = (guard: EscalationGuard): AdmissionPlugin => 
       resource,
       subresource: '',
       namespace,
-      name,
+      // the URL of a POST names no object, so rules with resourceNames do not apply
+      name: verb === 'create' ? '' : name,
     };
     await guard.check(user, info, object, old);
   },

@@ -48,6 +48,14 @@ function lasting({ metadata, ...rest }: KubeObject): object {
 const isOnlyCollected = (object: KubeObject, previous: KubeObject | undefined): boolean =>
   previous !== undefined && semanticEqual(lasting(object), lasting(previous));
 
+const isAggregated = (role: KubeObject | undefined): boolean =>
+  ((role as ClusterRole | undefined)?.aggregationRule?.clusterRoleSelectors ?? []).length > 0;
+
+const allRights: readonly PolicyRule[] = [
+  { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
+  { verbs: ['*'], nonResourceURLs: ['*'] },
+];
+
 export class EscalationGuard {
   readonly #options: EscalationGuardOptions;
 
@@ -65,15 +73,14 @@ export class EscalationGuard {
   }
 
   async #checkRole(user: User, info: RequestInfo, object: KubeObject, previous?: KubeObject): Promise<void> {
-    const { rules, aggregationRule } = object as unknown as ClusterRole;
     const name = object.metadata?.name ?? '';
-    if (isOnlyCollected(object, previous) || (await this.#may(user, info, 'escalate', info.resource, name))) return;
-    // The rules of an aggregated role are unknown at this point, so its author needs all permissions.
-    const all: PolicyRule[] = [
-      { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
-      { verbs: ['*'], nonResourceURLs: ['*'] },
-    ];
-    await this.#requireHeld(user, info, name, aggregationRule === undefined ? (rules ?? []) : all);
+    if (isOnlyCollected(object, previous)) return;
+    if (await this.#may(user, info, 'escalate', info.resource, info.name)) return;
+    await this.#requireHeld(user, info, name, (object as unknown as ClusterRole).rules ?? []);
+    // An aggregated role can gather any rules, and without its selectors it stops following its sources.
+    if (!isAggregated(object) && !isAggregated(previous)) return;
+    if (missingRights(await this.#options.rbac.rulesFor(user, ''), allRights).length === 0) return;
+    throw newForbidden(info, name, 'must have cluster-admin privileges to use the aggregationRule');
   }
 
   async #checkBinding(user: User, info: RequestInfo, object: KubeObject, previous?: KubeObject): Promise<void> {
@@ -91,7 +98,7 @@ export class EscalationGuard {
   }
 
   async #may(user: User, info: RequestInfo, verb: string, resource: string, name: string): Promise<boolean> {
-    const question: RequestInfo = { ...info, verb, group: rbacGroup, resource, subresource: '', name };
+    const question: RequestInfo = { ...info, verb, group: rbacGroup, version: '*', resource, subresource: '', name };
     return (await this.#options.authorizer.authorize(user, question)).allowed;
   }
 

@@ -4,21 +4,9 @@ import type { RequestContext } from '../request/request-context.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { Stage } from '../request/stage.ts';
 import type { User } from '../../api/meta/user.ts';
-import { anonymousUser, authenticatedGroup, unauthenticatedGroup } from '../authentication/authentication-stage.ts';
 import { forbidden } from './authorization-stage.ts';
 import { headerValues } from '../authentication/header-values.ts';
-
-const serviceAccountPrefix = 'system:serviceaccount:';
-
-const listHeader = (ctx: RequestContext, name: string): string[] =>
-  headerValues(ctx, name).filter((text) => text !== '');
-
-interface Wanted {
-  readonly name: string;
-  readonly uid: string;
-  readonly groups: string[];
-  readonly extra: Record<string, string[]>;
-}
+import { constrainedImpersonations, fullImpersonation, type Impersonation, type Wanted } from './impersonation.ts';
 
 /** Decodes percent-encoding. Like Kubernetes, returns invalid text unchanged. */
 function unescaped(text: string): string {
@@ -31,14 +19,14 @@ function unescaped(text: string): string {
 
 function wantedUser(ctx: RequestContext): Wanted | undefined {
   if (!Object.keys(ctx.headers).some((header) => header.startsWith('impersonate-'))) return undefined;
-  const [name = ''] = listHeader(ctx, 'impersonate-user');
-  const [uid = ''] = listHeader(ctx, 'impersonate-uid');
-  const groups = listHeader(ctx, 'impersonate-group');
+  const [name = ''] = headerValues(ctx, 'impersonate-user');
+  const [uid = ''] = headerValues(ctx, 'impersonate-uid');
+  const groups = headerValues(ctx, 'impersonate-group');
   const prefix = 'impersonate-extra-';
   const extras = Object.keys(ctx.headers).filter((header) => header.startsWith(prefix));
   // use fromEntries, so that `__proto__` is an ordinary key
   const extra = Object.fromEntries(
-    extras.map((header) => [unescaped(header.slice(prefix.length)), listHeader(ctx, header)]),
+    extras.map((header) => [unescaped(header.slice(prefix.length)), headerValues(ctx, header)]),
   );
   if (name === '') {
     if (uid !== '' || groups.length > 0 || Object.keys(extra).length > 0) {
@@ -49,72 +37,55 @@ function wantedUser(ctx: RequestContext): Wanted | undefined {
   return { name, uid, groups, extra };
 }
 
-type Impersonated = Pick<RequestInfo, 'resource'> &
-  Partial<Pick<RequestInfo, 'group' | 'subresource' | 'namespace' | 'name'>>;
-
-const impersonate = (path: string, impersonated: Impersonated): RequestInfo => ({
-  isResourceRequest: true,
-  verb: 'impersonate',
-  path,
-  group: '',
-  version: 'v1',
-  subresource: '',
-  namespace: '',
-  name: '',
-  ...impersonated,
-});
-
-/** Returns the namespace and name of a service account. Other users with the same prefix do not get its groups. */
-function serviceAccountOf(user: string): { namespace: string; name: string } | undefined {
-  if (!user.startsWith(serviceAccountPrefix)) return undefined;
-  const [namespace, name, ...rest] = user.slice(serviceAccountPrefix.length).split(':');
-  return namespace && name && rest.length === 0 ? { namespace, name } : undefined;
-}
-
-/** The permissions that the real user needs, one for each impersonated attribute. */
-function questions(path: string, wanted: Wanted): RequestInfo[] {
-  const authentication = 'authentication.k8s.io';
-  const account = serviceAccountOf(wanted.name);
-  const user: Impersonated = account
-    ? { resource: 'serviceaccounts', ...account }
-    : { resource: 'users', name: wanted.name };
-  const impersonated: Impersonated[] = [user, ...wanted.groups.map((name) => ({ resource: 'groups', name }))];
-  if (wanted.uid !== '') impersonated.push({ group: authentication, resource: 'uids', name: wanted.uid });
-  for (const [subresource, values] of Object.entries(wanted.extra)) {
-    for (const name of values) impersonated.push({ group: authentication, resource: 'userextras', subresource, name });
+/** Returns the first question that the authorizer does not allow, with its reason. */
+async function refusalOf(
+  authorizer: Authorizer,
+  real: User,
+  { questions }: Impersonation,
+): Promise<{ question: RequestInfo; reason: string } | undefined> {
+  for (const question of questions) {
+    const { allowed, reason } = await authorizer.authorize(real, question);
+    if (!allowed) return { question, reason };
   }
-  return impersonated.map((one) => impersonate(path, one));
+  return undefined;
 }
 
-function groupsOf(wanted: Wanted): string[] {
-  if (wanted.name === anonymousUser.name) return [...new Set([...wanted.groups, unauthenticatedGroup])];
-  const groups = [...wanted.groups];
-  const account = serviceAccountOf(wanted.name);
-  if (groups.length === 0 && account) {
-    groups.push('system:serviceaccounts', `system:serviceaccounts:${account.namespace}`);
+/** Returns the first way that the authorizer allows. Throws the refusal of `full` if there is none. */
+async function allowedWay(
+  authorizer: Authorizer,
+  real: User,
+  ways: readonly Impersonation[],
+  full: Impersonation,
+): Promise<Impersonation> {
+  let error: Error | undefined;
+  for (const way of ways) {
+    const refusal = await refusalOf(authorizer, real, way);
+    if (refusal === undefined) return way;
+    if (way === full) error = forbidden(real, refusal.question, refusal.reason);
   }
-  return [...new Set([...groups, authenticatedGroup])];
+  throw error;
 }
+
+const rememberedUsersMax = 10_000;
 
 /** Handles `kubectl --as=…`: the request runs as another user, if the real one may impersonate each part of that identity. */
-export const impersonationStage =
-  (authorizer: Authorizer): Stage =>
-  async (ctx, next) => {
+export function impersonationStage(authorizer: Authorizer, hasConstrained = true): Stage {
+  /** Like Kubernetes, we try the narrower rights first, except for users whose last impersonation needed the full one. */
+  const fullFirst = new Set<string>();
+  return async (ctx, next) => {
     const wanted = wantedUser(ctx);
     const real = ctx.user;
     if (wanted !== undefined && real !== undefined) {
-      for (const question of questions(ctx.info.path, wanted)) {
-        const decision = await authorizer.authorize(real, question);
-        if (!decision.allowed) throw forbidden(real, question, decision.reason);
-      }
-      const user: User = {
-        name: wanted.name,
-        groups: groupsOf(wanted),
-        ...(wanted.uid === '' ? {} : { uid: wanted.uid }),
-        ...(Object.keys(wanted.extra).length === 0 ? {} : { extra: wanted.extra }),
-      };
-      ctx.user = user;
-      ctx.audit?.impersonates(user);
+      const full = fullImpersonation(wanted);
+      const constrained = hasConstrained ? constrainedImpersonations(real, wanted, ctx.info) : [];
+      const ways = fullFirst.has(real.name) ? [full, ...constrained] : [...constrained, full];
+      const way = await allowedWay(authorizer, real, ways, full);
+      if (fullFirst.size >= rememberedUsersMax) fullFirst.clear();
+      if (way === full) fullFirst.add(real.name);
+      else fullFirst.delete(real.name);
+      ctx.user = way.user;
+      ctx.audit?.impersonates(way.user);
     }
     await next();
   };
+}

@@ -22,8 +22,8 @@ const nodeRules = (
 )?.rules;
 
 /** True if the request selects only pods on this node. */
-const selectsNode = ({ fieldSelector = '' }: RequestInfo, node: string): boolean =>
-  pinnedValue(fieldSelector, 'spec.nodeName') === node;
+const selectsNode = ({ verb, fieldSelector = '' }: RequestInfo, node: string): boolean =>
+  ['list', 'watch', 'deletecollection'].includes(verb) && pinnedValue(fieldSelector, 'spec.nodeName') === node;
 
 type Rule = (node: string, info: RequestInfo, paths: NodePaths) => Decision | Promise<Decision>;
 

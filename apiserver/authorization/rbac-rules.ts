@@ -29,7 +29,7 @@ function resourceMatches(rule: PolicyRule, resource: string, subresource: string
   );
 }
 
-const pathMatches = (pattern: string, path: string): boolean =>
+export const pathMatches = (pattern: string, path: string): boolean =>
   pattern === '*' || pattern === path || (pattern.endsWith('*') && path.startsWith(pattern.replace(/\*+$/, '')));
 
 export function ruleAllows(rule: PolicyRule, info: RequestInfo): boolean {

@@ -20,6 +20,7 @@ import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
 import { authenticated } from '../authentication/authentication-stage.ts';
 import type { BearerAuthenticator } from '../authentication/bearer-authenticator.ts';
+import { requestSelectors } from './selectors.ts';
 
 /** Answers one kind of review. `namespace` comes from the path, and is '' for cluster-scoped kinds. */
 export interface ReviewEndpoint {
@@ -64,11 +65,12 @@ function questionOf(spec: SubjectAccessReviewSpec): RequestInfo {
     verb: asked.verb ?? '',
     path: '',
     group: asked.group ?? '',
-    version: asked.version ?? '',
+    version: asked.version || '*',
     resource: asked.resource ?? '',
     subresource: asked.subresource ?? '',
     namespace: asked.namespace ?? '',
     name: asked.name ?? '',
+    ...requestSelectors(asked),
   };
 }
 

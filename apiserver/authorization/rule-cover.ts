@@ -1,5 +1,6 @@
 /** Checks if a user's rules include the rules that they want to grant. Pure. */
 import type { PolicyRule } from '../../api/types/rbac-v1.ts';
+import { pathMatches } from './rbac-rules.ts';
 
 /** A single permission: a verb for a resource, for one object, or for a path. */
 type Right =
@@ -28,9 +29,7 @@ function holdsResource(rule: PolicyRule, resource: string): boolean {
 }
 
 const holdsUrl = (rule: PolicyRule, url: string): boolean =>
-  rule.nonResourceURLs?.some(
-    (own) => own === '*' || own === url || (own.endsWith('*') && url.startsWith(own.slice(0, -1))),
-  ) ?? false;
+  rule.nonResourceURLs?.some((own) => pathMatches(own, url)) ?? false;
 
 function includes(rule: PolicyRule, right: Right): boolean {
   if (!holds(rule.verbs, right.verb)) return false;

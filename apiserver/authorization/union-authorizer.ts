@@ -1,3 +1,4 @@
+import { authenticatedGroup, unauthenticatedGroup } from '../authentication/authentication-stage.ts';
 import type { Authorizer, Decision } from './authorizer.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
@@ -13,8 +14,13 @@ const healthPaths: ReadonlySet<string> = new Set(['/healthz', '/livez', '/readyz
 
 /** Allows all clients to read the health, even while the policy is unreadable. */
 export const healthAuthorizer: Authorizer = {
-  authorize: (_user: User, info: RequestInfo): Decision => ({
-    allowed: !info.isResourceRequest && healthPaths.has(info.path) && (info.verb === 'get' || info.verb === 'head'),
+  authorize: ({ groups }: User, info: RequestInfo): Decision => ({
+    allowed:
+      !info.isResourceRequest &&
+      healthPaths.has(info.path) &&
+      info.verb === 'get' &&
+      // each client has one of these; the subject of a review may lack both
+      (groups.includes(authenticatedGroup) || groups.includes(unauthenticatedGroup)),
     reason: '',
   }),
 };

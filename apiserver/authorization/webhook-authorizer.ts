@@ -8,6 +8,7 @@ import type { Egress } from '../egress/egress.ts';
 import type { CelConditions } from '../authentication/cel-conditions.ts';
 import { ExpiringCache } from '../authentication/expiring-cache.ts';
 import { withBackoff } from '../egress/webhook-retries.ts';
+import { reviewSelectors } from './selectors.ts';
 
 export interface AuthorizationWebhookSettings {
   readonly name: string;
@@ -32,7 +33,8 @@ const attributesOf = (info: RequestInfo): object => {
   if (!info.isResourceRequest) return { nonResourceAttributes: { path: info.path, verb: info.verb } };
   const { namespace, verb, group, version, resource, subresource, name } = info;
   const all = { namespace, verb, group, version, resource, subresource, name };
-  return { resourceAttributes: Object.fromEntries(Object.entries(all).filter(([, value]) => value !== '')) };
+  const named = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ''));
+  return { resourceAttributes: { ...named, ...reviewSelectors(info) } };
 };
 
 /** Asks another server with a SubjectAccessReview, and caches the answer. */

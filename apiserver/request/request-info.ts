@@ -1,4 +1,5 @@
 import { pinnedValue } from '../../api/meta/fields.ts';
+import { parseLabelSelector, SelectorError } from '../../api/meta/labels.ts';
 import { nameIsPathSegment } from '../../api/meta/names.ts';
 import { requestVerbs } from '../../api/meta/request-verbs.ts';
 
@@ -9,7 +10,7 @@ export interface RequestInfo {
   readonly isResourceRequest: boolean;
   /** a ResourceVerb, or the lower-case HTTP method where `isResourceRequest` is false */
   readonly verb: string;
-  /** the path without the query; only the fields below are decoded */
+  /** the path without the query; it is decoded unless this is a resource request */
   readonly path: string;
   /** '' for the core group */
   readonly group: string;
@@ -19,13 +20,13 @@ export interface RequestInfo {
   readonly subresource: string;
   /** '' for cluster-scoped resources and for lists over all namespaces */
   readonly namespace: string;
-  /** '' for lists and creates. With `fieldSelector=metadata.name=x`, it is x for list, watch and deletecollection */
+  /** '' for lists and creates. With `fieldSelector=metadata.name=x`, it is x for list and watch */
   readonly name: string;
-  /** the original selector in the query, for authorization */
+  /** the selectors of a list, watch or deletecollection, for authorization */
   readonly fieldSelector?: string;
+  readonly labelSelector?: string;
 }
 
-const ofWholeCollection: Readonly<Record<string, string>> = { get: 'list', delete: 'deletecollection' };
 const namespaceSubresources: ReadonlySet<string> = new Set(['status', 'finalize']);
 
 /** Reads a boolean query parameter. Only `false`, `0` and a missing parameter mean no. */
@@ -44,11 +45,42 @@ const nonResource = (method: string, path: string): RequestInfo => ({
   name: '',
 });
 
+function hasValidListOptions(query: URLSearchParams): boolean {
+  if (!['limit', 'timeoutSeconds'].every((name) => /^([+-]?\d+)?$/.test(query.get(name) ?? ''))) return false;
+  try {
+    parseLabelSelector(query.get('labelSelector') ?? '');
+    return true;
+  } catch (error) {
+    if (error instanceof SelectorError) return false;
+    throw error;
+  }
+}
+
 /** Returns the only name that a field selector allows, for authorization by name. */
 function selectedName(query: URLSearchParams): string {
   const selector = query.get('fieldSelector') ?? '';
   const name = selector === '' ? undefined : pinnedValue(selector, 'metadata.name');
-  return name === undefined || nameIsPathSegment(name, false).length > 0 ? '' : name;
+  return name === undefined || nameIsPathSegment(name, false).length > 0 || !hasValidListOptions(query) ? '' : name;
+}
+
+/** Completes a request that names no object. A selector never names the object of a deletion. */
+function ofCollection(info: RequestInfo, query: URLSearchParams): RequestInfo {
+  if (info.verb !== 'get' && info.verb !== 'delete') return info;
+  const reading = isTrue(query.get('watch')) ? 'watch' : 'list';
+  const fieldSelector = query.get('fieldSelector');
+  const labelSelector = query.get('labelSelector');
+  return {
+    ...info,
+    ...(info.verb === 'get' ? { verb: reading, name: selectedName(query) } : { verb: 'deletecollection' }),
+    ...(fieldSelector !== null && { fieldSelector }),
+    ...(labelSelector !== null && { labelSelector }),
+  };
+}
+
+/** Splits a path as Kubernetes does: only the outer slashes are dropped. */
+function segmentsOf(path: string): string[] {
+  const parts = path.split('/');
+  return parts.slice(parts.findIndex(Boolean), parts.findLastIndex(Boolean) + 1);
 }
 
 /**
@@ -56,32 +88,24 @@ function selectedName(query: URLSearchParams): string {
  * is not percent-encoded properly.
  */
 export function parseRequestInfo(method: string, path: string, query: URLSearchParams): RequestInfo {
-  const escaped = path.split('/').filter((part) => part !== '');
-  const parts = path.includes('%') ? escaped.map(decodeURIComponent) : escaped;
+  const decoded = path.includes('%') ? decodeURIComponent(path) : path;
+  const parts = segmentsOf(decoded);
   const root = parts.shift();
-  if (root !== 'api' && root !== 'apis') return nonResource(method, path);
+  if (root !== 'api' && root !== 'apis') return nonResource(method, decoded);
   const group = root === 'apis' ? parts.shift() : '';
   const version = parts.shift();
-  if (group === undefined || version === undefined || parts.length === 0) return nonResource(method, path);
+  if (group === undefined || version === undefined || parts.length === 0) return nonResource(method, decoded);
 
-  let verb = requestVerbs[method] ?? '';
-  // The old form of watches, from before the query parameter.
-  const isOldWatch = parts[0] === 'watch' && parts.length > 1;
-  if (isOldWatch) parts.shift();
+  // Old paths begin with their verb.
+  const pathVerb = parts.length > 1 && (parts[0] === 'watch' || parts[0] === 'proxy') ? parts.shift() : undefined;
+  const verb = pathVerb ?? requestVerbs[method] ?? '';
   let namespace = '';
   if (parts[0] === 'namespaces' && parts[1] !== undefined) {
     namespace = parts[1];
     if (parts[2] !== undefined && !namespaceSubresources.has(parts[2])) parts.splice(0, 2);
   }
-  const [resource = '', pathName = '', subresource = ''] = parts;
-  let name = pathName;
-  if (name === '') {
-    verb = ofWholeCollection[verb] ?? verb;
-    if (verb === 'list' && isTrue(query.get('watch'))) verb = 'watch';
-    if (verb === 'list' || verb === 'watch' || verb === 'deletecollection') name = selectedName(query);
-  }
-  if (isOldWatch) verb = 'watch';
+  const [resource = '', name = '', third = ''] = parts;
+  const subresource = verb === 'proxy' ? '' : third;
   const info = { isResourceRequest: true, verb, path, group, version, resource, subresource, namespace, name };
-  const fieldSelector = pathName === '' ? query.get('fieldSelector') : null;
-  return fieldSelector === null ? info : { ...info, fieldSelector };
+  return name === '' ? ofCollection(info, query) : info;
 }

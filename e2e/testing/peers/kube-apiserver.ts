@@ -13,6 +13,7 @@ const readyMsMax = 240_000;
 const logBytesMax = 400_000;
 
 export interface KubeApiserver {
+  readonly url: string;
   /** the path of an administrator's kubeconfig */
   readonly kubeconfig: string;
   /** the path of the authority's certificate, which pods get */
@@ -145,5 +146,5 @@ export async function startKubeApiserver(options: KubeApiserverOptions): Promise
   } finally {
     rest.close();
   }
-  return { kubeconfig, caFile: pki.path('ca.crt'), log: () => log, isAlive, stop };
+  return { url: `https://127.0.0.1:${port}`, kubeconfig, caFile: pki.path('ca.crt'), log: () => log, isAlive, stop };
 }

@@ -1,0 +1,128 @@
+/** Pure functions of impersonation: the rights that it needs, and the identity that it gives. */
+import { isDns1123Label, isDns1123Subdomain } from '../../api/meta/names.ts';
+import type { User } from '../../api/meta/user.ts';
+import { domainPrefixedPath } from '../../api/validation/field-checks.ts';
+import { anonymousUser, authenticatedGroup, unauthenticatedGroup } from '../authentication/authentication-stage.ts';
+import type { RequestInfo } from '../request/request-info.ts';
+import { privilegedGroup } from './union-authorizer.ts';
+
+/** The identity in the headers `Impersonate-…`. */
+export interface Wanted {
+  readonly name: string;
+  readonly uid: string;
+  readonly groups: readonly string[];
+  readonly extra: Readonly<Record<string, string[]>>;
+}
+
+/** One way to impersonate. The real user gets `user` if the authorizer allows all `questions`. */
+export interface Impersonation {
+  readonly questions: readonly RequestInfo[];
+  readonly user: User;
+}
+
+type Part = Pick<RequestInfo, 'resource' | 'name'> & Partial<Pick<RequestInfo, 'group' | 'subresource' | 'namespace'>>;
+
+const authentication = 'authentication.k8s.io';
+const nodeNameKey = 'authentication.kubernetes.io/node-name';
+
+const questionOf = (verb: string, part: Part): RequestInfo => ({
+  isResourceRequest: true,
+  verb,
+  path: '',
+  group: '',
+  version: 'v1',
+  subresource: '',
+  namespace: '',
+  ...part,
+});
+
+/** Returns the namespace and name of a service account. Other users with the same prefix do not get its groups. */
+function serviceAccountOf(user: string): { namespace: string; name: string } | undefined {
+  const [, namespace = '', name = ''] = /^system:serviceaccount:([^:]*):([^:]*)$/.exec(user) ?? [];
+  const isValid = isDns1123Label(namespace).length === 0 && isDns1123Subdomain(name).length === 0;
+  return isValid ? { namespace, name } : undefined;
+}
+
+function nodeOf(user: string): string | undefined {
+  const [, name = ''] = /^system:node:(.*)$/.exec(user) ?? [];
+  return isDns1123Subdomain(name).length === 0 ? name : undefined;
+}
+
+/** Each part of the identity needs a right of its own. */
+function partsOf({ name: user, uid, groups, extra }: Wanted): Part[] {
+  const account = serviceAccountOf(user);
+  const parts: Part[] = [account ? { resource: 'serviceaccounts', ...account } : { resource: 'users', name: user }];
+  if (uid !== '') parts.push({ group: authentication, resource: 'uids', name: uid });
+  for (const name of groups) parts.push({ resource: 'groups', name });
+  for (const [subresource, values] of Object.entries(extra)) {
+    for (const name of values) parts.push({ group: authentication, resource: 'userextras', subresource, name });
+  }
+  return parts;
+}
+
+function userOf({ name, uid, extra, groups: named }: Wanted): User {
+  const account = named.length === 0 ? serviceAccountOf(name) : undefined;
+  const groups = account ? ['system:serviceaccounts', `system:serviceaccounts:${account.namespace}`] : [...named];
+  const isUnknown = name === anonymousUser.name || groups.includes(unauthenticatedGroup);
+  const implied = isUnknown ? unauthenticatedGroup : authenticatedGroup;
+  if (!groups.includes(implied)) groups.push(implied);
+  return { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) };
+}
+
+/** The verb `impersonate` gives all rights of the other identity. */
+export const fullImpersonation = (wanted: Wanted): Impersonation => ({
+  questions: partsOf(wanted).map((part) => questionOf('impersonate', part)),
+  user: userOf(wanted),
+});
+
+const isPlainUserInfo = ({ groups, extra }: Wanted): boolean =>
+  !groups.includes('') &&
+  !groups.includes(privilegedGroup) &&
+  Object.entries(extra).every(
+    ([key, values]) => key === key.toLowerCase() && domainPrefixedPath('', key).length === 0 && !values.includes(''),
+  );
+
+/** From this number of groups or extra values, a right for the name `*` covers all of them. */
+const manyParts = 4;
+
+/** Returns the parts as they are, and with `*` in place of many groups, many extra values, or both. */
+function withWildcards(parts: readonly Part[]): Part[][] {
+  let choices = [[...parts]];
+  const wildcards: Part[] = [
+    { resource: 'groups', name: '*' },
+    { resource: 'userextras', subresource: '*', name: '*' },
+  ];
+  for (const wildcard of wildcards) {
+    const isOther = ({ resource }: Part): boolean => resource !== wildcard.resource;
+    if (parts.length - parts.filter(isOther).length < manyParts) continue;
+    choices = choices.flatMap((choice) => [[...choice.filter(isOther), wildcard], choice]);
+  }
+  return choices;
+}
+
+/**
+ * Returns the ways of constrained impersonation that fit this identity. Each needs the verb `impersonate:MODE` for the
+ * identity, and `impersonate-on:MODE:VERB` for the request.
+ */
+export function constrainedImpersonations(real: User, wanted: Wanted, request: RequestInfo): Impersonation[] {
+  const inMode = (mode: string, parts: readonly Part[], identity = wanted): Impersonation => ({
+    questions: [
+      { ...request, verb: `impersonate-on:${mode}:${request.verb}` },
+      ...parts.map((part) => questionOf(`impersonate:${mode}`, { ...part, group: authentication })),
+    ],
+    user: userOf(identity),
+  });
+  const parts = partsOf(wanted);
+  const node = nodeOf(wanted.name);
+  if (node === undefined && serviceAccountOf(wanted.name) === undefined) {
+    return isPlainUserInfo(wanted) ? withWildcards(parts).map((choice) => inMode('user-info', choice)) : [];
+  }
+  // nodes and service accounts have fixed groups, and nothing else
+  if (parts.length > 1) return [];
+  if (node === undefined) return [inMode('serviceaccount', parts)];
+  const asNode = { ...wanted, groups: ['system:nodes'] };
+  const arbitrary = inMode('arbitrary-node', [{ resource: 'nodes', name: node }], asNode);
+  const ownNodes = real.extra?.[nodeNameKey] ?? [];
+  const runsThere = serviceAccountOf(real.name) !== undefined && ownNodes.length === 1 && ownNodes[0] === node;
+  return runsThere ? [inMode('associated-node', [{ resource: 'nodes', name: '*' }], asNode), arbitrary] : [arbitrary];
+}

@@ -1,0 +1,68 @@
+/** Our authorization beside that of the real kube-apiserver. KUORUM_REWRITE=1 records the first verdicts for tests without it. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import type { Test } from 'tap';
+import {
+  CasePlayer,
+  casesPerSeed,
+  differences,
+  recordedFile,
+  recordedSeeds,
+  tokenFile,
+} from '../../apiserver/authorization/testing/play-cases.ts';
+import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startEtcd } from '../testing/etcd-process.ts';
+import { findPeer, lacking } from '../testing/peers.ts';
+import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
+import { CertificateFolder } from '../testing/store-certificates.ts';
+
+t.setTimeout(1_800_000); // for a file that hangs; busy machines are slow
+const cases = Number(process.env['KUORUM_CASES'] ?? 20_000);
+const firstSeed = Number(process.env['KUORUM_SEED'] ?? 1);
+const seeds = Array.from({ length: Math.ceil(cases / casesPerSeed) }, (_, i) => firstSeed + i);
+
+async function realPlayer(t: Test): Promise<CasePlayer> {
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-authorization-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const certificates = await CertificateFolder.create(join(folder, 'etcd'), 'etcd-ca');
+  await certificates.issue('client', { commonName: 'kube-apiserver', usages: ['client'] });
+  await certificates.issue('member', { commonName: 'member', names: ['127.0.0.1'], usages: ['client', 'server'] });
+  const store = await startEtcd({ program: findPeer('etcd') ?? 'kuorum', tls: certificates.memberFlags('member') });
+  t.teardown(() => store.stop());
+  writeFileSync(join(folder, 'tokens.csv'), tokenFile(seeds));
+  const real = await startKubeApiserver({
+    program: findPeer('kube-apiserver') ?? '',
+    folder,
+    etcdServers: store.urls,
+    etcdCertificates: certificates,
+    flags: ['--token-auth-file=tokens.csv', '--enable-admission-plugins=NodeRestriction'],
+  });
+  t.teardown(() => real.stop());
+  return new CasePlayer(real.url, readFileSync(real.caFile, 'utf8'));
+}
+
+void t.test(`${cases} generated cases get the same verdicts`, { skip: lacking('kube-apiserver') }, async (t) => {
+  const own = await startTestServer({ tokenFile: { name: 'tokens', text: tokenFile(seeds) } });
+  t.teardown(() => own.stop());
+  const real = await realPlayer(t);
+  const ours = new CasePlayer(`https://127.0.0.1:${own.server.port}`, own.ca.cert);
+  t.teardown(() => [ours, real].forEach((player) => player.close()));
+  await Promise.all([ours.prepare(), real.prepare()]);
+  const found: string[] = [];
+  const verdicts: string[][] = [];
+  for (const seed of seeds) {
+    const [ourVerdicts, realVerdicts] = await Promise.all([ours.verdicts(seed), real.verdicts(seed)]);
+    found.push(...differences(seed, ourVerdicts, realVerdicts));
+    verdicts.push(realVerdicts);
+  }
+  if (process.env['KUORUM_REWRITE'] === '1' && firstSeed === 1) {
+    const lines = verdicts.slice(0, recordedSeeds).map((each) => `${each.join(' ')}\n`);
+    writeFileSync(recordedFile, lines.join(''));
+  }
+  for (const difference of found) t.comment(difference);
+  t.equal(found.length, 0, 'no differences');
+  const refused = verdicts.flat().filter((verdict) => verdict === '403' || verdict === 'no').length;
+  t.ok(refused > cases * 0.2 && refused < cases * 0.8, `both outcomes are common: ${refused} refusals`);
+});
