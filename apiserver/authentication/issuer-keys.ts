@@ -28,7 +28,7 @@ export interface IssuerPlace {
   readonly discoveryUrl?: string;
   /** the PEM of its certificate's authority; default: the system's authorities */
   readonly ca?: string;
-  /** the egress destination for the connection; default: a direct connection */
+  /** the egress destination for the connection; without a proxy there, `HTTPS_PROXY` applies */
   readonly destination?: Destination;
 }
 
@@ -48,7 +48,11 @@ export class IssuerKeys {
     this.#place = place;
     this.#nowMs = nowMs;
     const connect = place.ca === undefined ? {} : { ca: place.ca };
-    this.#agent = new HttpAgent({ maxResponseSize: answerBytesMax, connect }, egress, place.destination);
+    this.#agent = new HttpAgent(
+      { maxResponseSize: answerBytesMax, connect, usesEnvironment: true },
+      egress,
+      place.destination,
+    );
   }
 
   /** Returns the claims of a token that one of these keys has signed. Rejects with the reason if the token is invalid. */
@@ -97,7 +101,7 @@ export class IssuerKeys {
     const { issuer, discoveryUrl } = this.#place;
     const url = discoveryUrl ?? `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
     const signal = timeoutSignal(requestTimeoutMs);
-    const response = await this.#agent.fetch(url, { redirect: 'error', signal });
+    const response = await this.#agent.follow(url, { signal });
     if (!response.ok) throw new Error(`oidc: ${url} answered ${response.status}`);
     const { issuer: named, jwks_uri: keysUrl } = (await response.json()) as { issuer?: string; jwks_uri?: string };
     if (named !== issuer) {
@@ -108,7 +112,7 @@ export class IssuerKeys {
     if (keysUrl === undefined || !keysUrl.startsWith('https:'))
       throw new Error('oidc: provider did not return JWKS URL');
     const withAgent = async (asked: string, init: object): Promise<unknown> => {
-      const answer = await this.#agent.fetch(asked, init);
+      const answer = await this.#agent.follow(asked, init);
       if (answer.ok) this.#loadedAtMs = this.#nowMs();
       return answer;
     };

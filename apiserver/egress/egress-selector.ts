@@ -4,8 +4,8 @@ export type Destination = 'controlplane' | 'cluster' | 'etcd';
 export interface ProxyTls {
   /** the PEM of the authority; default: those of the system */
   readonly ca?: string;
-  readonly cert: string;
-  readonly key: string;
+  readonly cert?: string;
+  readonly key?: string;
 }
 
 /** An HTTP CONNECT proxy at a unix socket or an address. */
@@ -15,7 +15,13 @@ export type ConnectProxy =
       /** true if the proxy is on this machine, so loopback addresses need no proxy */
       readonly isLocal?: boolean;
     }
-  | { readonly host: string; readonly port: number; readonly tls?: ProxyTls };
+  | {
+      readonly host: string;
+      readonly port: number;
+      readonly tls?: ProxyTls;
+      /** the value of Proxy-Authorization */
+      readonly authorization?: string;
+    };
 
 /** The connection to each destination. Missing ones are direct. */
 export type EgressSelector = Readonly<Partial<Record<Destination, ConnectProxy | 'direct'>>>;

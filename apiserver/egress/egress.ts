@@ -71,8 +71,12 @@ export class Egress {
   readonly #agents = new Map<string, Map<ConnectProxy | undefined, HttpAgent>>();
   #known: KnownAddresses | undefined;
 
-  constructor(selector: EgressSelector = {}) {
+  /** has the variables for proxies */
+  readonly environment: NodeJS.ProcessEnv;
+
+  constructor(selector: EgressSelector = {}, environment = process.env) {
     this.#selector = selector;
+    this.environment = environment;
   }
 
   /** True if the configuration contains this destination, even if it is direct. */

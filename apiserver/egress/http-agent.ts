@@ -2,9 +2,18 @@ import type { Agent, buildConnector, Dispatcher, RequestInit, Response } from 'u
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
 import type { Egress } from './egress.ts';
 import type { ConnectProxy, Destination } from './egress-selector.ts';
+import { httpsProxy } from './https-proxy.ts';
 import type { RequestOptions, UndiciAgent } from './undici-agent.ts';
 
-type AgentOptions = Omit<Agent.Options, 'connect'> & { readonly connect?: buildConnector.BuildOptions };
+type AgentOptions = Omit<Agent.Options, 'connect'> & {
+  readonly connect?: buildConnector.BuildOptions;
+  /** true to use `HTTPS_PROXY`, unless the destination has a proxy */
+  readonly usesEnvironment?: boolean;
+};
+
+/** as in Go */
+const redirectsMax = 10;
+const redirectCodes: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 /**
  * Connections to other HTTP servers. It loads undici with the first request, because most API servers never send one, and loading takes
@@ -33,6 +42,20 @@ export class HttpAgent {
     return (await this.#loaded()).fetch(url, init);
   }
 
+  /** Follows the redirects of a GET. Each target must be allowed, and use TLS. */
+  async follow(url: string, init: RequestInit): Promise<Response> {
+    let target = url;
+    for (let redirects = 0; redirects < redirectsMax; redirects++) {
+      const response = await this.fetch(target, { ...init, redirect: 'manual' });
+      const location = response.headers.get('location');
+      if (location === null || !redirectCodes.has(response.status)) return response;
+      await response.body?.cancel();
+      target = new URL(location, target).href;
+      if (!target.startsWith('https:')) throw new Error(`${url} redirects to ${target}, which is not https`);
+    }
+    throw new Error(`${url}: stopped after ${redirectsMax} redirects`);
+  }
+
   /** Aborts running requests. */
   async destroy(): Promise<void> {
     await (await this.#loading)?.dispatcher.destroy();
@@ -44,13 +67,18 @@ export class HttpAgent {
   }
 
   #loaded(): Promise<UndiciAgent> {
-    const connect = { ...this.#options.connect, allowPartialTrustChain, lookup: this.#egress.lookup };
-    const [egress, destination] = [this.#egress, this.#destination];
-    const isDirect = egress.proxyTo(destination) === undefined;
-    const proxyTo = (host: string): ConnectProxy | undefined => egress.proxyTo(destination, host);
+    const { usesEnvironment = false, ...options } = this.#options;
+    const egress = this.#egress;
+    const connect = { ...options.connect, allowPartialTrustChain, lookup: egress.lookup };
+    const hasProxy = egress.proxyTo(this.#destination) !== undefined;
+    const proxyTo = (host: string, port: number | string): ConnectProxy | undefined =>
+      hasProxy ? egress.proxyTo(this.#destination, host) : httpsProxy({ host, port }, egress.environment);
     return (this.#loading ??= import('./undici-agent.ts').then(
       ({ throughProxy, UndiciAgent }) =>
-        new UndiciAgent({ ...this.#options, connect: isDirect ? connect : throughProxy(proxyTo, connect) }),
+        new UndiciAgent({
+          ...options,
+          connect: hasProxy || usesEnvironment ? throughProxy(proxyTo, connect) : connect,
+        }),
     ));
   }
 }

@@ -31,8 +31,9 @@ export function openTunnel(
 ): Promise<Socket> {
   const [authority, name] = [hostPort(target), nameOf(proxy)];
   const send = 'tls' in proxy ? httpsRequest : httpRequest;
+  const headers = { host: authority, ...('authorization' in proxy && { 'proxy-authorization': proxy.authorization }) };
   return new Promise((resolve, reject) => {
-    const call = send({ method: 'CONNECT', path: authority, headers: { host: authority }, ...placeOf(proxy) });
+    const call = send({ method: 'CONNECT', path: authority, headers, ...placeOf(proxy) });
     const answered = limitTime(call, timeoutMs);
     call.on('error', (error) =>
       reject(new Error(`dialing proxy ${name} failed: ${messageOf(error)}`, { cause: error })),

@@ -11,14 +11,21 @@ export type RequestOptions = Omit<Dispatcher.RequestOptions, 'origin' | 'path' |
 
 /** Connects through the host's proxy, if it has one. TLS is end-to-end with the server. */
 export function throughProxy(
-  proxyTo: (host: string) => ConnectProxy | undefined,
+  proxyTo: (host: string, port: number | string) => ConnectProxy | undefined,
   options: buildConnector.BuildOptions,
 ): buildConnector.connector {
   const connect = buildConnector(options);
   return (target, callback) => {
     const port = target.port || (target.protocol === 'https:' ? 443 : 80);
     const host = unbracketed(target.hostname);
-    const proxy = proxyTo(host);
+    let proxy: ConnectProxy | undefined;
+    try {
+      proxy = proxyTo(host, port);
+    } catch (error) {
+      // undici cannot take an error before it has returned from this call
+      queueMicrotask(() => callback(error as Error, null));
+      return;
+    }
     if (proxy === undefined) {
       connect(target, callback);
       return;
