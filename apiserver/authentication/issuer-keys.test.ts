@@ -43,10 +43,11 @@ void t.test('IssuerKeys finds an issuer behind redirects and proxies', async (t)
   });
   const subject = async (place: Partial<IssuerPlace> = {}, through = egress): Promise<unknown> => {
     const issuer = new IssuerKeys({ issuer: `https://127.0.0.1:${port}`, ca: ca.cert, ...place }, () => 0, through);
-    return issuer
-      .verify(token, {})
-      .then(({ sub }) => sub)
-      .finally(() => issuer.close());
+    try {
+      return (await issuer.verify(token, {})).sub;
+    } finally {
+      await issuer.close();
+    }
   };
 
   redirects = { [discovery]: '/a', '/a': `https://127.0.0.1:${port}/b`, '/keys': 'new-keys' };

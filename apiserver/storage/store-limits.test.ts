@@ -70,7 +70,11 @@ function largeObjects(): KubeObject[] {
 }
 
 const contentOf = (object: KubeObject): string =>
-  JSON.stringify([Object.entries(object['data'] ?? {}).sort(), object['binaryData'], object.metadata?.annotations]);
+  JSON.stringify([
+    Object.entries(object['data'] ?? {}).sort(([a], [b]) => (a < b ? -1 : 1)),
+    object['binaryData'],
+    object.metadata?.annotations,
+  ]);
 
 async function storesLargeObjects(t: Test, url: string): Promise<void> {
   const keys = [{ name: 'k', secret: randomBytes(32).toString('base64') }];
