@@ -183,7 +183,7 @@ export class Aggregator {
       condition: { type: 'Available', status: 'False', reason, message },
     });
     let url = '';
-    const { controller, unlink } = linkedAbort([this.#ended.signal]);
+    const { controller, unlink } = linkedAbort([timeoutSignal(askTimeoutMs), this.#ended.signal]);
     try {
       const host = await endpointOf(store, egress, remote);
       url = `https://${host}/apis/${remote.group}/${remote.version}`;
@@ -191,7 +191,7 @@ export class Aggregator {
         method: 'GET',
         body: null,
         headers: { accept: 'application/json', ...userHeaders(ownUser) },
-        signal: linkedAbort([timeoutSignal(askTimeoutMs), controller.signal]).controller.signal,
+        signal: controller.signal,
         timeoutMs: askTimeoutMs,
       });
       const text = (await readAtMost(answer.body, answerBytesMax, tooLong)).toString();
