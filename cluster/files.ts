@@ -19,5 +19,12 @@ export { type Layout, type ReplicaPlace, allReplicas, componentsOf, everyPlace, 
 export { findState, loadState, loadStateOrDefaults, saveState } from './layout/state.ts';
 export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './project/find-folder.ts';
 export { hasLostProject, noteOrigin, originOf, originalOf } from './project/origin.ts';
-export { dismissalOf, otherMachines, ownMachine, refuseOnMachines, refuseRemoved } from './config/machine-table.ts';
+export {
+  dismissalOf,
+  haltOf,
+  otherMachines,
+  ownMachine,
+  refuseOnMachines,
+  refuseRemoved,
+} from './config/machine-table.ts';
 export { linkedClusters } from './project/state-home.ts';

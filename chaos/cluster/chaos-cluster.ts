@@ -209,7 +209,7 @@ export class ChaosCluster {
   async heal(name: string): Promise<void> {
     this.#starts.set(name, this.runOf(name) + 1);
     const quiet = (): void => {};
-    await healReplicas(this.layout, quiet, (step) => changeCluster(this.layout.dataDir, step, quiet));
+    await healReplicas(this.layout, { withLock: (step) => changeCluster(this.layout.dataDir, step, quiet) });
     this.#downByFault.delete(name);
   }
 

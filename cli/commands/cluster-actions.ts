@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { print } from '../../base/print.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { changeCluster } from '../choice/change-cluster.ts';
+import { changeCluster, tellLongWaits } from '../choice/change-cluster.ts';
 import {
   Cluster,
   beginStart,
@@ -66,7 +67,7 @@ export async function stop(dataDir: string, target: string): Promise<void> {
   const component = await changeCluster(dataDir, async (layout) => {
     const cluster = new Cluster(layout);
     const named = await componentNamed(cluster, target);
-    await cluster.stop([named]);
+    await longWaits.during(`${named} to stop`, cluster.stop([named]));
     return named;
   });
   print(`${component} stopped`);
@@ -84,13 +85,11 @@ export async function start(dataDir: string, target: string): Promise<void> {
     if (!isHealed && !replicasToHeal(cluster.layout).includes(component)) throw error;
     print(`${component} needs a new member, because its data is damaged or lost`);
   }
-  await healReplicas(
-    cluster.layout,
-    () => {},
-    (step) => changeCluster(dataDir, step),
-  ).catch((error: unknown) => {
-    throw new UserError(`${component} cannot heal yet: ${messageOf(error)}`, 1, { cause: error });
-  });
+  await healReplicas(cluster.layout, { say: print, withLock: (step) => changeCluster(dataDir, step) }).catch(
+    (error: unknown) => {
+      throw new UserError(`${component} cannot heal yet: ${messageOf(error)}`, 1, { cause: error });
+    },
+  );
   const healing = healingsOf(cluster.layout)[component];
   if (healing !== undefined) print(healingText(component, healing));
 }
@@ -115,7 +114,7 @@ async function startAsItIs(dataDir: string, component: string): Promise<void> {
 
 export async function down(dataDir: string): Promise<void> {
   await changeCluster(dataDir, async (layout) => {
-    await new Cluster(layout).stop();
+    await longWaits.during('the components to stop', new Cluster(layout).stop());
     noteStarted(layout); // the command that started them may have died before this step
     print(`${layout.config.name} stopped; its data is kept in ${layout.dataDir}`);
   });
@@ -123,6 +122,7 @@ export async function down(dataDir: string): Promise<void> {
 
 export async function status(dataDir: string, output: string | undefined): Promise<void> {
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
+  tellLongWaits();
   const current = await Cluster.open(dataDir).status();
   print(output === 'json' ? JSON.stringify(current, null, 2) : statusText(current));
 }

@@ -1,5 +1,6 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { goDurationMs, wholeOrDecimal } from '../../base/time/go-duration.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -8,19 +9,25 @@ import {
   answeringMachines,
   awaitedMachines,
   awaitedText,
+  dataDirFor,
+  ensureWantedNodes,
   folderToStart,
+  performSteps,
+  stepText,
   wantedFor,
   withClusterFolder,
+  withRun,
 } from '../../cluster/cluster.ts';
-import { dataBehind, findFolder, findState, loadState, ownMachine } from '../../cluster/files.ts';
+import { dataBehind, findFolder, findState, loadState, otherMachines, ownMachine } from '../../cluster/files.ts';
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import * as machines from '../../cluster/machines/machines.ts';
 import { componentOptionsOf } from '../../cluster/process.ts';
 import { ask, canAsk } from '../ask.ts';
-import { changeCluster, notice } from '../choice/change-cluster.ts';
+import { changeCluster, notice, tellLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
+import { printDryRun } from '../print-dry-run.ts';
 import { commandName } from './greeting.ts';
-import { printProgress } from './plan-text.ts';
+import { printProgress, printSteps } from './plan-text.ts';
 import { deleteCluster } from './reset.ts';
 
 export interface InviteFlags extends ClusterPlace, machines.MachineChoices {
@@ -31,10 +38,20 @@ export interface InviteFlags extends ClusterPlace, machines.MachineChoices {
 export interface JoinFlags extends ClusterPlace, machines.MachineChoices {
   readonly nodes?: number;
   readonly runtime?: string;
+  readonly dryRun?: boolean;
+}
+
+export interface RemovalFlags extends ClusterPlace {
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
 }
 
 const lifeMsMax = 168 * 3_600_000;
-const [pollMs, settleMs] = [200, 120_000];
+const pollMs = 200;
+/** Longer than a dial to a former address, and the pause after it. */
+const connectMs = 10_000;
+const undoMs = 5000;
+const settleMs = 120_000;
 
 /** Prints only the command to standard output, so that `ssh b "$(kuorum invite)"` works. */
 export async function invite(dataDir: string, flags: InviteFlags): Promise<void> {
@@ -57,7 +74,10 @@ async function checkFlags(layout: Layout): Promise<void> {
 }
 
 /** Returns what the cluster survives, when the links have chosen the voters. */
-async function lossesOnceSettled(dataDir: string): Promise<string> {
+const lossesOnceSettled = (dataDir: string): Promise<string> =>
+  longWaits.during('the machines to choose their voters', pollLosses(dataDir));
+
+async function pollLosses(dataDir: string): Promise<string> {
   const endMs = systemClock.monotonicMs() + settleMs;
   for (;;) {
     const layout = loadState(dataDir);
@@ -74,7 +94,9 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   const token = machines.parseToken(text);
   const { dataDir: folder, file, nodes, runtime } = flags;
   const place = folderToStart({ dataDir: folder, file, name: '' });
-  const enter = (dataDir: string): Promise<Layout> | Layout => {
+  tellLongWaits();
+  /** Returns the cluster if an earlier run of this command has entered it. */
+  const entered = (dataDir: string): Layout | undefined => {
     const existing = findState(dataDir);
     const table = existing?.config.machines;
     const isInviter = ({ key }: { key: string }): boolean => key === token.key && key !== table?.own;
@@ -88,16 +110,27 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
         table && !ownMachine(table) ? 'the data of a removed machine' : `the cluster ${existing.config.name}`;
       throw new UserError(`${place.folder} already has ${what}. ${cure}`);
     }
+    return undefined;
+  };
+  const optionsFor = (dataDir: string): machines.JoinOptions => {
     const wanted = (count?: number) => wantedFor({ dataDir: folder, file, nodes: count, runtime }, place, dataDir);
     const own = wanted(nodes ?? ('nodes.count' in (wanted().origin.given ?? {}) ? undefined : 1));
-    return machines.joinCluster({ ...flags, token, own, check: checkFlags }, print);
+    return { ...flags, token, own, check: checkFlags };
   };
+  if (flags.dryRun === true) {
+    const layout = entered(dataDirFor(place));
+    if (layout !== undefined) return printSteps(await Cluster.plan({ config: layout.config }));
+    return printDryRun(await machines.planJoin(optionsFor(dataDirFor(place)), print));
+  }
   const start = async (dataDir: string): Promise<{ layout: Layout; faults: readonly string[] }> => {
-    const layout = await enter(dataDir);
+    const layout = entered(dataDir) ?? (await machines.joinCluster(optionsFor(dataDir), print));
     const { name, machines: table } = layout.config;
     print(`${pc.bold(name)}: this machine is ${table && ownMachine(table)?.name}, data in ${dataDir}`);
     const plan = await Cluster.plan({ config: layout.config });
-    return { layout, faults: await new Cluster(layout).run(plan, { progress: printProgress, say: print }) };
+    return {
+      layout,
+      faults: await new Cluster(layout).run(plan, { progress: printProgress, say: print, what: '`kuorum join`' }),
+    };
   };
   const { layout, faults } = await withClusterFolder(place, start, print);
   const awaited = awaitedMachines(layout);
@@ -119,10 +152,13 @@ function printLostClaims(claims: readonly string[]): void {
   );
 }
 
-export async function remove(dataDir: string, name: string): Promise<void> {
+export async function remove(dataDir: string, name: string, { dryRun }: RemovalFlags): Promise<void> {
   const layout = loadState(dataDir);
+  tellLongWaits();
+  const { gone, steps } = await machines.planRemoval(layout, name);
+  if (dryRun === true) return printDryRun(steps.map(stepText));
   const claims = await machines.claimsOn(layout, name.toLowerCase());
-  const gone = await machines.removeOther(layout, name);
+  await withRun(layout, { say: print }, (run) => performSteps(steps, run));
   const parts = [...gone.replicas.map((n) => `replica-${n}`), ...gone.nodes.map((n) => `node-${n}`)];
   print(
     `Removed ${gone.name}${parts.length > 0 ? ` with ${parts.join(', ')}` : ''}. ${await lossesOnceSettled(dataDir)}`,
@@ -130,18 +166,45 @@ export async function remove(dataDir: string, name: string): Promise<void> {
   printLostClaims(claims);
 }
 
-export async function leave(place: ClusterPlace, yes: boolean): Promise<void> {
-  const { folder } = findFolder(place, 'project');
+export async function find(dataDir: string, addresses: readonly string[]): Promise<void> {
+  const names = await changeCluster(dataDir, (layout) => machines.findMachines(layout, addresses));
+  for (const [i, name] of names.entries()) print(`Found ${name} at ${addresses[i]}`);
+  const layout = loadState(dataDir);
+  if (answeringMachines(layout).length === 0) return print('This machine is stopped. `kuorum up` connects it');
+  const missing = (): string[] =>
+    otherMachines(layout.config.machines).flatMap(({ key, name }) =>
+      answeringMachines(layout).includes(key) ? [] : name,
+    );
+  const endMs = systemClock.monotonicMs() + connectMs;
+  const connect = async (): Promise<void> => {
+    while (missing().length > 0 && systemClock.monotonicMs() < endMs) await sleep(pollMs);
+  };
+  await longWaits.during(() => `a connection with ${missing().join(', ')}`, connect());
+  if (missing().length === 0) return print('All machines are connected');
+  print(`No answer yet from ${missing().join(', ')}. Name their addresses, too, or run this command there`);
+}
+
+export async function leave(flags: RemovalFlags): Promise<void> {
+  const { folder } = findFolder(flags, 'project');
   const layout = loadState(dataBehind(folder));
   const own = layout.config.machines && ownMachine(layout.config.machines);
+  tellLongWaits();
+  const steps = await machines.planLeave(layout);
+  if (flags.dryRun === true) return printDryRun([...steps.map(stepText), 'stop this machine, and delete its data']);
   const claims = own ? await machines.claimsOn(layout, own.name) : [];
   const loss = claims.length > 0 ? `the volumes of ${claims.join(', ')}` : "this machine's data";
-  if (!yes && own) {
+  if (flags.yes !== true && own) {
     if (!canAsk()) throw new UserError(`leaving deletes ${loss}. Add --yes to confirm that`);
     const answer = await ask(`Leave the cluster ${layout.config.name}, and delete ${loss}? [y/N] `);
     if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was changed');
   }
-  await machines.leaveCluster(layout, print);
+  await withRun(layout, { say: print }, (run) =>
+    performSteps(steps, run).catch(async (error: unknown) => {
+      // the nodes take pods again. If the cluster does not answer now, the next `kuorum up` does that
+      await Promise.race([ensureWantedNodes(run.client(), layout.config), sleep(undoMs)]).catch(() => {});
+      throw error;
+    }),
+  );
   await deleteCluster(folder, false);
   printLostClaims(claims);
   print(`This machine has left ${layout.config.name}, and its data is deleted`);

@@ -29,12 +29,14 @@ export function registerMachineCommands(program: Command): void {
     .description('make this machine part of the cluster that has invited it, and wait until it is ready')
     .option('--nodes <n>', 'number of nodes on this machine (default: 1)', wholeNumber('--nodes'))
     .option('--runtime <runtime>', 'what runs their pods: auto, oci or simulated')
+    .option('--dry-run', 'print the steps, and change nothing')
     .action(async (token: string[], flags: MachineActions.JoinFlags) => (await actions()).join(token.join(''), flags));
   examples(join, 'kuorum join TOKEN\nkuorum join TOKEN --name rack-2 --nodes 0');
   const leave = withCluster(program.command('leave'))
     .description("move this machine's pods away, take it out of its cluster, and delete its data")
     .option('--yes', 'leave without asking')
-    .action(async (flags: ClusterPlace & { yes?: boolean }) => (await actions()).leave(flags, flags.yes === true));
+    .option('--dry-run', 'print the steps, and change nothing')
+    .action(async (flags: MachineActions.RemovalFlags) => (await actions()).leave(flags));
   examples(leave, 'kuorum leave');
   const machine = program
     .command('machine')
@@ -42,6 +44,13 @@ export function registerMachineCommands(program: Command): void {
   examples(machine, 'kuorum machine remove b');
   const remove = withCluster(machine.command('remove <name>'))
     .description('take another machine out of the cluster at once, whether it runs or not')
-    .action(async (name: string, place: ClusterPlace) => (await actions()).remove(dataDirOf(place), name));
+    .option('--dry-run', 'print the steps, and change nothing')
+    .action(async (name: string, flags: MachineActions.RemovalFlags) =>
+      (await actions()).remove(dataDirOf(flags), name, flags),
+    );
   examples(remove, 'kuorum machine remove b');
+  const find = withCluster(machine.command('find <address...>'))
+    .description('tell this machine the new addresses of others, after all addresses have changed at once')
+    .action(async (addresses: string[], place: ClusterPlace) => (await actions()).find(dataDirOf(place), addresses));
+  examples(find, 'kuorum machine find 192.168.1.20 192.168.1.21');
 }

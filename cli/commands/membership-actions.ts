@@ -1,23 +1,25 @@
+import { systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
-import { changeCluster } from '../choice/change-cluster.ts';
+import { changeCluster, tellLongWaits } from '../choice/change-cluster.ts';
 import {
-  Cluster,
   StoreAdmin,
+  changeMembers,
   describeMember,
   hexId,
-  joinReplica,
   machineWith,
   refuseElsewhere,
   mayAnswer,
   memberOf,
   refuseWorker,
-  removeReplica,
+  planWish,
   replicaRoles,
   stateOf,
+  stepText,
 } from '../../cluster/cluster.ts';
 import { allReplicas, loadState, refuseOnMachines } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
+import { printDryRun } from '../print-dry-run.ts';
 import { alignColumns } from '../status/status-text.ts';
 
 /** Finds a replica by `2` or `replica-2`. */
@@ -40,6 +42,7 @@ async function roleOf(layout: Layout, replica: ReplicaPlace): Promise<string> {
 
 export async function memberList(dataDir: string): Promise<void> {
   const layout = loadState(dataDir);
+  tellLongWaits();
   const members = await new StoreAdmin(layout).list();
   const roles = replicaRoles(layout);
   const rows = await Promise.all(
@@ -63,44 +66,39 @@ export async function memberList(dataDir: string): Promise<void> {
     print(line);
 }
 
-export const memberAdd = (dataDir: string, target: string): Promise<void> =>
-  changeCluster(dataDir, async (layout) => {
-    const replica = replicaNamed(layout, target);
-    if (memberOf(await new StoreAdmin(layout).list(), replica)?.isLearner === false) {
-      throw new UserError(`${replica.name} is already a member; see \`kuorum member list\``);
-    }
-    const ms = await joinReplica(layout, replica, print);
-    print(`${replica.name} ready after ${(ms / 1000).toFixed(2)} s`);
-  });
+export type MemberChange = 'add' | 'promote' | 'remove' | 'replace';
 
-export const memberPromote = (dataDir: string, target: string): Promise<void> =>
-  changeCluster(dataDir, async (layout) => {
-    refuseOnMachines(
-      layout.config,
-      '`kuorum member promote`',
-      'A learner votes as soon as the number of voters stays odd',
-    );
-    const replica = replicaNamed(layout, target);
-    const admin = new StoreAdmin(layout);
-    const member = memberOf(await admin.list(), replica);
-    if (member === undefined)
-      throw new UserError(`${replica.name} is not a member. Add it with \`kuorum member add ${replica.name}\``);
-    await admin.promote(member.ID);
-    print(`${replica.name} is now a voter`);
-  });
+/** On several machines, the links choose the voters. */
+const curesOnMachines: Partial<Record<MemberChange, string>> = {
+  promote: 'A learner votes as soon as the number of voters stays odd',
+  remove: 'Use `kuorum machine remove` or `kuorum leave`',
+};
 
-export const memberRemove = (dataDir: string, target: string): Promise<void> =>
-  changeCluster(dataDir, async (layout) => {
-    refuseOnMachines(layout.config, '`kuorum member remove`', 'Use `kuorum machine remove` or `kuorum leave`');
-    const replica = replicaNamed(layout, target);
-    const aside = await removeReplica(layout, replica, print);
-    print(`${replica.name} is out of the cluster${aside === undefined ? '' : `; its data was moved to ${aside}`}`);
-  });
-
-/** Replaces a member by a new one, for example because its disk is lost. */
-export const replace = (dataDir: string, target: string): Promise<void> =>
-  changeCluster(dataDir, async (layout) => {
+/** `kuorum member add`, `promote`, `remove` and `replace`. */
+export async function changeMember(
+  dataDir: string,
+  change: MemberChange,
+  target: string,
+  isDryRun: boolean,
+): Promise<void> {
+  const what = `\`kuorum member ${change}\``;
+  const work = async (layout: Layout): Promise<void> => {
+    const began = systemClock.monotonicMs();
+    const cure = curesOnMachines[change];
+    if (cure !== undefined) refuseOnMachines(layout.config, what, cure);
     const { name } = replicaNamed(layout, target);
-    const ms = await new Cluster(layout).replace(name, print);
-    print(`${name} replaced; ready after ${(ms / 1000).toFixed(2)} s`);
-  });
+    const wish = { do: change, replica: name };
+    if (isDryRun) return printDryRun((await planWish(layout, wish)).map(stepText));
+    const aside = (await changeMembers(layout, wish, { what, say: print, detail: print })).get(name);
+    const ready = `ready after ${((systemClock.monotonicMs() - began) / 1000).toFixed(2)} s`;
+    const results = {
+      add: `${name} ${ready}`,
+      promote: `${name} is now a voter`,
+      remove: `${name} is out of the cluster${aside === undefined ? '' : `; its data was moved to ${aside}`}`,
+      replace: `${name} replaced; ${ready}`,
+    };
+    print(results[change]);
+  };
+  tellLongWaits();
+  await (isDryRun ? work(loadState(dataDir)) : changeCluster(dataDir, work));
+}

@@ -2,13 +2,14 @@ import type { Command } from 'commander';
 import { dataDirOf } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
 import { dataDirText, withCluster } from '../choice/data-dir.ts';
-import type * as MembershipActions from './membership-actions.ts';
+import type { MemberChange } from './membership-actions.ts';
 
 interface MemberCommand {
   readonly usage: string;
   readonly text: string;
   readonly example: string;
-  readonly run: (actions: typeof MembershipActions, dataDir: string, replica: string) => Promise<void>;
+  /** absent for `list` */
+  readonly change?: MemberChange;
 }
 
 const replaceText = 'replace a replica with a new, empty member, which copies its data from the others';
@@ -18,41 +19,48 @@ const memberCommands: readonly MemberCommand[] = [
     usage: 'list',
     text: 'list the members of the store with their roles',
     example: 'kuorum member list',
-    run: (actions, dataDir) => actions.memberList(dataDir),
   },
   {
     usage: 'add <replica>',
     text: 'add a removed replica again: it joins as a learner and becomes a voter when it has caught up',
     example: 'kuorum member add replica-3',
-    run: (actions, dataDir, replica) => actions.memberAdd(dataDir, replica),
+    change: 'add',
   },
   {
     usage: 'promote <replica>',
     text: 'wait until a learner has caught up, then make it a voter',
     example: 'kuorum member promote replica-3',
-    run: (actions, dataDir, replica) => actions.memberPromote(dataDir, replica),
+    change: 'promote',
   },
   {
     usage: 'remove <replica>',
     text: 'remove a replica from the cluster permanently, and move its data aside',
     example: 'kuorum member remove replica-3',
-    run: (actions, dataDir, replica) => actions.memberRemove(dataDir, replica),
+    change: 'remove',
   },
   {
     usage: 'replace <replica>',
     text: replaceText,
     example: 'kuorum replace replica-2',
-    run: (actions, dataDir, replica) => actions.replace(dataDir, replica),
+    change: 'replace',
   },
 ];
 
-function register(parent: Command, { usage, text, example, run }: MemberCommand): void {
-  const command = withCluster(parent.command(usage).description(text));
-  command.addHelpText('after', `\nExamples:\n  ${example}`).action(async (...parameters: unknown[]) => {
-    const [replica, options] = typeof parameters[0] === 'string' ? parameters : ['', parameters[0]];
-    const actions = await import('./membership-actions.ts');
-    await run(actions, dataDirOf(options as ClusterPlace), replica as string);
-  });
+function register(parent: Command, { usage, text, example, change }: MemberCommand): void {
+  const command = withCluster(parent.command(usage).description(text)).addHelpText(
+    'after',
+    `\nExamples:\n  ${example}`,
+  );
+  const actions = () => import('./membership-actions.ts');
+  if (change === undefined)
+    command.action(async (place: ClusterPlace) => (await actions()).memberList(dataDirOf(place)));
+  else {
+    command
+      .option('--dry-run', 'print the steps, and change nothing')
+      .action(async (replica: string, flags: ClusterPlace & { dryRun?: boolean }) =>
+        (await actions()).changeMember(dataDirOf(flags), change, replica, flags.dryRun === true),
+      );
+  }
 }
 
 export function registerMembershipCommands(program: Command): void {
@@ -68,12 +76,13 @@ export function registerMembershipCommands(program: Command): void {
     )
     .option('--data-dir <dirs...>', `${dataDirText}, or the data directories of all surviving \`kuorum etcd\` members`)
     .option('--yes', 'recover without asking')
+    .option('--dry-run', 'print the report and the steps, and change nothing')
     .addHelpText(
       'after',
       '\nExamples:\n  kuorum down && kuorum recover && kuorum up\n  kuorum recover --data-dir m1.etcd m2.etcd',
     )
-    .action(async ({ dataDir, yes }: { dataDir?: string[]; yes?: boolean }) => {
+    .action(async ({ dataDir, yes, dryRun }: { dataDir?: string[]; yes?: boolean; dryRun?: boolean }) => {
       const { recover } = await import('../recovery/recover.ts');
-      await recover(dataDir ?? [dataDirOf({}, 'project')], yes === true);
+      await recover(dataDir ?? [dataDirOf({}, 'project')], yes === true, dryRun === true);
     });
 }

@@ -4,6 +4,7 @@ import { stepText } from '../../cluster/cluster.ts';
 import type { Plan } from '../../cluster/cluster.ts';
 import { type ClusterConfig, ownMachine } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
+import { printDryRun } from '../print-dry-run.ts';
 
 export function sizeText({ replicas, nodes, machines }: ClusterConfig): string {
   const own = machines && ownMachine(machines);
@@ -17,11 +18,6 @@ export function printHeading({ config }: Plan['wanted']): void {
 
 export function printProgress(component: string, what: string, ms: number): void {
   print(`  ${pc.green('✓')} ${component.padEnd(14)}${what.padEnd(12)}${pc.dim(`${(ms / 1000).toFixed(2)} s`)}`);
-}
-
-export function printDryRun(steps: readonly string[]): void {
-  for (const [i, step] of steps.entries()) print(`${String(i + 1).padStart(4)}. ${step}`);
-  print('Dry run: nothing was changed');
 }
 
 export function printSteps({ wanted, steps }: Plan): void {

@@ -17,6 +17,7 @@ import {
   findFolder,
   hasCluster,
   hasOwnStore,
+  haltOf,
   linkTarget,
   loadStateOrDefaults,
   originOf,
@@ -34,6 +35,8 @@ export async function deleteCluster(folder: string, isTold = true): Promise<void
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(dataBehind(each), dataDir),
   );
+  // a halted machine may be a copy, whose original must stay in the cluster
+  const isHalted = haltOf(dataDir) !== undefined;
   const { config } = await withClusterLock(dataDir, async () => {
     const layout = loadStateOrDefaults(dataDir);
     const cluster = new Cluster(layout);
@@ -51,7 +54,7 @@ export async function deleteCluster(folder: string, isTold = true): Promise<void
   print(`Deleted ${config.name} and all its data in ${dataDir}${stay}`);
   if (!hasOwnStore(config)) print(`Its objects stay in the etcd at ${config.store.endpoints.join(', ')}`);
   const own = config.machines && ownMachine(config.machines);
-  if (own && otherMachines(config.machines).length > 0) {
+  if (own && !isHalted && otherMachines(config.machines).length > 0) {
     print(
       `The other machines still count on this one. To keep using them, run \`kuorum machine remove ${own.name}\` there`,
     );

@@ -4,6 +4,7 @@ import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
@@ -24,10 +25,12 @@ import type { Plan, UpOptions } from '../../cluster/cluster.ts';
 import { clusterFolderFault, componentsOf, findState, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
 import type { FoundFolder } from '../../cluster/files.ts';
 import { componentOptionsOf } from '../../cluster/process.ts';
+import { tellLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
+import { printDryRun } from '../print-dry-run.ts';
 import { statusLine } from '../status/status-line.ts';
 import { greeting } from './greeting.ts';
-import { printDryRun, printHeading, printProgress, printSteps } from './plan-text.ts';
+import { printHeading, printProgress, printSteps } from './plan-text.ts';
 
 const statusPeriodMs = 2000;
 /** Long enough for the start of a cluster by another `up`. */
@@ -134,6 +137,7 @@ export async function up(options: UpOptions): Promise<void> {
   const began = systemClock.monotonicMs();
   // if the terminal closes, this process must still stop the cluster
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+  tellLongWaits();
   const place = folderToStart(options);
   if (options.dryRun === true) return dryRun(options, place);
   const start = async (dataDir: string): Promise<Running> => startAll(await planFor(options, place, dataDir));
@@ -153,6 +157,7 @@ export async function up(options: UpOptions): Promise<void> {
   if (leavesRunning) print('The cluster was already running and stays up; `kuorum down` stops it');
   if (endsHere) process.exit(0);
   void notifyReady({ warn: (_fields, text) => print(text) });
+  longWaits.tell = undefined; // the status line shows the state from now on
   await watchStatus(cluster, interrupted, isService);
   if (!interrupted.aborted) {
     print('The cluster was stopped by another command');

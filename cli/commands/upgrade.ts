@@ -18,10 +18,12 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
     if (runningComponents(layout).length === 0)
       return print(`${name} is stopped; \`kuorum up\` starts it with kuorum ${version}`);
     const cluster = new Cluster(layout);
-    const plan = await cluster.planUpgrade(allowOutage);
-    if (plan.steps.length === 0) return print(`${name} already runs this installation of kuorum ${version}`);
-    if (dryRun) return printSteps(plan);
-    await cluster.run(plan, { progress: printProgress, say: print });
+    const isCurrent = (): void => print(`${name} already runs this installation of kuorum ${version}`);
+    if (dryRun) {
+      const plan = await cluster.planUpgrade(allowOutage);
+      return plan.steps.length === 0 ? isCurrent() : printSteps(plan);
+    }
+    if (!(await cluster.upgrade(allowOutage, { progress: printProgress, say: print }))) return isCurrent();
     print(`${name} runs kuorum ${version}`);
   };
   await (dryRun ? change(loadState(dataDir)) : changeCluster(dataDir, change));

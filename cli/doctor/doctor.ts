@@ -17,6 +17,7 @@ import {
 import type { UpOptions } from '../../cluster/cluster.ts';
 import { componentsOf, dismissalOf, findState, layoutOf } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
+import { tellLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { counted } from '../../base/text/counted.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
@@ -115,6 +116,7 @@ function linesOf({ check, state, text, mend }: Finding): string {
 export async function doctor(options: DoctorOptions): Promise<void> {
   const { output } = options;
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
+  tellLongWaits();
   const findings = [...(await examine(options)), leftCgroups()];
   const count = (state: Finding['state']): number => findings.filter((finding) => finding.state === state).length;
   const [faults, warnings] = [count('fault'), count('warning')];

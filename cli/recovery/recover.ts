@@ -1,14 +1,30 @@
-import { constants, cpSync, existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { rfc3339, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { print } from '../../base/print.ts';
 import { type Survivor, forceNewCluster, holdsMember, readSurvivor } from '../../store/etcd/member/member.ts';
 import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { changeCluster } from '../choice/change-cluster.ts';
-import { doWork, lostReplicas, noteStarted, replicaRoles, stateOf, refuseWorker } from '../../cluster/cluster.ts';
-import { betterPlace, findState, refuseRemoved, requireOwnStore, ownMachine } from '../../cluster/files.ts';
+import { changeCluster, tellLongWaits } from '../choice/change-cluster.ts';
+import { printDryRun } from '../print-dry-run.ts';
+import {
+  keepCopy,
+  lostReplicas,
+  noteStarted,
+  performSteps,
+  refuseWorker,
+  replicaRoles,
+  stateOf,
+  stepText,
+  withRun,
+} from '../../cluster/cluster.ts';
+import {
+  betterPlace,
+  findState,
+  otherMachines,
+  refuseRemoved,
+  requireOwnStore,
+  ownMachine,
+} from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
 import { askMachines, checkOthersAreLost } from '../../cluster/machines/machines.ts';
@@ -35,25 +51,11 @@ async function confirm(yes: boolean): Promise<void> {
   if ((await ask('To continue, type "recover": ')) !== 'recover') throw new UserError(unchanged);
 }
 
-/** Copies the data before any change, so that no failure can lose it. */
-function keepCopy(dataDir: string): void {
-  const stamp = rfc3339(systemClock.nowMs()).replace(/[-:]/g, '');
-  let copy = `${dataDir}.before-recover-${stamp}`;
-  for (let n = 1; existsSync(copy); n++) copy = `${dataDir}.before-recover-${stamp}-${n}`;
-  // the log may be a link to another folder: see --wal-dir
-  const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };
-  // without a filter, Node.js 22.17 and later copy links inside the folder as links: nodejs/node 59168
-  const all = { ...how, filter: () => true };
-  cpSync(dataDir, copy, all);
-  print(`copied ${dataDir} to ${copy}`);
-}
-
-async function decide(findings: readonly Finding[], yes: boolean): Promise<Survivor> {
+function decide(findings: readonly Finding[]): Survivor {
   const { base, report } = planRecovery(findings);
   for (const line of report) print(line);
   if (base === undefined) throw new UserError(`${unchanged}: see above`);
   print('');
-  await confirm(yes);
   return base;
 }
 
@@ -69,7 +71,7 @@ async function checkOthers(layout: Layout, findings: readonly Finding[]): Promis
   return checkOthersAreLost(machines, await askMachines(layout), own);
 }
 
-async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
+async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): Promise<void> {
   requireOwnStore(layout.config, '`kuorum recover`');
   refuseRemoved(layout.config);
   refuseWorker(layout);
@@ -88,20 +90,25 @@ async function recoverCluster(layout: Layout, yes: boolean): Promise<void> {
   }
   const findings = await Promise.all(layout.replicas.map((replica) => findingOf(layout, replica)));
   for (const line of await checkOthers(layout, findings)) print(line);
-  const base = await decide(findings, yes);
-  if (!yes) await checkOthers(layout, findings); // they may have come back while the user read the report
-  keepCopy(base.dataDir);
+  const base = decide(findings);
   const { name } = layout.replicas.find(({ dir }) => dir === base.dataDir)!;
-  await doWork(layout, { kind: 'recover', replica: name, highestTerm: highestTerm(findings) }, print);
+  const lost = otherMachines(layout.config.machines).flatMap((each) => (each.replicas.length > 0 ? each.name : []));
+  const step = { do: 'continue-alone', replica: name, highestTerm: highestTerm(findings), lost } as const;
+  if (isDryRun) return printDryRun([stepText(step)]);
+  await confirm(yes);
+  if (!yes) await checkOthers(layout, findings); // they may have come back while the user read the report
+  await withRun(layout, { say: print }, (run) => performSteps([step], run));
   print(
     `${name} is now the only member. Run \`kuorum up\` to start it; the other replicas then copy its data and join.`,
   );
 }
 
-async function recoverMembers(dataDirs: readonly string[], yes: boolean): Promise<void> {
+async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRun: boolean): Promise<void> {
   const findings = await Promise.all(dataDirs.map((dir) => finding(dir, dir)));
-  const base = await decide(findings, yes);
-  keepCopy(base.dataDir);
+  const base = decide(findings);
+  if (isDryRun) return printDryRun([`keep a copy of ${base.dataDir}, and make it the only member`]);
+  await confirm(yes);
+  keepCopy(base.dataDir, print);
   await forceNewCluster(base.dataDir, silentLog, highestTerm(findings));
   print(
     `${base.dataDir} is now a cluster with one member. Start it with its previous flags and --initial-cluster-state existing. ` +
@@ -110,12 +117,14 @@ async function recoverMembers(dataDirs: readonly string[], yes: boolean): Promis
 }
 
 /** `dataDirs` is the folder of a local cluster, or the data directories of the remaining members. */
-export async function recover(dataDirs: readonly string[], yes: boolean): Promise<void> {
+export async function recover(dataDirs: readonly string[], yes: boolean, isDryRun = false): Promise<void> {
   const dirs = dataDirs.map((dir) => resolve(dir));
   const [first = ''] = dirs;
   const layout = dirs.length === 1 ? findState(first) : undefined;
-  if (layout !== undefined) return changeCluster(first, (cluster) => recoverCluster(cluster, yes));
-  if (dirs.some((dir) => holdsMember(dir))) return recoverMembers(dirs, yes);
+  tellLongWaits();
+  if (layout !== undefined && isDryRun) return recoverCluster(layout, yes, true);
+  if (layout !== undefined) return changeCluster(first, (cluster) => recoverCluster(cluster, yes, false));
+  if (dirs.some((dir) => holdsMember(dir))) return recoverMembers(dirs, yes, isDryRun);
   const why = dirs.flatMap((dir) => betterPlace(dir) ?? []).join('; ');
   throw new UserError(
     `${dirs.join(', ')} contains neither a cluster nor the data of a member${why === '' ? '' : ` (${why})`}`,

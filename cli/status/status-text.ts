@@ -47,7 +47,10 @@ function changeText({ at, leader, term, reason, withoutLeaderMs }: LeaderChange)
   return `${at}, ${leader} leads term ${term}${gap}: ${reason}`;
 }
 
-function healingLines({ name, healing }: ReplicaStatus): string[] {
+function healingLines({ name, healing, change }: ReplicaStatus): string[] {
+  if (change !== undefined && healing?.state !== 'joining') {
+    return [pc.yellow(`  ${name} still ${change}. If that was interrupted, \`kuorum up\` on its machine finishes it`)];
+  }
   if (healing === null) return [];
   if (healing.state !== 'waiting') return [pc.yellow(`  ${healing.at}: ${healingText(name, healing)}`)];
   return [pc.yellow(`  ${name} will join as a new member when the other replicas are healthy: ${healing.cause}`)];
@@ -81,7 +84,8 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
   // a start does not help these, and `damageLines` has their advice
   const startable = stopped.filter(({ name }) => !replicas.find((each) => each.name === name)?.damage?.repair);
-  const again = startable.length === 1 ? `kuorum start ${startable[0]?.name}` : 'kuorum up';
+  const isChanging = replicas.some(({ name, change }) => name === startable[0]?.name && change !== undefined);
+  const again = startable.length === 1 && !isChanging ? `kuorum start ${startable[0]?.name}` : 'kuorum up';
   const whom = startable.length < stopped.length ? 'the undamaged ones' : stopped.length === 1 ? 'it' : 'them';
   return [
     stopped.length === all.length ? 'All components are stopped:' : 'Stopped components:',

@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { DataDirLockedError, lockDataDir } from '../../raft/runtime/disk/data-dir-lock.ts';
 import type { DataDirLock } from '../../raft/runtime/disk/data-dir-lock.ts';
 import { DiskError } from '../../raft/runtime/disk/disk-error.ts';
@@ -48,9 +49,12 @@ export async function withClusterLock<T>(
   dataDir: string,
   work: () => Promise<T>,
   waitMs = timeoutMs,
-  waiting: Waiting = () => {},
+  waiting?: Waiting,
 ): Promise<T> {
-  const lock = await lockCluster(dataDir, waitMs, waiting);
+  let holder = 0;
+  const locking = lockCluster(dataDir, waitMs, waiting ?? ((pid) => (holder = pid)));
+  const what = (): string => `another \`kuorum\` command to finish (process ${holder})`;
+  const lock = await (waiting ? locking : longWaits.during(what, locking));
   try {
     return await work();
   } finally {

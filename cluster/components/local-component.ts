@@ -185,10 +185,11 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   const { startReplica } = await import('./replica.ts');
   const options = componentOptionsOf(layout.config, process.env);
   const settings = options.flags && (await readFlags(layout, options, log));
+  if (layout.config.machines ?? options.flags) await (await import('../plan/check-keys.ts')).adoptKeys(layout);
   const exportsAudit = exportedKinds(layout.config.otlp, process.env).includes('audit');
   const audit = exportsAudit ? (await import('../log-export/audit-log.ts')).auditToFile(layout, name, log) : undefined;
   const noteDamage = (error: unknown): void => {
-    const damage = damageIn(error);
+    const damage = damageIn(error, layout.config.machines !== undefined);
     if (damage !== undefined) noteEnd(layout, name, { damage });
   };
   const { parts, endClients } = await startReplica(layout, replica, log, {

@@ -29,8 +29,13 @@ export function replicaHealer(layout: Layout, log: Log): Part {
   const heal = async (): Promise<void> => {
     try {
       if (!hasWork(latest())) return;
-      const { healReplicas } = await import('../start/heal-replicas.ts');
-      await healReplicas(loadState(dataDir), say, (step) => changeCluster(dataDir, step, say));
+      const { healReplicas } = await import('../plan/run.ts');
+      await healReplicas(loadState(dataDir), {
+        say,
+        detail: say,
+        turnTimeoutMs: 0,
+        withLock: (step) => changeCluster(dataDir, step, say),
+      });
       lastObstacle = '';
     } catch (error) {
       if (messageOf(error) !== lastObstacle) say(`a damaged replica cannot heal yet: ${messageOf(error)}`);

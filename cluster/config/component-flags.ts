@@ -19,14 +19,15 @@ export const flagMap: TreeRule<FlagMap> = {
   },
 };
 
-const namesPath = /(config|-file|-path|-dir|-certificate|-certificate-authority|-key)$/;
+export const namesPath = (flag: string): boolean =>
+  flag !== 'runtime-config' && /(config|-file|-path|-dir|-certificate|-certificate-authority|-key)$/.test(flag);
 
 /** Resolves the flags that name files, from the folder of cluster.yaml. `-` means standard output. */
 export function withFlagPaths(flags: FlagMap, folder: string): FlagMap {
   const resolved = (text: string): string => (text === '' || text === '-' ? text : homePath(text, folder));
   return Object.fromEntries(
     Object.entries(flags).map(([name, value]) => {
-      if (!namesPath.test(name) || name === 'runtime-config') return [name, value];
+      if (!namesPath(name)) return [name, value];
       return [name, typeof value === 'string' ? resolved(value) : value.map(resolved)];
     }),
   );

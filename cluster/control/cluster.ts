@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '../../base/user-error.ts';
+import { systemClock } from '../../base/clock.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
 import { unmountBelow } from '../../node/kubelet/volumes/memory-volume.ts';
 import { hasOwnStore, requireOwnStore } from '../config/external-store.ts';
 import { isCutOff, setCutOff } from '../faults/cut-off.ts';
 import { allReplicas, isOfCluster } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { findState, loadState } from '../layout/state.ts';
-import { joinReplica, removeReplica } from '../start/join-replica.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { clockWarning } from '../pki/cluster-pki.ts';
 import { killComponent, pauseComponent, resumeComponent } from '../processes/component-signals.ts';
@@ -23,8 +23,8 @@ import { layoutDuring, plan } from '../plan/plan.ts';
 import type { Plan } from '../plan/plan.ts';
 import { planUpgrade } from '../plan/plan-upgrade.ts';
 import type { Wanted } from '../plan/wanted.ts';
-import { runPlan } from '../plan/run.ts';
-import type { RunOptions } from '../plan/run.ts';
+import { changeMembers, performSteps, runPlan, withRun } from '../plan/run.ts';
+import type { RunOptions } from '../plan/steps/step-kind.ts';
 import { checkNodesSeeProgram, healthyOf } from '../start/restart-component.ts';
 import { startOne } from '../start/start-one.ts';
 import { clusterStatus, findLeader } from '../status/cluster-status.ts';
@@ -66,9 +66,28 @@ export class Cluster {
   async planUpgrade(allowsOutage = false): Promise<Plan> {
     const { layout } = this;
     checkNodesSeeProgram(layout);
+    if (layout.config.machines) await (await import('../plan/check-keys.ts')).checkKeys(layout);
     const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
     const reached = await healthyOf(layout, allReplicas(layout).slice(layout.replicas.length));
     return planUpgrade(layout, observe(layout, layout), { leader, reached, allowsOutage });
+  }
+
+  /** Waits for changes on other machines, and then plans and performs an upgrade. Resolves with false if there is nothing to do. */
+  upgrade(allowsOutage: boolean, options: RunOptions): Promise<boolean> {
+    const { layout } = this;
+    return withRun(layout, { ...options, what: '`kuorum upgrade`' }, async (run) => {
+      if (observe(layout, layout).outdated.length > 0) {
+        await run.lease.hold().catch((error: unknown) => {
+          // without a majority there is no lease, and no service to lose
+          if (allowsOutage) return run.say(`Other machines will not wait for this upgrade: ${messageOf(error)}`);
+          throw new UserError(`Nothing was changed: ${messageOf(error)}. To restart anyway, add --allow-outage`);
+        });
+      }
+      const now = Cluster.open(layout.dataDir); // the change before may have removed a machine
+      const { steps } = await now.planUpgrade(allowsOutage);
+      await performSteps(steps, { ...run, layout: now.layout });
+      return steps.length > 0;
+    });
   }
 
   /** Performs a plan for this cluster. Resolves with the faults of components that the cluster can do without. */
@@ -121,12 +140,10 @@ export class Cluster {
 
   /** Replaces a replica by a new member, which copies the data of the others. Resolves with the milliseconds until it is ready. */
   async replace(name: string, say: Say = quiet): Promise<number> {
-    const replica = this.layout.replicas.find((each) => each.name === name);
-    if (replica === undefined) throw new UserError(`unknown replica "${name}"`);
-    const aside = await removeReplica(this.layout, replica, say);
-    const ms = await joinReplica(this.layout, replica, say);
-    if (aside !== undefined) rmSync(aside, { recursive: true, force: true });
-    return ms;
+    if (!this.layout.replicas.some((each) => each.name === name)) throw new UserError(`unknown replica "${name}"`);
+    const began = systemClock.monotonicMs();
+    await changeMembers(this.layout, { do: 'replace', replica: name }, { say, detail: say, what: '`kuorum replace`' });
+    return systemClock.monotonicMs() - began;
   }
 
   /** Returns the component's last log lines since its start. */

@@ -7,13 +7,14 @@ import t, { type Test } from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
 import { eventually } from '../../client/testing/eventually.ts';
-import { ownMachine, tableFileOf } from '../config/machine-table.ts';
+import { type Machines, haltOf, ownMachine, tableFileOf, withOnlyOwnReplicas } from '../config/machine-table.ts';
 import { writeAddressFile } from './addresses.ts';
 import { ensureIdentity, newSecret } from './identity.ts';
-import { Link, addressFileOf } from './link.ts';
+import { Link, type LinkOptions, addressFileOf } from './link.ts';
 import { answerCall, sendMessage, strangerBytesMax } from './messages.ts';
 import { dialMachine, strangersMax } from './port.ts';
 import { StreamPool, servePool } from './stream-pool.ts';
+import { refusedCopies } from './twins.ts';
 
 const host = '127.0.0.1';
 const waitMs = 60_000;
@@ -34,14 +35,15 @@ async function threeLinks(t: Test) {
   const table = { id: newSecret(), version: 1, machines, removed: [] };
   const strangers: unknown[] = [];
   const links: Link[] = [];
-  for (const [i, { name, key }] of machines.entries()) {
+  /** Starts a link with the key of machine `i`. */
+  const start = async (i: number, name: string, more: Partial<LinkOptions> = {}): Promise<Link> => {
     const dataDir = join(folder, name);
     writeAddressFile(addressFileOf(dataDir), { port: 0, named: [], addresses: links[0]?.addresses ?? [] });
     const link = new Link({
       dataDir,
       host,
       identity: identities[i]!,
-      table: { ...table, own: key },
+      table: { ...table, own: machines[i]!.key },
       silentMs: 2000,
       log: silentLog,
       serve(socket, from, { service }) {
@@ -50,15 +52,17 @@ async function threeLinks(t: Test) {
       },
       serveStranger: (socket, _, opening) => void (strangers.push(opening), socket.destroy()),
       onChange: () => {},
+      ...more,
     });
     await link.start();
     t.teardown(() => link.stop());
-    links.push(link);
-  }
+    return link;
+  };
+  for (const [i, { name }] of machines.entries()) links.push(await start(i, name));
   await eventually('all are connected', () => links.every((link) => machines.every((each) => link.isUp(each))), waitMs);
   const [a, b, c] = links as [Link, Link, Link];
   const dialA = (i: number) => dialMachine(identities[i]!, machines[0]!.key, a.addresses[0]!, waitMs);
-  return { a, b, c, table, machines, strangers, folder, dialA, identities };
+  return { a, b, c, table, machines, strangers, folder, dialA, identities, start };
 }
 
 void t.test('machines find each other through one, and open streams in both directions', async (t) => {
@@ -115,6 +119,48 @@ void t.test('a removed machine loses its streams at once, and gets only the word
   const socket = await dialA(2);
   sendMessage(socket, { service: 'who' });
   t.equal(await text(socket), '');
+});
+
+void t.test('a copy of a connected machine is refused and named, and a restarted machine is not', async (t) => {
+  const { a, b, c, machines, folder, start } = await threeLinks(t);
+  await start(1, 'copy');
+  await eventually('the copy has halted', () => haltOf(join(folder, 'copy')) !== undefined, waitMs);
+  t.match(haltOf(join(folder, 'copy')), /^this machine has stopped, because b also runs at 127\.0\.0\.1: /);
+  const refused = () => ['a', 'c'].flatMap((name) => refusedCopies(join(folder, name)));
+  await eventually('another machine names it', () => refused().length > 0, waitMs);
+  t.hasStrict(refused()[0], { of: 'b', host });
+  t.equal(await a.call(machines[1]!, { service: 'who' }, waitMs), 'a asked b');
+  b.stop();
+  const again = await start(1, 'again');
+  await eventually(
+    'it is back',
+    () => [a, c].every((link) => link.isUp(machines[1]!)) && again.isUp(machines[0]!),
+    waitMs,
+  );
+  t.strictSame(
+    ['b', 'again'].map((name) => haltOf(join(folder, name))),
+    [undefined, undefined],
+  );
+});
+
+void t.test('a recovered machine tells a former one how long ago that was, and can be overruled', async (t) => {
+  const { a, b, machines, start } = await threeLinks(t);
+  for (const link of [a, b]) link.stop();
+  const withReplicas = machines.map((machine, i) => ({ ...machine, replicas: i < 2 ? [i + 1] : [] }));
+  const before: Machines = { ...a.table, machines: withReplicas };
+  const overruledBy: string[] = [];
+  const table = withOnlyOwnReplicas(before, Date.now() - 7000);
+  const recovered = await start(0, 'a', { table, onOverruled: (name) => void overruledBy.push(name) });
+  const ages: number[] = [];
+  const former = await start(1, 'b', {
+    table: { ...before, own: machines[1]!.key },
+    onRecovered: (_, agoMs) => void ages.push(agoMs),
+  });
+  former.learn(recovered.addresses);
+  await eventually('it has heard', () => ages.length > 0, waitMs);
+  t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'the news alone does not remove it');
+  await former.overrule(machines[0]!);
+  await eventually('the word arrives', () => overruledBy.join() === 'b', waitMs);
 });
 
 void t.test('a worker cannot change the table of others', async (t) => {

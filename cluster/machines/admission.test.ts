@@ -17,7 +17,7 @@ const table = { id: newSecret(), version: 1, machines: [a, worker], removed: [],
 const layoutIn = (dataDir: string, own = a.key) =>
   layoutOf({ ...parseClusterConfig('', dataDir), dataDir, machines: { ...table, own } });
 
-void t.test('wrong, used and expired tokens get no offer (kubernetes#86936)', (t) => {
+void t.test('wrong, used and expired tokens get no offer (kubernetes#86936)', async (t) => {
   const layout = layoutIn(t.testdir());
   const host = { link: { table }, layout: () => layout } as unknown as Host;
   const key = newSecret();
@@ -29,19 +29,18 @@ void t.test('wrong, used and expired tokens get no offer (kubernetes#86936)', (t
         saveInvitation(layout.dataDir, { id: hashOf(secret), isReplica: false, untilMs: 8e15, ...invitation });
       return offer(host, key, { secret, version, name: 'n', nodeCount: 1, ...change });
     };
-  t.throws(ask(undefined), /token is wrong.*kuorum invite/);
-  t.throws(ask({}, { secret: '../../cluster' }), /token is wrong/);
-  t.throws(ask({ usedBy: worker.key }), /already used/);
-  t.throws(ask({ untilMs: 1000 }), /expired at 1970-01-01T00:00:01Z/);
-  t.throws(ask({}, { version: '0.1.0' }), /this machine has "0.1.0". Install the same version/);
-  t.throws(ask({}, { nodeCount: -1 }), /invalid/);
-  const { replicas, nodes } = ask({ usedBy: key }, { isReplica: true })().table.machines.at(-1)!;
+  await t.rejects(ask(undefined), /token is wrong.*kuorum invite/);
+  await t.rejects(ask({}, { secret: '../../cluster' }), /token is wrong/);
+  await t.rejects(ask({ usedBy: worker.key }), /already used/);
+  await t.rejects(ask({ untilMs: 1000 }), /expired at 1970-01-01T00:00:01Z/);
+  await t.rejects(ask({}, { version: '0.1.0' }), /this machine has "0.1.0". Install the same version/);
+  await t.rejects(ask({}, { nodeCount: -1 }), /invalid/);
+  const { replicas, nodes } = (await ask({ usedBy: key }, { isReplica: true })()).table.machines.at(-1)!;
   t.strictSame(
     { replicas, nodes },
     { replicas: [], nodes: [3] },
     'the same key may continue, in the role of the invitation',
   );
-  t.end();
 });
 
 void t.test('a worker gets no key of an authority, no way to the store, and no certificate of others', async (t) => {

@@ -15,16 +15,19 @@ import type { Link, Opening } from '../link/link.ts';
 import { dialMachine } from '../link/port.ts';
 import type { Place } from '../link/port.ts';
 import { checked, hostsMax, isCount, isHost, isKey, isMachineName, isPort, list, object } from '../link/shapes.ts';
+import { type KeyHashes, keysInUse } from '../status/shared-settings.ts';
 import { findInvitation, saveInvitation } from './invitations.ts';
 import type { Invitation } from './invitations.ts';
 import { changeTable } from './stored-table.ts';
-import { withMachine } from './table-changes.ts';
+import { withMachine } from '../membership/table-changes.ts';
 
 export interface Offer {
   readonly version: string;
   readonly nowMs: number;
   readonly config: ClusterConfig;
   readonly founders: number | undefined;
+  /** absent if the inviter runs an older version */
+  readonly keys?: KeyHashes | undefined;
   /** the table as it would be with the newcomer */
   readonly table: MachineTable;
 }
@@ -81,7 +84,7 @@ function checkVersion(opening: Opening): void {
   );
 }
 
-export function offer({ link, layout }: Host, key: string, opening: Opening): Offer {
+export async function offer({ link, layout }: Host, key: string, opening: Opening): Promise<Offer> {
   const { config, dataDir } = layout();
   const { isReplica } = invitationFor(layout(), key, opening);
   checkVersion(opening);
@@ -89,7 +92,8 @@ export function offer({ link, layout }: Host, key: string, opening: Opening): Of
   const table = withMachine(link.table, { name, nodeCount, key, isReplica }, config.network);
   // the headers for a collector may hold secrets
   const shared = { ...config, otlp: { ...config.otlp, headers: [] }, machines: undefined };
-  return { version, nowMs: systemClock.nowMs(), config: shared, founders: foundersOf(dataDir), table };
+  const keys = isReplica ? await keysInUse(layout()) : undefined;
+  return { version, nowMs: systemClock.nowMs(), config: shared, founders: foundersOf(dataDir), keys, table };
 }
 
 /** Connects to a newcomer, to see whether this machine reaches it. */
@@ -119,7 +123,7 @@ async function checkReached(host: Host, probed: Probed): Promise<void> {
 export async function admit(host: Host, key: string, opening: Opening): Promise<Admission> {
   const { link } = host;
   const layout = host.layout();
-  offer(host, key, opening);
+  await offer(host, key, opening);
   const { name, nodeCount } = checked(isWish, opening);
   const { hosts, port } = checked(object<Place>(place), opening);
   const { isReplica } = invitationFor(layout, key, opening);

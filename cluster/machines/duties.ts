@@ -6,27 +6,28 @@ import { changeCluster } from '../changes/cluster-lock.ts';
 import { dismissalOf, isVoting, linkName, otherMachines, ownMachine } from '../config/machine-table.ts';
 import type { Machine } from '../config/machine-table.ts';
 import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
-import { allReplicas, everyPlace } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { Part } from '../lifecycle/process-life.ts';
-import { replicaRoles, setReplicaRole } from '../membership/replica-roles.ts';
-import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
-import { everyComponent, forgetRun, stateOf } from '../processes/processes.ts';
+import type { MemberWish } from '../plan/plan-members.ts';
+import { changeMembers, performSteps, planWish, withRun } from '../plan/run.ts';
+import { everyComponent, forgetRun } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
-import { retireReplica } from '../start/resize-store.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
 import type { Host } from './admission.ts';
 import { deleteInvitation, invitationsIn, saveInvitation } from './invitations.ts';
 import { endTable } from './invite.ts';
-import { removeLeftovers, removeMachine } from './remove-machine.ts';
+import { optionsOfLink, removeMachine } from './remove-machine.ts';
 import { changeTable } from './stored-table.ts';
-import { nextVoterChange, withChanged } from './table-changes.ts';
+import { nextVoterChange } from '../membership/table-changes.ts';
 import { renewWorkerCertificates } from './worker-certificates.ts';
 
 type Duty = (host: Host, own: Machine, log: Log) => Promise<void> | undefined;
 
-const [periodMs, retryMs] = [1000, 3000];
-const [tableCheckMs, certificateCheckMs, signMs] = [60_000, 3_600_000, 30_000];
+const periodMs = 1000;
+const retryMs = 3000;
+const tableCheckMs = 60_000;
+const certificateCheckMs = 3_600_000;
+const signMs = 30_000;
 
 const withLock = (layout: Layout, log: Log, work: (layout: Layout) => Promise<void>): Promise<void> =>
   changeCluster(layout.dataDir, work, (line) => log.info({}, line));
@@ -37,39 +38,27 @@ function endLink(layout: Layout): void {
   process.kill(process.pid, 'SIGTERM');
 }
 
-async function promote({ layout, link }: Host, machines: readonly Machine[], log: Log): Promise<void> {
-  const admin = new StoreAdmin(layout());
-  const places = everyPlace(layout()).filter((_, i) => machines.some(({ replicas }) => replicas.includes(i + 1)));
-  const members = await admin.list();
-  if (!places.every((place) => memberOf(members, place)?.name)) return; // a join has not started its replica yet
-  await admin.promoteTogether(places.map(({ peerUrl }) => peerUrl));
-  const keys = machines.map(({ key }) => key);
-  await changeTable(layout(), link, (table) => withChanged(table, keys, { isLearner: false }));
-  log.info({}, `${places.map(({ name }) => name).join(' and ')} can vote now`);
-}
-
-/** Several votes on one machine would make the cluster depend on it. */
-async function keepOneReplica(layout: Layout, { link }: Host, own: Machine, log: Log): Promise<void> {
-  const roles = replicaRoles(layout);
-  const kept = layout.replicas.find(
-    ({ name }) => roles[name] === undefined && stateOf(layout, name).state === 'running',
-  );
-  if (kept === undefined) return;
-  const leaving = layout.replicas.filter((replica) => replica !== kept);
-  const staying = allReplicas(layout).filter((replica) => !leaving.includes(replica));
-  await new StoreAdmin(layout).handOver(staying.map(({ peerUrl }) => peerUrl));
-  for (const replica of leaving) await retireReplica(layout, replica);
-  const replicas = own.replicas.filter((number) => `replica-${number}` === kept.name);
-  await changeTable(layout, link, (table) => withChanged(table, [own.key], { replicas }));
-  for (const { name } of leaving) setReplicaRole(layout, name, undefined);
-  log.info({}, `${leaving.map(({ name }) => name).join(' and ')} left, because other machines have replicas now`);
+/** Plans first without the lease, because there is seldom anything to do. */
+async function fulfil(host: Host, wish: MemberWish, what: string, log: Log): Promise<void> {
+  const options = {
+    ...optionsOfLink(host, what),
+    turnTimeoutMs: retryMs,
+    detail: (line: string) => log.info({}, line),
+  };
+  if ((await planWish(host.layout(), wish, options)).length > 0) await changeMembers(host.layout(), wish, options);
 }
 
 const chooseVoters: Duty = (host, own, log) => {
   const change = nextVoterChange(host.link.table, (machine) => host.link.isUp(machine));
   if (change?.by !== own) return undefined;
-  if (change.do === 'promote') return promote(host, change.machines, log);
-  return withLock(host.layout(), log, (layout) => keepOneReplica(layout, host, own, log));
+  const choose = (): Promise<void> => fulfil(host, { do: 'choose-voters' }, 'the choice of voters', log);
+  return change.do === 'promote' ? choose() : withLock(host.layout(), log, choose);
+};
+
+const removeLeftovers: Duty = async (host, _, log) => {
+  const what = 'the removal of former members';
+  await fulfil(host, { do: 'tidy' }, what, log);
+  await withRun(host.layout(), optionsOfLink(host, what), (run) => performSteps([{ do: 'remove-nodes' }], run));
 };
 
 /** Removes a machine whose join broke off and did not continue before its token expired. */
@@ -156,10 +145,7 @@ export function startDuties(host: Host, log: Log, more: Readonly<Record<string, 
       tableCheckMs,
       ofVoters(async () => void (await changeTable(host.layout(), host.link))),
     ),
-    'remove what no machine has': seldom(
-      Infinity,
-      ofVoters(() => removeLeftovers(host)),
-    ),
+    'remove what no machine has': seldom(Infinity, ofVoters(removeLeftovers)),
     ...more,
   };
   const running = new Set<string>();

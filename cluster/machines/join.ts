@@ -3,11 +3,13 @@
  *
  *     make a key ──▶ offer ──▶ check ──▶ admit ──▶ certificates ──▶ cluster.json
  */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { IpBlock } from '../../base/net/ip-block.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
@@ -31,9 +33,14 @@ import type { Token } from '../link/token.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { checkCanLink, checkConfig } from '../plan/check-config.ts';
+import { observe } from '../plan/observe.ts';
+import { plan } from '../plan/plan.ts';
+import { stepText } from '../plan/steps/steps.ts';
 import type { Wanted } from '../plan/wanted.ts';
 import { takenPorts } from '../processes/ports.ts';
 import { noteOrigin } from '../project/origin.ts';
+import { keyConflict } from '../status/disagreements.ts';
+import { configuredKeys } from '../status/shared-settings.ts';
 import { pkiFilesFor } from './admission.ts';
 import type { Admission, Offer } from './admission.ts';
 import { listeningOf, machineName } from './invite.ts';
@@ -112,7 +119,10 @@ async function checkPorts(layout: Layout): Promise<void> {
   );
 }
 
-async function askInviter<T>(identity: Identity, token: Token, request: Request): Promise<T> {
+const askInviter = <T>(identity: Identity, token: Token, request: Request): Promise<T> =>
+  longWaits.during('the machine that has invited this one', callInviter<T>(identity, token, request));
+
+async function callInviter<T>(identity: Identity, token: Token, request: Request): Promise<T> {
   const socket = await dialMachine(identity, token.key, token, dialMs).catch((error: unknown) => {
     const cure =
       systemClock.nowMs() > token.untilMs
@@ -128,6 +138,8 @@ async function askInviter<T>(identity: Identity, token: Token, request: Request)
 }
 
 interface Checked {
+  /** as it would be after the join */
+  readonly layout: Layout;
   readonly config: ClusterConfig;
   readonly founders: number | undefined;
   readonly listening: Listening;
@@ -150,12 +162,42 @@ async function checkOffer(identity: Identity, wish: Request, options: JoinOption
   await checkPorts(layout);
   await checkConfig(layout, undefined, say);
   await options.check(layout);
-  return { config, founders: offer.founders, listening: listeningOf(options, config.port) };
+  const keys = await configuredKeys(config);
+  const conflict = keys && offer.keys && keyConflict(keys, 'the inviting machine', offer.keys);
+  if (conflict) throw new UserError(`${conflict}. Copy its file of --encryption-provider-config to this machine`);
+  return { layout, config, founders: offer.founders, listening: listeningOf(options, config.port) };
+}
+
+const wishOf = (options: JoinOptions): object => ({
+  secret: options.token.secret,
+  version,
+  name: machineName(options),
+  nodeCount: options.own.config.nodes.count,
+});
+
+/** Makes all checks of a join that change nothing, and returns the texts of its steps. */
+export async function planJoin(options: JoinOptions, say: Say): Promise<string[]> {
+  checkCanLink(layoutOf(options.own.config));
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-join-'));
+  try {
+    const { layout } = await checkOffer(
+      await ensureIdentity(folder),
+      { service: 'offer', ...wishOf(options) },
+      options,
+      say,
+    );
+    const members = Object.fromEntries(layout.replicas.map(({ name }) => [name, 'joins'] as const));
+    const { steps } = plan({ config: layout.config }, { ...observe(layout, undefined), members });
+    const parts = [...layout.replicas, ...layout.nodes].map(({ name }) => name).join(', ') || 'no replica or node';
+    return [`enter the table of machines as ${machineName(options)}, with ${parts}`, ...steps.map(stepText)];
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }
 
 async function enter(identity: Identity, options: JoinOptions, say: Say, admits: () => void): Promise<Layout> {
   const { token, own } = options;
-  const wish = { secret: token.secret, version, name: machineName(options), nodeCount: own.config.nodes.count };
+  const wish = wishOf(options);
   const { config, founders, listening } = await checkOffer(identity, { service: 'offer', ...wish }, options, say);
   const { dataDir } = config;
   const { port } = listening;

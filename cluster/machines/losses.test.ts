@@ -1,7 +1,7 @@
 import t from 'tap';
 import { checkOthersAreLost } from '../plan/plan-recovery.ts';
-import { lossesText } from './losses.ts';
-import { reportsOf, tableOf } from './testing/made-up-machines.ts';
+import { lossesText } from '../status/losses.ts';
+import { reportsOf, tableOf } from '../membership/testing/made-up-machines.ts';
 
 const serve = (names: string): string =>
   names
@@ -20,8 +20,13 @@ void t.test('the status says which losses the cluster survives, and no more than
     ['A B C', `${serve('ab')} c:stopped`, /loss of a or b\. Bring back the replicas of c with `kuorum up` there$/],
     ['A B C', `${serve('ab')} c:learns`, /^The cluster does not survive the loss of a or b/],
     ['A B C', 'c:stopped', /^Whether the cluster takes writes is unknown here, because no answer comes from a, b\./],
-    ['A B C', 'a:waits b:stopped', /^Whether the cluster takes writes is unknown here/],
-    ['A B C d', 'a:stopped b:stopped d:waits', /^The cluster has no majority, and takes no writes\. Bring back/],
+    ['A B C', 'a:waits b:stopped', /^The machines that answer have no majority, because no answer comes from c/],
+    ['A B C', 'a:serves', /^The cluster serves, but not all of its voters answer here/],
+    [
+      'A B C d',
+      'a:stopped b:stopped c:waits d:waits',
+      /^The cluster has no majority, and takes no writes\. Bring back/,
+    ],
     ['A B C', 'a:waits b:waits c:waits', /^A majority of the replicas runs, but none of them serves now/],
   ] as const;
   for (const [text, answers, expected] of cases) {

@@ -9,9 +9,10 @@ import type { Asked } from '../link/asked.ts';
 import { addressFileOf } from '../link/link.ts';
 import { apiView, clusterStatus, lastChangeOf, processStatus, reportOf } from '../status/cluster-status.ts';
 import type { ClusterStatus, MachineStatus, NodeStatus, ReplicaStatus } from '../status/cluster-status.ts';
+import { disagreements } from '../status/disagreements.ts';
 import { askMachines, ownFacts } from '../status/machine-report.ts';
 import type { MachineReport, Reports } from '../status/machine-report.ts';
-import { lossesText, newestTable } from './losses.ts';
+import { lossesText, newestTable } from '../status/losses.ts';
 
 const noProcess = { state: 'unknown', stopReason: null, pid: null, residentBytes: 0 } as const;
 const noMember = { role: null, term: null, revision: null, appliedIndex: null, dbSizeBytes: null, hash: null };
@@ -63,7 +64,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
   const addresses = readAddressFile(addressFileOf(layout.dataDir))?.addresses ?? [];
   const viewing = apiView(layout);
   const [view, local, others] = await Promise.all([viewing, clusterStatus(layout, viewing), askMachines(layout)]);
-  const own = { replicas: local.replicas, nodes: local.nodes, facts: ownFacts(layout, false) };
+  const own = { replicas: local.replicas, nodes: local.nodes, facts: await ownFacts(layout, false) };
   const reports: Reports = new Map([...others, [known.own, { state: 'answered', answer: own }]]);
   const table = newestTable(known, reports);
   const all = table.machines.map((machine) => {
@@ -80,6 +81,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
       name: machine.name,
       state: machine.key === known.own ? 'this machine' : stateNames[asked.state],
       problem: asked.state === 'answered' ? null : asked.why,
+      version: answerOf(asked)?.facts?.version ?? null,
       role: isVoting(machine) ? 'voter' : machine.isLearner ? 'learner' : 'worker',
       addresses: hosts.map((host) => hostPort(host, port)),
       replicas: replicas.map(({ name }) => name),
@@ -97,6 +99,6 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     link: processStatus(layout, linkName),
     machines,
     losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports),
-    warnings: copyWarnings(reports),
+    warnings: [...copyWarnings(reports), ...disagreements(table.machines, reports)],
   };
 }

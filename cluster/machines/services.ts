@@ -10,6 +10,7 @@ import type { Machine } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
 import { loopbacksFor } from '../layout/loopbacks.ts';
 import type { Part } from '../lifecycle/process-life.ts';
+import { isAddresses } from '../link/addresses.ts';
 import { joinStreams } from '../link/join-streams.ts';
 import type { Opening, Request } from '../link/link.ts';
 import { answerCall, readMessage } from '../link/messages.ts';
@@ -25,7 +26,7 @@ import type { Host } from './admission.ts';
 import { connectTo, mirroredOf } from './mirror.ts';
 import type { PodLink } from './pod-link.ts';
 import { type ImageFetcher, archivesOf, sendArchive } from './shared-images.ts';
-import { removeMachine } from './remove-machine.ts';
+import { describeRemoval, removeMachine } from './remove-machine.ts';
 import { signForWorker } from './worker-certificates.ts';
 
 export type Service = (socket: Socket, from: Machine, opening: Opening) => void;
@@ -60,8 +61,10 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
       image: (socket, _, { id }) => sendArchive(layout(), socket, id),
       'fetch-images': call((from) => images.fetchFrom(from)),
       status: call(() => ownReport(layout())),
+      learn: call((_, { addresses }) => link.learn(checked(isAddresses, addresses))),
       sign: call((from, opening) => signForWorker(layout(), from, opening)),
       probe: call((from, opening) => (from.replicas.length > 0 ? probe(host, opening) : undefined)),
+      'plan-removal': call((_, { key }) => describeRemoval(host, checked(isKey, key))),
       remove: call((_, { key }) => removeMachine(host, checked(isKey, key))),
       // a newcomer is in the table before it has saved it
       offer: call(({ key }, opening) => offer(host, key, opening)),

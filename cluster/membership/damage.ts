@@ -15,18 +15,20 @@ interface StoreError extends Error {
 
 /**
  * Describes the damage if this error of a member proves that its data is damaged. A full disk, missing rights, a newer format and the data
- * of another cluster are no damage: a new member would not fix their cause.
+ * of another cluster are no damage: a new member would not fix their cause. `isInTable` means that the table of machines wants this replica
+ * as a member.
  */
-export function damageIn(error: unknown): string | undefined {
+export function damageIn(error: unknown, isInTable = false): string | undefined {
   if (!(error instanceof Error)) return undefined;
   const { name, file, offset, kind, code, cause } = error as StoreError;
   if (name === 'CorruptFileError') return `${file} is corrupt at byte ${offset}`;
   if (name === 'LogCorruptionError')
     return 'its log lacks entries that it had acknowledged, as after a rollback of its disk';
+  if (name === 'MemberRemovedError' && isInTable) return 'its data is that of a former member';
   if (name === 'DataLostError') return 'its database was lost';
   if (name === 'DataInconsistencyError') return 'its data differs from that of the other replicas';
   if ((name === 'BackendError' && kind === 'corrupt') || code === 'LEVEL_CORRUPTION') return 'its database is damaged';
-  return damageIn(cause);
+  return damageIn(cause, isInTable);
 }
 
 /** The last healing of a replica. */

@@ -2,16 +2,18 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import type { Member, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError } from '../../base/user-error.ts';
 import { requireOwnStore } from '../config/external-store.ts';
 import type { Layout } from '../layout/layout.ts';
+import { explainRefusal } from './store-refusal.ts';
 import { localReach } from './store-reach.ts';
 import type { ReachedMember, StoreReach } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
 /** Long enough for a learner, and for a member, which counts as healthy only after a connection of 5 s. */
-const timeoutMs = 30_000;
+const defaultTimeoutMs = 30_000;
 /** A learner shows no progress while it receives a snapshot. */
 const catchUpTimeoutMs = 600_000;
 
@@ -43,9 +45,11 @@ const passing = ({ code, message }: GrpcError): boolean =>
 /** Manages the members of a store through any member that answers. Each method can repeat after an interruption. */
 export class StoreAdmin {
   readonly #reach: StoreReach;
+  readonly #timeoutMs: number;
 
   /** A layout means the replicas of this machine. */
-  constructor(store: Layout | StoreReach) {
+  constructor(store: Layout | StoreReach, timeoutMs = defaultTimeoutMs) {
+    this.#timeoutMs = timeoutMs;
     if ('config' in store) requireOwnStore(store.config, 'a command for members', 'Use `etcdctl member`');
     this.#reach = 'config' in store ? localReach(store) : store;
   }
@@ -159,20 +163,24 @@ export class StoreAdmin {
   }
 
   /** Repeats `attempt` while its errors may pass. */
-  async #repeat<T>(attempt: () => Promise<T>, limitMs = timeoutMs): Promise<T> {
+  #repeat<T>(attempt: () => Promise<T>, limitMs = this.#timeoutMs): Promise<T> {
     const deadlineMs = systemClock.monotonicMs() + limitMs;
-    for (;;) {
-      try {
-        return await attempt();
-      } catch (error) {
-        if (!(error instanceof GrpcError)) throw error;
-        const reason = passing(error) ? this.#reach.obstacle() : error.message;
-        if (reason !== undefined) throw new UserError(reason, 1, { cause: error });
-        if (systemClock.monotonicMs() >= deadlineMs) {
-          throw new UserError(`${error.message} (tried for ${limitMs / 1000} s; see \`kuorum status\`)`);
+    let trouble = '';
+    const repeat = async (): Promise<T> => {
+      for (; ; await sleep(pauseMs)) {
+        try {
+          return await attempt();
+        } catch (error) {
+          if (!(error instanceof GrpcError)) throw error;
+          const explained = explainRefusal(error.message);
+          const reason = passing(error) ? this.#reach.obstacle() : explained;
+          if (reason !== undefined) throw new UserError(reason, 1, { cause: error });
+          if (systemClock.monotonicMs() >= deadlineMs) throw new UserError(`after ${limitMs / 1000} s, ${explained}`);
+          trouble = ` (${error.message.replace('etcdserver: ', '')})`;
         }
       }
-      await sleep(pauseMs);
-    }
+    };
+    // calls with a shorter limit run in the background
+    return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${trouble}`, repeat());
   }
 }

@@ -58,6 +58,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   if (existing) checkSameCluster(existing, config);
   refuseRemoved(config);
   if (config.machines !== undefined) checkCanLink(layout);
+  if (config.machines !== undefined && existing) await (await import('./check-keys.ts')).checkKeys(layout, existing);
   refuseFault(await checkLoopback());
   const { count, runtime } = config.nodes;
   if (readKubeletConfiguration(config) !== undefined && count > nodesApartMax) {

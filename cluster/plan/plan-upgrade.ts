@@ -6,7 +6,7 @@ import { outageAdvice, restartObstacle } from '../membership/majority.ts';
 import { staysLearner, votersElsewhere } from '../membership/replica-roles.ts';
 import type { Observed } from './observe.ts';
 import type { Plan } from './plan.ts';
-import type { Step } from './steps.ts';
+import type { Step } from './steps/steps.ts';
 
 export interface UpgradeWish {
   /** the replica that leads now */
@@ -29,6 +29,8 @@ export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradeWis
     throw new UserError(`${paused.join(', ')} is paused. First run \`kuorum resume ${paused[0]}\``);
   }
   const replicas = layout.replicas.map(({ name }) => name);
+  const leaving = replicas.find((name) => members[name] === 'leaves');
+  if (leaving !== undefined) throw new UserError(`the removal of ${leaving} was interrupted. First run \`kuorum up\``);
   const isVoter = (name: string): boolean => !staysLearner(layout) && [undefined, 'lost'].includes(members[name]);
   const voters = [...replicas.filter(isVoter), ...votersElsewhere(layout)];
   const running = voters.filter((name) => processes[name] === 'running' || reached.includes(name));

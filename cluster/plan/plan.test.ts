@@ -4,7 +4,7 @@ import { layoutOf } from '../layout/layout.ts';
 import type { Observed } from './observe.ts';
 import { plan } from './plan.ts';
 import { planUpgrade } from './plan-upgrade.ts';
-import { stepText } from './steps.ts';
+import { stepText } from './steps/steps.ts';
 import type { Wanted } from './wanted.ts';
 
 const configOf = (text: string) => ({ ...parseClusterConfig(text, 'cluster.yaml'), dataDir: '/data' });

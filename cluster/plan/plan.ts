@@ -11,7 +11,7 @@ import { nodesText } from '../objects/drain-nodes.ts';
 import type { RunState } from '../processes/processes.ts';
 import type { Membership, Observed } from './observe.ts';
 import { memberSteps, nodesToDrain, resizeOf } from './size-steps.ts';
-import type { Step } from './steps.ts';
+import type { Step } from './steps/steps.ts';
 import type { Wanted } from './wanted.ts';
 
 export interface Plan {

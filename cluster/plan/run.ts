@@ -1,207 +1,154 @@
-import { sleep, systemClock } from '../../base/clock.ts';
+/** Performs plans. One loop runs the steps of every command. */
+import { systemClock } from '../../base/clock.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { messageOf } from '../../base/user-error.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
-import { finishWork } from '../changes/unfinished-work.ts';
-import { linkName, refuseRemoved } from '../config/machine-table.ts';
-import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
-import { type Layout, allReplicas, replicaNamed } from '../layout/layout.ts';
-import { keepSchedulerFile } from '../layout/scheduler-configuration.ts';
-import { findState, loadState, saveState } from '../layout/state.ts';
-import { checkDamage, everStarted, lossText } from '../membership/lost-replicas.ts';
+import { refuseRemoved } from '../config/machine-table.ts';
+import { type Layout, allReplicas } from '../layout/layout.ts';
+import { findState, loadState } from '../layout/state.ts';
+import { ChangeLease } from '../membership/change-lease.ts';
+import { checkDamage } from '../membership/lost-replicas.ts';
 import { quorumOf } from '../membership/majority.ts';
-import { setReplicaRole } from '../membership/replica-roles.ts';
-import type { Say } from '../membership/set-aside.ts';
-import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
-import { ensureFirstObjects, untilAnswered } from '../objects/first-objects.ts';
-import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
-import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
 import { adminClient } from '../pki/admin-client.ts';
-import { ensurePki } from '../pki/cluster-pki.ts';
-import { endClients } from '../processes/component-signals.ts';
-import { haltsOf } from '../processes/fleet.ts';
-import { awaitedMachines } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
-import { endUnusedNamespaces, stopComponents } from '../processes/stop-components.ts';
-import { noteOrigin } from '../project/origin.ts';
-import { healReplicas, replicasToHeal } from '../start/heal-replicas.ts';
-import { readinessChecks } from '../start/readiness.ts';
-import { restartComponent } from '../start/restart-component.ts';
-import { runningStart, startNow, untilReady, endStart } from '../start/start-one.ts';
-import type { Start } from '../start/start-one.ts';
-import { changeMembers } from './change-members.ts';
+import { stopComponents } from '../processes/stop-components.ts';
+import { damagedReplicas, observeMembers, replicasToHeal } from './observe-members.ts';
 import { observe } from './observe.ts';
-import { layoutDuring, plan } from './plan.ts';
-import type { Plan } from './plan.ts';
+import { type MemberWish, planMembers } from './plan-members.ts';
+import { type Plan, layoutDuring, plan } from './plan.ts';
 import { StartOutcome } from './start-outcome.ts';
-import type { Progress } from './start-outcome.ts';
-import type { Awaited, Step } from './steps.ts';
-
-export interface RunOptions {
-  readonly progress?: Progress;
-  readonly say?: Say;
-  /** ends the run before its next step */
-  readonly signal?: AbortSignal;
-  /** how long disruption budgets may hold up a drain */
-  readonly drainTimeoutMs?: number | undefined;
-}
-
-/** The shared state of the steps of one run. */
-export interface Run {
-  readonly layout: Layout;
-  readonly isNew: boolean;
-  readonly progress: Progress;
-  readonly say: Say;
-  readonly options: RunOptions;
-  readonly outcome: StartOutcome;
-  readonly starts: Map<string, Start>;
-  /** connects at its first use, when the certificates exist */
-  readonly client: () => KubeClient;
-}
-
-/** Tells the user that a step is done. */
-export type Report = (name: string, what: string) => void;
+import { type Run, type RunOptions, skipTheRest } from './steps/step-kind.ts';
+import { type Step, kindOf, stepText } from './steps/steps.ts';
 
 const quiet = (): void => {};
+/** The name under which the outcome of a start has the fault of a change of members. */
+const membersFault = 'members';
 
-async function untilAllReady({ layout, outcome, starts, client }: Run, components: readonly Awaited[]): Promise<void> {
-  const readiness = readinessChecks(layout, client());
-  const wait = ({ component, was }: Awaited): Promise<void> => {
-    if (was === 'paused') return outcome.addPaused(component);
-    const start = starts.get(component) ?? runningStart(layout, component);
-    const ready = untilReady(layout, start, () => readiness(component));
-    return outcome.add(component, was === 'running' ? 'was running' : 'ready', ready);
-  };
-  await Promise.all(components.map(wait));
-}
-
-const noMajority = Symbol('no majority');
-const [meetingMs, meetingPollMs] = [10_000, 50];
-
-/** No start may wait long for other machines, because they may wait for a person. */
-async function meetMachines({ layout, starts }: Run): Promise<typeof noMajority | undefined> {
-  await endStart(layout, starts.get(linkName) ?? runningStart(layout, linkName));
-  for (
-    const endMs = systemClock.monotonicMs() + meetingMs;
-    systemClock.monotonicMs() < endMs;
-    await sleep(meetingPollMs)
-  ) {
-    const now = loadState(layout.dataDir);
-    refuseRemoved(now.config);
-    if (awaitedMachines(now).length === 0) return undefined;
-  }
-  return noMajority;
-}
-
-async function drain({ layout, client, say, options }: Run, nodes: readonly string[], report: Report): Promise<void> {
-  const halts = haltsOf(layout);
-  const running = nodes.filter((name) => halts[name] === undefined);
-  await drainNodes(client(), running, { say, timeoutMs: options.drainTimeoutMs, signal: options.signal });
-  report(`${nodesText(nodes)} `, 'drained');
-}
-
-/** Heals damaged replicas. If that fails, adds the reason to their faults. */
-async function heal({ layout, outcome: { faults } }: Run, report: Report): Promise<void> {
-  const damaged = replicasToHeal(layout);
-  const obstacle = await healReplicas(layout, quiet).catch(messageOf);
-  for (const name of damaged) {
-    if (replicasToHeal(layout).includes(name)) {
-      faults.set(name, `${faults.get(name) ?? `${name} is damaged`}\n    it cannot heal yet: ${obstacle ?? ''}`);
-    } else {
-      faults.delete(name);
-      report(name, 'healed');
-    }
-  }
-}
-
-async function perform(step: Step, run: Run): Promise<unknown> {
-  const { layout, outcome, client, say, progress } = run;
-  const began = systemClock.monotonicMs();
-  const report = (name: string, what: string): void => progress(name, what, systemClock.monotonicMs() - began);
-  switch (step.do) {
-    case 'finish':
-      return finishWork(loadState(layout.dataDir), say);
-    case 'drain':
-      return drain(run, step.nodes, report);
-    case 'reserve':
-      return step.replicas.forEach((name) => setReplicaRole(layout, name, 'joins'));
-    case 'stop':
-      await Promise.all(
-        step.components.filter((name) => name.startsWith('replica-')).map((name) => endClients(layout, name)),
-      );
-      await stopComponents(layout, step.components);
-      return say(`Stopped ${step.components.join(', ')}, because the size of the cluster changes`);
-    case 'save':
-      saveState(layout.config, everStarted(findState(layout.dataDir) ?? layout));
-      keepSchedulerFile(layout);
-      if (step.origin !== undefined) noteOrigin(layout.dataDir, step.origin);
-      removeLeftCgroups();
-      return endUnusedNamespaces(layout); // the next node makes new ones, with the new settings
-    case 'load-snapshot':
-      return (await import('../snapshots/snapshot-file.ts')).beginWithSnapshotFile(layout.config, step.file);
-    case 'certificates':
-      await ensurePki(layout, true, step.names);
-      return report('certificates', `made ${step.names.length}`);
-    case 'kubeconfig':
-      return renewKubeconfigs(layout);
-    case 'start':
-      return run.starts.set(step.component, startNow(layout, step.component));
-    case 'restart':
-      await restartComponent(layout, step.component, step.allowsOutage);
-      return report(step.component, 'restarted');
-    case 'skip-lost':
-      return outcome.faults.set(step.replica, lossText(replicaNamed(layout, step.replica)));
-    case 'meet-machines':
-      return meetMachines(run);
-    case 'wait':
-      return untilAllReady(run, step.components);
-    case 'heal':
-      return heal(run, report);
-    case 'add-learner':
-    case 'promote':
-    case 'hand-over':
-    case 'remove':
-    case 'forget':
-      return changeMembers(step, run, report);
-    case 'objects':
-      return ensureFirstObjects(client(), loadState(layout.dataDir), run.isNew);
-    case 'nodes':
-      return untilAnswered(() => ensureWantedNodes(client(), layout.config));
-    case 'copy-volumes':
-      return copyRestoredVolumes(client(), layout, (from, ms) => progress('volume', `copied from ${from} `, ms));
-    default:
-      return step satisfies never;
-  }
-}
-
-/**
- * Performs the steps in order. If the cluster does not work, stops the components that it has started, and rejects. Otherwise resolves with
- * a text for each faulty component, which names the next step.
- */
-export async function runPlan(given: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
-  const { progress = quiet, say = quiet, signal } = options;
-  const { isNew, voters, wanted } = planned;
-  const layout = { ...given, ...layoutDuring(wanted.config, findState(given.dataDir)?.replicas.length) };
+/** Gives `work` the state of a new run, and releases the lease and the connection afterwards. */
+export async function withRun<T>(
+  layout: Layout,
+  options: RunOptions,
+  work: (run: Run) => Promise<T>,
+  { voters, isNew }: Pick<Plan, 'voters' | 'isNew'> = { voters: [], isNew: false },
+): Promise<T> {
+  const { progress = quiet, say = quiet, what = '`kuorum up`', withLock } = options;
   const servers = allReplicas(layout).map(({ apiUrl }) => apiUrl);
+  const lease = new ChangeLease(layout, { what, say, timeoutMs: options.turnTimeoutMs });
   let connected: KubeClient | undefined;
-  const client = (): KubeClient => (connected ??= adminClient(layout, servers, 'kuorum-up'));
-  const outcome = new StartOutcome({ members: voters, quorum: quorumOf(layout.config, voters), isNew, progress });
-  const run: Run = { layout, isNew, progress, say, options, outcome, starts: new Map(), client };
+  const run: Run = {
+    layout,
+    isNew,
+    progress,
+    say,
+    options,
+    lease,
+    outcome: new StartOutcome({ members: voters, quorum: quorumOf(layout.config, voters), isNew, progress }),
+    starts: new Map(),
+    oldData: new Map(),
+    // the holder of the lock may be waiting for the lease
+    withLock: (locked) => (withLock ? lease.release().then(() => withLock(locked)) : locked()),
+    client: () => (connected ??= adminClient(layout, servers, 'kuorum-up')),
+    heal: () => heal({ ...run, progress: quiet }),
+  };
   try {
-    for (const step of planned.steps) {
-      signal?.throwIfAborted();
-      if ((await perform(step, run)) === noMajority) break;
+    return await work(run);
+  } finally {
+    await lease.release();
+    await connected?.close();
+  }
+}
+
+async function performStep(step: Step, run: Run): Promise<unknown> {
+  const kind = kindOf(step);
+  run.options.signal?.throwIfAborted();
+  if (kind.changesMembers) await run.lease.hold();
+  const began = systemClock.monotonicMs();
+  const report = (name: string, what: string): void => run.progress(name, what, systemClock.monotonicMs() - began);
+  const what = (): string => `this step: ${stepText(step).split('\n')[0]}`;
+  return longWaits.during(what, Promise.resolve(kind.perform(step, run, report)), true);
+}
+
+export async function performSteps(steps: readonly Step[], run: Run): Promise<void> {
+  for (const step of steps) await performStep(step, run);
+}
+
+/** Observes the store, and returns the steps for a wish. Changes nothing. */
+export const planWish = async (layout: Layout, wish: MemberWish, { changeTable }: RunOptions = {}): Promise<Step[]> =>
+  planMembers(wish, await observeMembers(layout, changeTable));
+
+/** Takes the lease, and then plans and performs a wish. Resolves with the folders of the data that it has set aside. */
+export const changeMembers = (
+  layout: Layout,
+  wish: MemberWish,
+  options: RunOptions,
+): Promise<ReadonlyMap<string, string>> =>
+  withRun(layout, options, async (run) => {
+    await run.lease.hold();
+    await performSteps(await planWish(layout, wish, options), run);
+    return run.oldData;
+  });
+
+/** Heals one replica after another. The long wait before a promotion is outside the lock, so that users can start and stop replicas. */
+async function heal(run: Run): Promise<void> {
+  const { layout, lease, options } = run;
+  if (Object.keys(damagedReplicas(layout)).length > 0) checkDamage(layout);
+  if (options.withLock && replicasToHeal(layout).length > 0) await planWish(layout, { do: 'heal' }); // do not take the lock in vain
+  while (replicasToHeal(layout).length > 0) {
+    const promotion = await run.withLock(async () => {
+      await lease.hold();
+      const steps = await planWish(layout, { do: 'heal' });
+      const at = steps.findIndex((step) => step.do === 'promote');
+      await performSteps(steps.slice(0, at), run);
+      return steps[at];
+    });
+    if (promotion !== undefined) await performStep(promotion, run);
+  }
+}
+
+/** Heals all damaged replicas. Throws a UserError with the obstacle if the others are not healthy enough. */
+export const healReplicas = (layout: Layout, options: RunOptions): Promise<void> =>
+  withRun(layout, { ...options, what: 'the healing of a replica' }, heal);
+
+/** Performs the steps of a start. After a failed change of members it skips the other such steps, and the cluster keeps running as it is. */
+async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise<readonly string[]> {
+  const { layout } = run;
+  const { faults } = run.outcome;
+  const next = `\`kuorum up\` continues the change${layout.config.machines ? '' : ', and `kuorum scale` with the former number takes it back'}`;
+  try {
+    for (const step of steps) {
+      if (kindOf(step).changesMembers !== true) {
+        await run.lease.release(); // the changes of members stand together
+        if ((await performStep(step, run)) === skipTheRest) break;
+      } else if (!faults.has(membersFault)) {
+        run.options.signal?.throwIfAborted();
+        await performStep(step, run).catch((error: unknown) => {
+          faults.set(membersFault, `${stepText(step)}\n    failed: ${messageOf(error)}\n    ${next}`);
+        });
+      }
     }
   } catch (error) {
     // do not stop components that have ended by themselves, so that the status still shows why
-    const started = planned.stopped.filter((name) => stateOf(layout, name).pid !== undefined);
+    const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
     refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);
     if (voters.length > 1) checkDamage(layout); // a single replica's own message has more details
     throw error;
-  } finally {
-    await connected?.close();
   }
-  if (planned.steps.at(-1)?.do !== 'finish') return [...outcome.faults.values()];
-  return runPlan(layout, plan(wanted, observe(layout, loadState(layout.dataDir))), options);
+  return [...faults.values()];
+}
+
+/**
+ * Performs the plan of a start. If the cluster does not work, stops the components that it has started, and rejects. Otherwise resolves with
+ * a text for each faulty component, which names the next step.
+ */
+export async function runPlan(given: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
+  const { wanted } = planned;
+  const layout = { ...given, ...layoutDuring(wanted.config, findState(given.dataDir)?.replicas.length) };
+  const faults = await withRun(layout, options, (run) => performStart(planned, run), planned);
+  if (planned.steps.at(-1)?.do !== 'finish') return faults;
+  const now = loadState(layout.dataDir);
+  // a finished recovery has changed the table of machines
+  const config = { ...wanted.config, ...(now.config.machines && { machines: now.config.machines }) };
+  const again = { ...given, ...layoutDuring(config, now.replicas.length) };
+  return runPlan(again, plan({ ...wanted, config }, observe(again, now)), options);
 }

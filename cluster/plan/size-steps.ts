@@ -1,10 +1,11 @@
 import { UserError } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { hasOwnStore } from '../config/external-store.ts';
+import { isVoting } from '../config/machine-table.ts';
 import { fleetName, layoutOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import type { Observed } from './observe.ts';
-import type { Step } from './steps.ts';
+import type { Step } from './steps/steps.ts';
 
 /** How the replicas change. All lists have names. */
 export interface Resize {
@@ -32,18 +33,21 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
 
 /** Returns the steps that change the store's members. New ones come first, so that the store never has fewer copies than wanted. */
 export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
-  const kept = layout.replicas.slice(0, layout.config.replicas).map(({ name }) => name);
+  const { machines, replicas } = layout.config;
+  const kept = layout.replicas.slice(0, machines ? undefined : replicas).map(({ name }) => name);
+  // a link finishes the removals with which a machine keeps only one replica
+  const isLinksWork = machines !== undefined && kept.length > 1 && machines.machines.filter(isVoting).length >= 3;
   // the member of an interrupted removal may be gone, so the removal must finish before the replica joins again
-  const again = kept.filter((name) => members[name] === 'leaves' && layout.config.machines === undefined);
+  const again = kept.filter((name) => !isLinksWork && (members[name] === 'leaves' || members[name] === 'left'));
   const joining = kept.filter((name) => members[name] === 'joins' || again.includes(name));
   const adding: Step[] = [
-    ...again.map((replica): Step => ({ do: 'remove', replica, joinsAgain: true })),
+    ...again.map((replica): Step => ({ do: 'remove', replica, data: 'delete', next: 'joins' })),
     ...joining.map((replica): Step => ({ do: 'add-learner', replica })),
     { do: 'promote', replicas: joining },
   ];
   const removing: Step[] = [
     { do: 'hand-over', from: leaving, to: kept },
-    ...leaving.map((replica): Step => ({ do: 'remove', replica, joinsAgain: false })),
+    ...leaving.map((replica): Step => ({ do: 'remove', replica, data: 'delete', next: 'gone' })),
     { do: 'forget', replicas: leaving },
   ];
   return [...(joining.length > 0 ? adding : []), ...(leaving.length > 0 ? removing : [])];

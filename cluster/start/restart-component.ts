@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 import { linkName } from '../config/machine-table.ts';
 import { type Layout, type ReplicaPlace, allReplicas } from '../layout/layout.ts';
 import { programFolders } from '../layout/own-program.ts';
+import type { ChangeLease } from '../membership/change-lease.ts';
 import { outageAdvice, restartObstacle } from '../membership/majority.ts';
 import { votersOf } from '../membership/replica-roles.ts';
 import { endClients, killComponent } from '../processes/component-signals.ts';
@@ -13,16 +15,20 @@ import { stopProcesses } from '../processes/processes.ts';
 import { namespacesOf } from '../processes/real-nodes.ts';
 import { apiReadiness } from '../status/cluster-status.ts';
 import { describeMember } from '../status/describe.ts';
-import { startOne } from './start-one.ts';
+import { endStart, runningStart, startOne } from './start-one.ts';
 
-const [askTimeoutMs, healthyWithinMs, pauseMs, graceMs] = [5000, 60_000, 200, 10_000];
+const askTimeoutMs = 5000;
+const healthyWithinMs = 60_000;
+const pauseMs = 200;
+const graceMs = 10_000;
 
-/** True if the replica's API server is ready, and its member follows a leader. A ready API server may use another member. */
+/** True if the replica's API server is ready, and its member votes and follows a leader. A ready API server may use another member. */
 async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean> {
   if ((await apiReadiness(layout, replica.apiPort, askTimeoutMs)) !== undefined) return false;
   if (!hasOwnStore(layout.config)) return true;
   const member = await describeMember(layout, replica, askTimeoutMs).catch(() => undefined);
-  return member !== undefined && member.leader !== '' && member.errors.length === 0;
+  if (member === undefined || member.members.some(({ id, learner }) => id === member.id && learner)) return false;
+  return member.leader !== '' && member.errors.length === 0;
 }
 
 /** Returns the names of those that are healthy. */
@@ -59,10 +65,16 @@ export function checkNodesSeeProgram(layout: Layout): void {
   }
 }
 
-/** Ends a running component and starts it with this program. A node's containers keep running. */
-export async function restartComponent(layout: Layout, name: string, allowsOutage: boolean): Promise<void> {
+/** Ends a running component and starts it with this program. A node's containers keep running. Without `lease`, it accepts an outage. */
+export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
   const isReplica = layout.replicas.some((replica) => replica.name === name);
-  if (!allowsOutage && (isReplica || name === linkName)) await untilDispensable(layout, name);
+  if (lease !== undefined && (isReplica || name === linkName)) {
+    await longWaits.during(
+      `the other replicas, which must be healthy before ${name} restarts`,
+      untilDispensable(layout, name),
+    );
+    await lease.hold();
+  }
   if (isReplica) await endClients(layout, name);
   // a kubelet that gets SIGTERM ends its pods
   if (layout.nodes.some((node) => node.name === name)) await killComponent(layout, name, true);
@@ -71,4 +83,8 @@ export async function restartComponent(layout: Layout, name: string, allowsOutag
     const next = `The other components keep running. Start it with \`kuorum start ${name}\` of either version`;
     throw new UserError(`${messageOf(error)}\n${next}`, 1, { cause: error });
   });
+  // the next machine may restart only when this one's replicas are back
+  if (name !== linkName || lease === undefined) return;
+  const running = layout.replicas.filter((replica) => mayAnswer(layout, replica.name));
+  await Promise.all(running.map((replica) => endStart(layout, runningStart(layout, replica.name))));
 }

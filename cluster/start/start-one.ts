@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError } from '../../base/user-error.ts';
 import { checkMajorityLeft, lossText, lostReplicas } from '../membership/lost-replicas.ts';
 import { missingMajority } from '../membership/majority.ts';
@@ -55,11 +56,10 @@ function whyEnded(layout: Layout, { component, logBytes }: Start): UserError {
 }
 
 /** Waits until `ready` confirms that the component works. If its process ends, throws with its last message. */
-export async function untilReady(
-  layout: Layout,
-  start: Start,
-  ready: () => Promise<string | undefined>,
-): Promise<number> {
+export const untilReady = (layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> =>
+  longWaits.during(`${start.component} to become ready`, pollUntilReady(layout, start, ready));
+
+async function pollUntilReady(layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> {
   const { component, atMs } = start;
   await start.begun;
   let problem: string | undefined;
@@ -91,6 +91,9 @@ export async function beginStart(layout: Layout, component: string): Promise<Sta
     throw new UserError(
       `${component} was removed from the cluster. Add it again with \`kuorum member add ${component}\``,
     );
+  }
+  if (replicaRoles(layout)[component] === 'leaves') {
+    throw new UserError(`the removal of ${component} was interrupted. Run \`kuorum up\``);
   }
   refuseRemoved(layout.config);
   await ensurePki(layout);

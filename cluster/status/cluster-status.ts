@@ -25,6 +25,7 @@ import { systemClock } from '../../base/clock.ts';
 import { damageToHeal, healingsOf, isRejoining } from '../membership/damage.ts';
 import type { Healing } from '../membership/damage.ts';
 import { damagesOf, repairOf } from '../membership/lost-replicas.ts';
+import { replicaRoles } from '../membership/replica-roles.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 import { hasRouter } from '../processes/own-components.ts';
 import { stateOf, stopReasonOf } from '../processes/processes.ts';
@@ -66,6 +67,8 @@ export interface MachineStatus {
   readonly state: 'this machine' | 'connected' | 'unreachable' | 'not asked';
   /** why it gave no answer; null if it did */
   readonly problem: string | null;
+  /** null without an answer, and for older versions */
+  readonly version: string | null;
   readonly role: 'voter' | 'learner' | 'worker';
   /** with their ports */
   readonly addresses: readonly string[];
@@ -102,6 +105,8 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly healing: HealingStatus | null;
   /** why it cannot start with its data, and the command that repairs that; the command is null if it heals. Null without damage */
   readonly damage: { readonly cause: string; readonly repair: string | null } | null;
+  /** a change of its member that is under way, or was interrupted; absent otherwise */
+  readonly change?: 'joins' | 'leaves';
   /** true if its member has no vote yet; absent if the member does not answer */
   readonly isLearner?: boolean;
   /** this and the following fields are null if the member does not answer */
@@ -210,6 +215,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
   const nameOf = (id: string): string => member?.members.find((m) => m.id === id)?.name ?? id;
   const named = (change: LeaderChange): LeaderChange => ({ ...change, leader: nameOf(change.leader) });
   const change = member?.lastLeaderChange;
+  const role = replicaRoles(layout)[replica.name];
   return {
     ...process,
     health: healthOf(process.state, member !== undefined || !isOwn, problems),
@@ -217,6 +223,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
     healing: healingOf(layout, replica.name),
     damage: cause === undefined ? null : { cause, repair: repairOf(layout, replica.name) ?? null },
+    ...((role === 'joins' || role === 'leaves') && { change: role }),
     ...(member && { isLearner: member.members.some(({ id, learner }) => id === member.id && learner) }),
     role: member?.role ?? null,
     term: member?.term ?? null,

@@ -1,6 +1,7 @@
 /** What a machine tells the others about itself, and how a command asks them. */
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
 import { haltOf, linkName, otherMachines } from '../config/machine-table.ts';
@@ -18,12 +19,15 @@ import type { RefusedCopy } from '../link/twins.ts';
 import { answeringMachines } from '../processes/other-machines.ts';
 import { apiReadiness, nodeStatus, replicaStatus } from './cluster-status.ts';
 import type { NodeStatus, ReplicaStatus } from './cluster-status.ts';
+import { type KeyHashes, keysInUse, sharedSettingsOf } from './shared-settings.ts';
 
 export interface MachineReport {
   readonly replicas: readonly ReplicaStatus[];
   readonly nodes: readonly NodeStatus[];
   /** absent if the machine runs an older version */
   readonly facts?: MachineFacts;
+  /** the least distance of its clock from that of the machine that asked; negative if it is behind */
+  readonly clockAheadMs?: number;
 }
 
 export interface MachineFacts {
@@ -33,6 +37,9 @@ export interface MachineFacts {
   /** true if a worker reaches an API server that works */
   readonly isServed: boolean;
   readonly copies: readonly RefusedCopy[];
+  readonly settings: Readonly<Record<string, string>>;
+  /** undefined on a worker */
+  readonly keys: KeyHashes | undefined;
 }
 
 /** The answers of the other machines, by their keys. */
@@ -47,12 +54,14 @@ export async function isServing(layout: Layout): Promise<boolean> {
   return (await Promise.all(ports.map((port) => apiReadiness(layout, port)))).includes(undefined);
 }
 
-export const ownFacts = ({ config, dataDir }: Layout, isServed: boolean): MachineFacts => ({
+export const ownFacts = async (layout: Layout, isServed: boolean): Promise<MachineFacts> => ({
   version,
-  nowMs: systemClock.nowMs(),
-  table: config.machines!,
+  table: layout.config.machines!,
   isServed,
-  copies: refusedCopies(dataDir),
+  copies: refusedCopies(layout.dataDir),
+  settings: sharedSettingsOf(layout),
+  keys: layout.replicas.length > 0 ? await keysInUse(layout) : undefined,
+  nowMs: systemClock.nowMs(),
 });
 
 export async function ownReport(layout: Layout): Promise<MachineReport> {
@@ -61,7 +70,7 @@ export async function ownReport(layout: Layout): Promise<MachineReport> {
   return {
     replicas,
     nodes: layout.nodes.map((place) => nodeStatus(layout, place, undefined)),
-    facts: ownFacts(layout, isServed),
+    facts: await ownFacts(layout, isServed),
   };
 }
 
@@ -80,7 +89,7 @@ async function askDirectly({ dataDir }: Layout, { key }: Machine): Promise<Asked
   }
 }
 
-async function ask(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
+async function askAnyWay(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
   if (haltOf(layout.dataDir) !== undefined) return { state: 'not asked', why: 'this machine is out of the cluster' };
   // the link also reaches machines that nobody can dial
   if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
@@ -91,7 +100,22 @@ async function ask(layout: Layout, machine: Machine): Promise<Asked<MachineRepor
   }
 }
 
+async function ask(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
+  const fromMs = systemClock.nowMs();
+  const asked = await askAnyWay(layout, machine);
+  if (asked.state !== 'answered' || asked.answer.facts === undefined) return asked;
+  const { nowMs } = asked.answer.facts;
+  const clockAheadMs = Math.max(0, nowMs - systemClock.nowMs()) + Math.min(0, nowMs - fromMs);
+  return { ...asked, answer: { ...asked.answer, clockAheadMs } };
+}
+
 /** Asks these machines at the same time, by default all others. */
 export async function askMachines(layout: Layout, machines = otherMachines(layout.config.machines)): Promise<Reports> {
-  return new Map(await Promise.all(machines.map(async (each) => [each.key, await ask(layout, each)] as const)));
+  return new Map(
+    await Promise.all(
+      machines.map(
+        async (each) => [each.key, await longWaits.during(`machine ${each.name}`, ask(layout, each))] as const,
+      ),
+    ),
+  );
 }

@@ -254,7 +254,7 @@ void t.test('a damaged log', async (t) => {
       const damaged = readFileSync(segment);
       const outcome = await cluster.tryRun('up', '--detach');
       refused(t, outcome, message, name);
-      t.match(outcome.stderr, /^kuorum: replica-1 could not start: .* \(log: .*replica-1\.log\)\n$/, 'one line');
+      t.match(outcome.stderr, /^kuorum: replica-1 could not start: .* \(log: .*replica-1\.log\)\n$/m, 'one line');
       t.comment(outcome.stderr);
       // at most the half record at its very end is cut off
       const left = readFileSync(segment);

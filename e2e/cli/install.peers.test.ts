@@ -43,7 +43,11 @@ class Home {
     const script = `cd '${join(this.path, folder)}' && ${line}`;
     const [program, ...args] = [...first, ...user, 'env', '-i', ...environment, 'sh', '-c', script];
     const { code, stdout, stderr } = await execute(program, args, { timeoutMs: 1_700_000 });
-    this.#t.strictSame({ code, stderr }, { code: 0, stderr: '' }, line);
+    this.#t.strictSame(
+      { code, stderr: stderr.replaceAll(/^kuorum: Waiting for .*\n/gm, '') },
+      { code: 0, stderr: '' },
+      line,
+    );
     return stdout;
   }
 

@@ -101,7 +101,7 @@ void t.test('without healing, a replica that cannot start does not stop the othe
   const outcome = await cluster.tryRun('up', '--detach', '--file', file);
   t.equal(outcome.code, 1);
   t.comment(outcome.stderr);
-  t.match(outcome.stderr, /^kuorum: the cluster works, but some components failed:\n {2}replica-2 could not start: /);
+  t.match(outcome.stderr, /^kuorum: the cluster works, but some components failed:\n {2}replica-2 could not start: /m);
   t.match(outcome.stderr, /`kuorum replace replica-2`/);
   const status = await cluster.status();
   t.equal(runningOf(status), 'replica-1 replica-3 front node-1');

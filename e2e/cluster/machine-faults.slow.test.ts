@@ -83,7 +83,9 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     t.match((await b.run(upgrade)).stderr, /would cost the majority, because replica-5 is not healthy/);
     await c.ok('kuorum start replica-5');
     t.match(await b.ok(upgrade), /replica-4 +restarted.*\n.*link +restarted.*\n.*front +restarted/);
-    for (const machine of [a, c, d]) t.match(await machine.ok(upgrade), /runs kuorum/);
+    const outputs = await Promise.all([a, c, d].map((machine) => machine.ok(upgrade)));
+    for (const output of outputs) t.match(output, /runs kuorum/);
+    t.match(outputs.join(), /Waiting for `kuorum upgrade` on [ac] to finish/);
     t.match(await write(d), /created/);
   });
 
@@ -93,6 +95,20 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     c.silence();
     t.match(await write(a), /created/, 'the majority needs a');
     c.reconnect();
+  });
+
+  await step('commands that would harm the majority are refused, and dry runs change nothing', async (t) => {
+    t.match(await d.ok('kuorum machine remove b --dry-run'), /remove the member of replica-4[^]*nothing was changed$/);
+    await c.ok('kuorum down');
+    await write(a);
+    t.match(await c.ok('kuorum status'), /^a +connected[^]*Bring back the replicas of c /m);
+    t.match((await c.run('kuorum recover --yes')).stderr, /the cluster has a majority, and serves on a/);
+    t.match(
+      (await b.run('kuorum leave --yes')).stderr,
+      /would be no majority. First start replica-5 with `kuorum up` on c/,
+    );
+    t.match((await b.run('kuorum replace replica-4')).stderr, /Nothing was changed/);
+    await c.ok('kuorum up --detach');
   });
 
   await step('a laptop that has slept needs no person', async (t) => {
@@ -144,5 +160,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     t.match(await b.ok('kuorum down && kuorum recover --yes && kuorum up --detach'), /This removes the machines c/);
     await write(d);
     t.equal((await d.ok('kubectl get configmaps -o name')).match(/write-/g)?.length, writes);
+    await c.boot();
+    t.match((await c.run('kuorum up --detach')).stderr, /removed from the cluster by `kuorum recover` on b/);
   });
 });

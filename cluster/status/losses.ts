@@ -2,7 +2,7 @@
 import { isRecoveredFrom, isVoting } from '../config/machine-table.ts';
 import type { Machine, MachineTable } from '../config/machine-table.ts';
 import { answerOf } from '../link/asked.ts';
-import type { Reports } from '../status/machine-report.ts';
+import type { Reports } from './machine-report.ts';
 
 /** Returns the newest table among the answers, because that of a stopped machine may be old. */
 export function newestTable(own: MachineTable, reports: Reports): MachineTable {
@@ -28,15 +28,21 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
   const silent = voting.filter((machine) => replicasOf(machine) === undefined);
   const down = voting.filter((machine) => votesOf(machine) < machine.replicas.length);
   const bringBack = `Bring back the replicas of ${namesOf(down)} with \`kuorum up\` there`;
-  if (leftAfter(0) + sum(silent.map(({ replicas }) => replicas.length)) < majority) {
-    return `The cluster has no majority, and takes no writes. ${bringBack}`;
-  }
-  if (leftAfter(0) < majority) {
-    return `Whether the cluster takes writes is unknown here, because no answer comes from ${namesOf(silent)}. ${bringBack}`;
-  }
-  if (!voting.some((machine) => replicasOf(machine)?.some(({ role, apiReady }) => role === 'leader' || apiReady))) {
+  const serves = machines.some((machine) =>
+    replicasOf(machine)?.some(({ role, apiReady }) => role === 'leader' || apiReady),
+  );
+  if (!serves && leftAfter(0) >= majority) {
     return 'A majority of the replicas runs, but none of them serves now. If that lasts, check the network between their machines';
   }
+  if (!serves && silent.length === 0) return `The cluster has no majority, and takes no writes. ${bringBack}`;
+  if (!serves) {
+    const maySuffice = sum(silent.map(({ replicas }) => replicas.length)) >= majority;
+    const known = maySuffice
+      ? 'Whether the cluster takes writes is unknown here'
+      : 'The machines that answer have no majority';
+    return `${known}, because no answer comes from ${namesOf(silent)}. ${bringBack}, or name new addresses with \`kuorum machine find ADDRESS\``;
+  }
+  if (leftAfter(0) < majority) return `The cluster serves, but not all of its voters answer here. ${bringBack}`;
   const survived = working.findIndex((_, i) => leftAfter(i + 1) < majority);
   if (survived > 0)
     return `The cluster survives the loss of any ${survived === 1 ? 'one machine' : `${survived} machines`}`;

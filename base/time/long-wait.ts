@@ -1,0 +1,48 @@
+/** Lets a command say what it waits for. The code that waits names the reason, and only the command decides where that is printed. */
+import { systemClock } from '../clock.ts';
+import type { Clock } from '../clock.ts';
+
+const longWaitMs = 5000;
+
+interface Wait {
+  readonly what: () => string;
+  /** true for a wait that contains others, which know more */
+  readonly isOuter: boolean;
+  isTold: boolean;
+}
+
+export class LongWaits {
+  /** gets a line such as `Waiting for replica-2 to become ready`. Without it, waits cost nothing */
+  tell: ((line: string) => void) | undefined;
+  readonly #clock: Pick<Clock, 'after'>;
+  readonly #waits = new Set<Wait>();
+
+  constructor(clock: Pick<Clock, 'after'>) {
+    this.#clock = clock;
+  }
+
+  /** Resolves like `work`. If that takes long, says once that the command waits for `what`. */
+  async during<T>(what: string | (() => string), work: Promise<T>, isOuter = false): Promise<T> {
+    if (this.tell === undefined) return work;
+    const wait = { what: typeof what === 'string' ? () => what : what, isOuter, isTold: false };
+    this.#waits.add(wait);
+    const cancel = this.#clock.after(longWaitMs, () => this.#tellAbout(wait));
+    try {
+      return await work;
+    } finally {
+      cancel();
+      this.#waits.delete(wait);
+    }
+  }
+
+  /** Names all current waits in one line. */
+  #tellAbout(due: Wait): void {
+    if (due.isTold) return;
+    const inner = [...this.#waits].filter(({ isOuter }) => !isOuter);
+    const untold = (inner.length > 0 ? inner : [due]).filter(({ isTold }) => !isTold);
+    for (const wait of untold) wait.isTold = true;
+    if (untold.length > 0) this.tell?.(`Waiting for ${[...new Set(untold.map(({ what }) => what()))].join(', ')}`);
+  }
+}
+
+export const longWaits = new LongWaits(systemClock);

@@ -1,0 +1,33 @@
+const status = 'See `kuorum status`';
+
+const explanations: readonly (readonly [RegExp, string])[] = [
+  [
+    /unhealthy cluster|not enough started members/,
+    `too few replicas are healthy for this change. Start the others first. ${status}`,
+  ],
+  [
+    /no leader|not leader|leader changed/,
+    `the store has no leader. A majority of the replicas must run and reach each other. ${status}`,
+  ],
+  [/in sync with leader/, `the new replica has not caught up with the leader. Try again later. ${status}`],
+  [/too many learner/, 'too many replicas are still joining. Let them finish with `kuorum up`'],
+  [
+    /member not found|already exist|can only promote/,
+    'the members have changed meanwhile. See `kuorum member list`, and try again',
+  ],
+  [
+    /space exceeded/,
+    'the store is full. Compact and defragment it, and disarm its alarm (docs/guides/store-maintenance.md)',
+  ],
+  [/corrupt cluster/, `the data of the replicas differs. Replace the one that the alarm names. ${status}`],
+  [
+    /permission denied|user name is empty|auth/,
+    "the store's authentication refuses the API server's certificate. Give its user the role root",
+  ],
+];
+
+/** Turns an error of etcd's API into a cause and a cure. */
+export function explainRefusal(message: string): string {
+  const known = explanations.find(([pattern]) => pattern.test(message));
+  return known?.[1] ?? `the store did not complete the request (${message.replace('etcdserver: ', '')}). ${status}`;
+}

@@ -1,0 +1,86 @@
+import { sleep, systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/user-error.ts';
+import { type Machines, otherMachines } from '../config/machine-table.ts';
+import { type Layout, type ReplicaPlace, allReplicas, everyPlace, layoutOf } from '../layout/layout.ts';
+import { findState } from '../layout/state.ts';
+import { type Asked, answerOf } from '../link/asked.ts';
+import { canHeal, damageToHeal, isRejoining } from '../membership/damage.ts';
+import type { MemberView } from '../membership/healing-obstacle.ts';
+import { lostReplicas } from '../membership/lost-replicas.ts';
+import { replicaRoles } from '../membership/replica-roles.ts';
+import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
+import { answeringMachines, mayAnswer } from '../processes/other-machines.ts';
+import { notedDamageOf, stateOf } from '../processes/processes.ts';
+import { describeMember } from '../status/describe.ts';
+import { askMachines } from '../status/machine-report.ts';
+import type { ObservedMembers } from './plan-members.ts';
+
+const askTimeoutMs = 5000;
+/** The time that a replica gets to open its port and find the leader, if its process runs here. */
+const startMs = 10_000;
+const pauseMs = 200;
+
+/** Returns the causes, by the names of the stopped replicas that need a new member. */
+export function damagedReplicas(layout: Layout): Record<string, string> {
+  const damaged = new Map(canHeal(layout) ? lostReplicas(layout).map(({ name }) => [name, 'its data was lost']) : []);
+  for (const { name } of layout.replicas) {
+    const damage = isRejoining(layout, name) ? notedDamageOf(layout, name) : damageToHeal(layout, name);
+    if (damage !== undefined) damaged.set(name, damage);
+  }
+  return Object.fromEntries(damaged);
+}
+
+/** Returns the names of the replicas that are damaged, or whose healing is unfinished. */
+export function replicasToHeal(layout: Layout): string[] {
+  const damaged = damagedReplicas(layout);
+  return layout.replicas.map(({ name }) => name).filter((name) => name in damaged || isRejoining(layout, name));
+}
+
+async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Asked<MemberView>> {
+  const endMs = systemClock.monotonicMs() + startMs;
+  for (; mayAnswer(layout, replica.name); await sleep(pauseMs)) {
+    const answer = await describeMember(layout, replica, askTimeoutMs).catch(messageOf);
+    const isLast = stateOf(layout, replica.name).state !== 'running' || systemClock.monotonicMs() > endMs;
+    if (typeof answer !== 'string' && (isLast || answer.leader !== '')) return { state: 'answered', answer };
+    if (typeof answer === 'string' && isLast) return { state: 'no answer', why: answer };
+  }
+  return { state: 'no answer', why: 'it does not run, or its machine is silent' };
+}
+
+/** Asks the store and each replica. Needs a majority. A link passes `readTable`, which returns the table in the store. */
+export async function observeMembers(given: Layout, readTable?: () => Promise<Machines>): Promise<ObservedMembers> {
+  const listed = await new StoreAdmin(given).list();
+  const table = readTable ? await readTable() : findState(given.dataDir)?.config.machines;
+  const layout = table ? layoutOf({ ...given.config, machines: table }) : given;
+  const members = listed.map((member) => ({
+    name: everyPlace(layout).find((place) => memberOf([member], place))?.name ?? member.peerURLs.join(),
+    isLearner: member.isLearner,
+    hasStarted: member.name !== '',
+  }));
+  const ask = async (name: string): Promise<Asked<MemberView>> => {
+    const replica = allReplicas(layout).find((each) => each.name === name);
+    if (replica !== undefined) return askReplica(layout, replica);
+    const isOurs = table !== undefined && name.startsWith('replica-');
+    return isOurs
+      ? { state: 'no answer', why: 'no machine has it' }
+      : { state: 'not asked', why: 'it is not a replica' };
+  };
+  const answering = answeringMachines(layout);
+  const others = otherMachines(table).filter(({ key, replicas }) => replicas.length > 0 && answering.includes(key));
+  const [views, reports] = await Promise.all([
+    Promise.all(members.map(async ({ name }) => [name, await ask(name)] as const)),
+    askMachines(layout, others),
+  ]);
+  const leaving = [...reports.values()]
+    .flatMap((asked) => answerOf(asked)?.replicas ?? [])
+    .filter(({ change }) => change === 'leaves');
+  return {
+    members,
+    views: Object.fromEntries(views),
+    roles: { ...Object.fromEntries(leaving.map(({ name }) => [name, 'leaves'] as const)), ...replicaRoles(layout) },
+    damaged: damagedReplicas(layout),
+    healing: layout.replicas.map(({ name }) => name).filter((name) => isRejoining(layout, name)),
+    table,
+    answering,
+  };
+}

@@ -1,0 +1,255 @@
+/** Plans every change of the store's members that a command or a link asks for. Pure. */
+import { UserError } from '../../base/user-error.ts';
+import { isVoting, ownMachine } from '../config/machine-table.ts';
+import type { Machine, Machines } from '../config/machine-table.ts';
+import { answerOf } from '../link/asked.ts';
+import type { Asked } from '../link/asked.ts';
+import { healingObstacle } from '../membership/healing-obstacle.ts';
+import type { MemberView } from '../membership/healing-obstacle.ts';
+import type { ReplicaRoles } from '../membership/replica-roles.ts';
+import { nextVoterChange, withoutMachine } from '../membership/table-changes.ts';
+import type { Step } from './steps/steps.ts';
+
+export type MemberWish =
+  | { readonly do: 'add' | 'promote' | 'remove' | 'replace'; readonly replica: string }
+  | { readonly do: 'remove-machine'; readonly key: string }
+  /** `tidy` removes the members that no machine has, and `choose-voters` keeps the number of voting machines odd */
+  | { readonly do: 'heal' | 'tidy' | 'choose-voters' };
+
+export interface StoreMember {
+  /** the replica's name; for a member that another tool has added, its own name or URL */
+  readonly name: string;
+  readonly isLearner: boolean;
+  readonly hasStarted: boolean;
+}
+
+/** The members of the store, as one machine sees them. */
+export interface ObservedMembers {
+  /** from a majority */
+  readonly members: readonly StoreMember[];
+  /** by name. Members of other tools are not asked */
+  readonly views: Readonly<Record<string, Asked<MemberView>>>;
+  /** of this machine's replicas, and of those that leave on other machines */
+  readonly roles: ReplicaRoles;
+  /** the causes, by the names of this machine's replicas that must heal */
+  readonly damaged: Readonly<Record<string, string>>;
+  /** this machine's replicas whose healing is unfinished */
+  readonly healing: readonly string[];
+  /** read after `members`; undefined on a single machine */
+  readonly table: Machines | undefined;
+  /** the keys of the machines that answer */
+  readonly answering: readonly string[];
+}
+
+const refusal = (why: string): UserError => new UserError(`Nothing was changed: ${why}`);
+const replicasOf = ({ replicas }: Machine): string[] => replicas.map((number) => `replica-${number}`);
+const memberIn = ({ members }: ObservedMembers, name: string) => members.find((member) => member.name === name);
+const votersIn = ({ members }: ObservedMembers): string[] =>
+  members.filter(({ isLearner }) => !isLearner).map(({ name }) => name);
+
+/** A member that nobody asked is not known to be down, so the store decides about it. */
+function isDown({ views }: ObservedMembers, name: string): boolean {
+  const view = answerOf(views[name]);
+  if (view === undefined) return views[name]?.state === 'no answer';
+  return view.errors.some((error) => error.includes('no leader'));
+}
+
+function startAdvice({ table }: ObservedMembers, names: readonly string[]): string {
+  const machines = table?.machines.filter((machine) => replicasOf(machine).some((name) => names.includes(name)));
+  return `First start ${names.join(', ')} with \`kuorum up\`${machines ? ` on ${machines.map(({ name }) => name).join(', ')}` : ''}`;
+}
+
+/** Returns `leaving` with those that are down first. Throws unless the healthy voters stay a majority after each removal. */
+function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): string[] {
+  const order = leaving.toSorted((a, b) => Number(isDown(observed, b)) - Number(isDown(observed, a)));
+  let voters = votersIn(observed);
+  for (const name of order.filter((each) => voters.includes(each))) {
+    voters = voters.filter((each) => each !== name);
+    if (voters.length === 0) throw refusal(`${name} is the only replica that votes, and the store needs one`);
+    const down = voters.filter((each) => isDown(observed, each));
+    if (down.length >= voters.length / 2) {
+      throw refusal(`without ${name}, the healthy replicas would be no majority. ${startAdvice(observed, down)}`);
+    }
+  }
+  // these run no API server, and only a removal gives them one again
+  if (order.length > 0 && voters.every((name) => observed.roles[name] === 'leaves')) {
+    throw refusal(
+      `the replacement of ${voters.join(', ')} was interrupted. First finish it with \`kuorum up\` on its machine`,
+    );
+  }
+  return order;
+}
+
+/** Returns the steps that make a replica without a vote a voter. Throws if the store would refuse a new member. */
+function admit(observed: ObservedMembers, replica: string, isNew: boolean): Step[] {
+  const down = votersIn(observed).filter((name) => name !== replica && isDown(observed, name));
+  if (isNew && down.length > 0) {
+    throw refusal(`the store accepts no new member while another is down. ${startAdvice(observed, down)}`);
+  }
+  return [
+    { do: 'add-learner', replica },
+    { do: 'promote', replicas: [replica] },
+  ];
+}
+
+function handOver(observed: ObservedMembers, from: readonly string[]): Step[] {
+  const voters = votersIn(observed);
+  const to = voters.filter((name) => !from.includes(name) && !isDown(observed, name));
+  return from.some((name) => voters.includes(name)) ? [{ do: 'hand-over', from, to }] : [];
+}
+
+function remove(observed: ObservedMembers, replica: string, next: 'joins' | 'removed'): Step[] {
+  orderOfRemoval(observed, [replica]);
+  const leads = answerOf(observed.views[replica])?.role === 'leader';
+  return [...(leads ? handOver(observed, [replica]) : []), { do: 'remove', replica, data: 'set-aside', next }];
+}
+
+function add(observed: ObservedMembers, replica: string): Step[] {
+  const member = memberIn(observed, replica);
+  const role = observed.roles[replica];
+  if (member?.isLearner === false && role === undefined) {
+    throw new UserError(`${replica} is already a member; see \`kuorum member list\``);
+  }
+  // the data of a former member cannot start again
+  const hasOldData = role === 'leaves' || replica in observed.damaged || (member === undefined && role === undefined);
+  return [
+    ...(hasOldData ? remove(observed, replica, 'joins') : []),
+    ...admit(observed, replica, hasOldData || !member),
+  ];
+}
+
+function promote(observed: ObservedMembers, replica: string): Step[] {
+  const member = memberIn(observed, replica);
+  if (member === undefined)
+    throw new UserError(`${replica} is not a member. Add it with \`kuorum member add ${replica}\``);
+  if (!member.isLearner) return [];
+  if (isDown(observed, replica))
+    throw refusal(`${replica} does not run. \`kuorum member add ${replica}\` starts and promotes it`);
+  return [{ do: 'promote', replicas: [replica] }];
+}
+
+/** All damaged members leave first. Then their replicas join one after another, because older versions allow one learner. */
+function heal(observed: ObservedMembers): Step[] {
+  const { damaged, healing, views } = observed;
+  const all = [...new Set([...healing, ...Object.keys(damaged)])];
+  const hasBegun = (name: string): boolean => !(name in damaged) && memberIn(observed, name) !== undefined;
+  const obstacle = all.every(hasBegun)
+    ? undefined
+    : healingObstacle(
+        Object.values(views).flatMap((view) => answerOf(view) ?? []),
+        all,
+      );
+  if (obstacle !== undefined) throw new UserError(obstacle);
+  return [
+    ...Object.entries(damaged).map(([replica, damage]): Step => ({
+      do: 'remove',
+      replica,
+      data: 'set-aside',
+      next: 'joins',
+      damage,
+    })),
+    ...all
+      .toSorted((a, b) => Number(hasBegun(b)) - Number(hasBegun(a)))
+      .flatMap((name) => admit(observed, name, false)),
+  ];
+}
+
+const removeElsewhere = (replica: string): Step => ({ do: 'remove', replica, data: 'elsewhere', next: 'gone' });
+
+/** The members go before the table, because the store may need their votes for that. */
+function removeMachine(observed: ObservedMembers, table: Machines, key: string): Step[] {
+  const gone = table.machines.find((machine) => machine.key === key);
+  if (gone === undefined) return [{ do: 'remove-nodes' }];
+  withoutMachine(table, key);
+  const leaving = orderOfRemoval(observed, replicasOf(gone)).filter((name) => memberIn(observed, name));
+  return [
+    ...handOver(observed, leaving),
+    ...leaving.map(removeElsewhere),
+    { do: 'drop-machine', machine: gone },
+    { do: 'remove-nodes' },
+  ];
+}
+
+function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
+  const known = machines.flatMap(replicasOf);
+  const left = observed.members
+    .map(({ name }) => name)
+    .filter((name) => /^replica-\d$/.test(name) && !known.includes(name));
+  return orderOfRemoval(observed, left).map(removeElsewhere);
+}
+
+/** Several votes on one machine would make the cluster depend on it. */
+function keepOneReplica(observed: ObservedMembers, own: Machine): Step[] {
+  const voters = votersIn(observed);
+  const kept = replicasOf(own).find(
+    (name) => !observed.roles[name] && voters.includes(name) && !isDown(observed, name),
+  );
+  if (kept === undefined) return [];
+  const leaving = orderOfRemoval(
+    observed,
+    replicasOf(own).filter((name) => name !== kept),
+  );
+  return [
+    ...handOver(observed, leaving),
+    ...leaving.map((replica): Step => ({ do: 'remove', replica, data: 'delete', next: 'gone' })),
+    {
+      do: 'change-machines',
+      machines: [own],
+      change: { replicas: own.replicas.filter((n) => `replica-${n}` === kept) },
+    },
+  ];
+}
+
+function chooseVoters(observed: ObservedMembers, table: Machines): Step[] {
+  const change = nextVoterChange(table, ({ key }) => observed.answering.includes(key));
+  if (change === undefined || change.by !== ownMachine(table)) return [];
+  if (change.do === 'keep-one') return keepOneReplica(observed, change.by);
+  const replicas = change.machines.flatMap(replicasOf);
+  // a join may not have started its replica yet
+  if (!replicas.every((name) => memberIn(observed, name)?.hasStarted === true && !isDown(observed, name))) return [];
+  return [
+    { do: 'promote', replicas, isChosen: true },
+    { do: 'change-machines', machines: change.machines, change: { isLearner: false } },
+  ];
+}
+
+/** Returns the steps that fulfil the wish. Throws a UserError with cause and cure if they would harm the cluster. */
+export function planMembers(wish: MemberWish, observed: ObservedMembers): Step[] {
+  const { table } = observed;
+  switch (wish.do) {
+    case 'add':
+      return add(observed, wish.replica);
+    case 'promote':
+      return promote(observed, wish.replica);
+    case 'remove':
+      return remove(observed, wish.replica, 'removed');
+    case 'replace': {
+      const { replica } = wish;
+      return [
+        ...remove(observed, replica, 'joins'),
+        ...admit(observed, replica, true),
+        { do: 'delete-old-data', replica },
+      ];
+    }
+    case 'heal':
+      return heal(observed);
+    case 'remove-machine':
+      return table ? removeMachine(observed, table, wish.key) : [];
+    case 'tidy':
+      return table ? tidy(observed, table) : [];
+    case 'choose-voters':
+      return table ? chooseVoters(observed, table) : [];
+    default:
+      return wish satisfies never;
+  }
+}
+
+/** Returns the machine that removes `gone`: this one if it can. Throws if the cluster cannot do without `gone`, or if none answers. */
+export function removerOf(table: Machines, gone: Machine, answering: readonly string[]): Machine {
+  const able = withoutMachine(table, gone.key).machines.filter(isVoting);
+  const remover = able.find(({ key }) => key === table.own) ?? able.find(({ key }) => answering.includes(key));
+  if (remover !== undefined) return remover;
+  throw new UserError(
+    `no other machine with a voting replica answers (${able.map(({ name }) => name).join(', ')}). See \`kuorum status\``,
+  );
+}

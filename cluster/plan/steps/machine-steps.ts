@@ -1,0 +1,92 @@
+/** The steps that concern other machines and their table. */
+import type { Node } from '../../../api/types/core-v1.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { nodes } from '../../../client/resources.ts';
+import { type Machine, linkName, ownMachine, refuseRemoved } from '../../config/machine-table.ts';
+import { loadState } from '../../layout/state.ts';
+import { askLink } from '../../link/ask-link.ts';
+import { inTurn } from '../../membership/change-lease.ts';
+import { replicaRoles } from '../../membership/replica-roles.ts';
+import { withChanged, withoutMachine } from '../../membership/table-changes.ts';
+import { isOfUp, removeNodes } from '../../objects/wanted-nodes.ts';
+import { awaitedMachines } from '../../processes/other-machines.ts';
+import { endStart, runningStart } from '../../start/start-one.ts';
+import { forgetReplicas } from './member-steps.ts';
+import { type StepKind, list, skipTheRest } from './step-kind.ts';
+
+const meetingMs = 10_000;
+const removalMs = 180_000;
+const pollMs = 50;
+
+/** Returns true if `isDone` does within `meetingMs`. */
+async function happensSoon(isDone: () => boolean): Promise<boolean> {
+  const endMs = systemClock.monotonicMs() + meetingMs;
+  for (; systemClock.monotonicMs() < endMs; await sleep(pollMs)) if (isDone()) return true;
+  return false;
+}
+
+/** No start may wait long for other machines, because they may wait for a person. The components become ready when a majority answers. */
+export const meetMachines: StepKind = {
+  text: () => 'connect to the other machines, and skip the next steps if no majority answers',
+  async perform(_, { layout, starts }) {
+    await endStart(layout, starts.get(linkName) ?? runningStart(layout, linkName));
+    const hasMet = await happensSoon(() => {
+      const now = loadState(layout.dataDir);
+      refuseRemoved(now.config);
+      return awaitedMachines(now).length === 0;
+    });
+    return hasMet ? undefined : skipTheRest;
+  },
+};
+
+/** The remover's link plans and performs the removal, because a machine that leaves loses the store midway. `steps` is its plan. */
+export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: readonly string[] }> = {
+  text: ({ remover, gone, steps }) =>
+    [`let ${remover.name} remove ${gone.name}`, ...steps.map((step) => `        - ${step}`)].join('\n'),
+  async perform({ remover, gone }, { layout, say }) {
+    const request = { service: 'remove', key: gone.key };
+    try {
+      await inTurn(() => askLink(layout, remover, request, removalMs), say);
+    } catch (error) {
+      if (error instanceof UserError) throw error;
+      // a machine that leaves cuts off its own answer
+      const hasLeft = (): boolean => ownMachine(loadState(layout.dataDir).config.machines!) === undefined;
+      if (gone.key === layout.config.machines?.own && (await happensSoon(hasLeft))) return;
+      throw new UserError(`${remover.name} did not confirm the removal (${messageOf(error)}). Run the command again`);
+    }
+  },
+};
+
+export const changeMachines: StepKind<{ machines: readonly Machine[]; change: Partial<Machine> }> = {
+  changesMembers: true,
+  text: ({ machines }) => `record the voters of ${list(machines.map(({ name }) => name))}`,
+  async perform({ machines, change }, { layout, options }) {
+    const keys = machines.map(({ key }) => key);
+    const table = await options.changeTable!((now) => withChanged(now, keys, change));
+    const own = ownMachine(table)?.replicas.map((number) => `replica-${number}`) ?? [];
+    const gone = Object.keys(replicaRoles(layout)).filter((name) => !own.includes(name));
+    if (gone.length > 0) forgetReplicas(layout, gone);
+  },
+};
+
+export const dropMachine: StepKind<{ machine: Machine }> = {
+  changesMembers: true,
+  text: ({ machine }) => `take ${machine.name} out of the table of machines, which ends its connections`,
+  perform: ({ machine }, { options }) => options.changeTable!((now) => withoutMachine(now, machine.key)),
+};
+
+export const removeLeftNodes: StepKind = {
+  text: () => 'delete the Nodes that no machine has, with their pods',
+  async perform(_, { client, options }) {
+    const { items } = await client().resource<Node>(nodes).list();
+    // read the table after the Nodes, so that those of a newcomer stay
+    const { machines } = await options.changeTable!();
+    const known = machines.flatMap((machine) => machine.nodes.map((number) => `node-${number}`));
+    const names = items.filter(isOfUp).map(({ metadata }) => metadata?.name ?? '');
+    await removeNodes(
+      client(),
+      names.filter((name) => !known.includes(name)),
+    );
+  },
+};

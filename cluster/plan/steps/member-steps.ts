@@ -1,0 +1,232 @@
+/**
+ * The only steps that add and remove members of the store. membership.json tells a later plan where to continue:
+ *
+ *     joins   ──▶  learner  ──▶  started  ──▶  all have caught up  ──▶  voter
+ *     leaves  ──▶  its API server ends  ──▶  its member is removed  ──▶  stopped  ──▶  its data is deleted or set aside
+ */
+import { readdirSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { Event } from '../../../api/types/core-v1.ts';
+import { rfc3339, systemClock } from '../../../base/clock.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { events } from '../../../client/resources.ts';
+import { doWork } from '../../changes/unfinished-work.ts';
+import { type Layout, type ReplicaPlace, everyPlace, replicaNamed } from '../../layout/layout.ts';
+import { loadState, updateState } from '../../layout/state.ts';
+import { type Healing, healingText, healingsOf, isRejoining, noteHealing } from '../../membership/damage.ts';
+import { damagesOf, everStarted, hasLog, noteStarted } from '../../membership/lost-replicas.ts';
+import { replicaRoles, setReplicaRole, staysLearner } from '../../membership/replica-roles.ts';
+import { keepCopy, setAside } from '../../membership/set-aside.ts';
+import { StoreAdmin, hexId, memberOf } from '../../membership/store-admin.ts';
+import { endClients } from '../../processes/component-signals.ts';
+import { stateOf } from '../../processes/processes.ts';
+import { stopComponents } from '../../processes/stop-components.ts';
+import { beginStart, endStart, runningStart } from '../../start/start-one.ts';
+import { replicasToHeal } from '../observe-members.ts';
+import { type Run, type StepKind, list } from './step-kind.ts';
+
+const now = (): string => rfc3339(systemClock.nowMs());
+const placeOf = (layout: Layout, name: string): ReplicaPlace => everyPlace(layout).find((each) => each.name === name)!;
+const peerUrlsOf = (layout: Layout, names: readonly string[]): string[] =>
+  everyPlace(layout).flatMap(({ name, peerUrl }) => (names.includes(name) ? peerUrl : []));
+
+/** Comes before `save`, so that no start takes new replicas for members with data. */
+export const reserve: StepKind<{ replicas: readonly string[] }> = {
+  text: ({ replicas }) => `record that these replicas are new: ${list(replicas)}`,
+  perform: ({ replicas }, { layout }) => replicas.forEach((name) => setReplicaRole(layout, name, 'joins')),
+};
+
+/** Heals `known`, and the replicas that found damage as they started. If that fails, adds the reason to their faults. */
+export const heal: StepKind<{ known: readonly string[] }> = {
+  text: ({ known }) => `heal ${known.length === 0 ? 'any replica that finds its data damaged' : list(known)}`,
+  async perform(_, run, report) {
+    const { faults } = run.outcome;
+    const damaged = replicasToHeal(run.layout);
+    const obstacle = await run.heal().catch(messageOf);
+    for (const name of damaged) {
+      if (replicasToHeal(run.layout).includes(name)) {
+        faults.set(name, `${faults.get(name) ?? `${name} is damaged`}\n    it cannot heal yet: ${obstacle ?? ''}`);
+      } else {
+        faults.delete(name);
+        report(name, 'healed');
+      }
+    }
+  },
+};
+
+export const addLearner: StepKind<{ replica: string }> = {
+  changesMembers: true,
+  text: ({ replica }) => `add ${replica} as a learner, and start it`,
+  async perform({ replica }, { layout, starts, options }, report) {
+    const place = placeOf(layout, replica);
+    const admin = new StoreAdmin(layout);
+    const known = memberOf(await admin.list(), place);
+    if (known !== undefined && known.name !== '' && !hasLog(place)) {
+      throw new UserError(
+        `${replica} is a member, but its data is gone. Replace it with \`kuorum replace ${replica}\``,
+      );
+    }
+    setReplicaRole(layout, replica, 'joins'); // tells the process to join, and a later `up` to finish this work
+    if (known === undefined && hasLog(place)) {
+      // its member was removed while it joined
+      await stopComponents(layout, [replica]);
+      setAside(place.dir, 'removed');
+    }
+    const { ID, isLearner } = known ?? (await admin.addLearner(place.peerUrl));
+    options.detail?.(`${replica} is member ${hexId(ID)}${isLearner ? ', a learner' : ''}`);
+    const runs = stateOf(layout, replica).pid !== undefined;
+    starts.set(replica, runs ? runningStart(layout, replica) : await beginStart(layout, replica));
+    report(replica, 'learner');
+  },
+};
+
+async function recordHealing({ layout, client, options, say }: Run, name: string): Promise<void> {
+  const healing: Healing = { ...healingsOf(layout)[name]!, state: 'healed', at: now() };
+  noteHealing(layout, name, healing);
+  options.detail?.(healingText(name, healing));
+  const event: Event = {
+    metadata: { generateName: `${name}.`, namespace: 'default' },
+    involvedObject: { kind: 'Replica', name },
+    type: 'Warning',
+    reason: 'ReplicaHealed',
+    message: healingText(name, healing),
+    source: { component: 'kuorum' },
+    firstTimestamp: healing.at,
+    lastTimestamp: healing.at,
+    count: 1,
+  };
+  const created = client().resource<Event>(events).create(event, 'default');
+  await created.catch((error: unknown) => say(`no event: ${messageOf(error)}`));
+}
+
+/**
+ * Promotes learners when all have caught up, so that the store has an even number of voters only for a moment. On several machines, a
+ * newcomer stays a learner until a link has chosen it.
+ */
+export const promote: StepKind<{ replicas: readonly string[]; isChosen?: true }> = {
+  changesMembers: true,
+  text: ({ replicas }) => `promote when they have caught up: ${list(replicas)}`,
+  async perform({ replicas, isChosen }, run, report) {
+    const { layout, starts, options, lease, withLock } = run;
+    await Promise.all(replicas.flatMap((name) => starts.get(name) ?? []).map((start) => endStart(layout, start)));
+    if (isChosen || !staysLearner(loadState(layout.dataDir))) {
+      await lease.hold();
+      await new StoreAdmin(layout).promoteTogether(peerUrlsOf(layout, replicas));
+      for (const name of replicas) options.detail?.(`${name} caught up and was promoted`);
+    }
+    if (isChosen) return;
+    await withLock(async () => {
+      noteStarted(layout);
+      for (const name of replicas.filter((each) => replicaRoles(layout)[each] === 'joins')) {
+        const hasHealed = isRejoining(layout, name);
+        setReplicaRole(layout, name, undefined);
+        if (hasHealed) await recordHealing(run, name);
+        report(name, 'joined');
+      }
+    });
+  },
+};
+
+export const handOver: StepKind<{ from: readonly string[]; to: readonly string[] }> = {
+  changesMembers: true,
+  text: ({ from }) => `hand the leadership over if one of these leads: ${list(from)}`,
+  async perform({ to }, { layout, outcome }, report) {
+    const failed = to.filter((name) => outcome.faults.has(name));
+    if (failed.length > 0) throw new UserError(`the replicas that stay must work, and ${list(failed)} does not`);
+    if (await new StoreAdmin(layout).handOver(peerUrlsOf(layout, to))) report('leadership', 'handed over');
+  },
+};
+
+interface Removal {
+  replica: string;
+  /** `elsewhere`: the replica is on another machine, so only its member is removed */
+  data: 'delete' | 'set-aside' | 'elsewhere';
+  /** its role afterwards. A replica that is `gone` keeps the role `leaves` until it has lost its place */
+  next: 'gone' | 'removed' | 'joins';
+  /** the cause of a healing */
+  damage?: string;
+}
+
+/** Moves damaged data aside, and deletes that of earlier healings, so that a failing disk does not fill up. */
+function keepDamagedData({ dataDir }: Layout, { name, dir }: ReplicaPlace): string | undefined {
+  const aside = setAside(dir, 'damaged');
+  if (aside === undefined) return undefined;
+  const isOlder = (file: string): boolean =>
+    new RegExp(`^${name}\\.damaged-\\d{8}T\\d{6}Z(-\\d+)?$`).test(file) && file !== basename(aside);
+  for (const file of readdirSync(dataDir).filter(isOlder)) rmSync(join(dataDir, file), { recursive: true });
+  return aside;
+}
+
+export const remove: StepKind<Removal> = {
+  changesMembers: true,
+  text({ replica, data, damage }) {
+    if (data === 'elsewhere') return `remove the member of ${replica}`;
+    if (damage !== undefined) return `remove the member of ${replica} and set its data aside, because ${damage}`;
+    const end = data === 'delete' ? 'delete its data' : 'set its data aside';
+    return `move the clients of ${replica} to the others, remove its member, stop it and ${end}`;
+  },
+  async perform({ replica, data, next, damage }, { layout, outcome, options, oldData }, report) {
+    const place = placeOf(layout, replica);
+    const admin = new StoreAdmin(layout);
+    const member = memberOf(await admin.list(), place);
+    // `kuorum up` starts a replica that leaves, because the others may need its vote. One without its data must never vote again
+    if (data !== 'elsewhere' && damage === undefined && !(replica in damagesOf(layout))) {
+      setReplicaRole(layout, replica, 'leaves');
+      await endClients(layout, replica);
+    }
+    if (member !== undefined) {
+      await admin.remove(member.ID, place);
+      options.detail?.(`member ${hexId(member.ID)} removed`);
+    }
+    if (data === 'elsewhere') return;
+    // a stop also forgets the damage, so damaged data goes first
+    const kept = damage === undefined ? undefined : (keepDamagedData(layout, place) ?? null);
+    noteHealing(
+      layout,
+      replica,
+      damage === undefined ? undefined : { state: 'joining', at: now(), cause: damage, oldData: kept ?? null },
+    );
+    await stopComponents(layout, [replica]);
+    if (data === 'delete') rmSync(place.dir, { recursive: true, force: true });
+    const aside = setAside(place.dir, 'removed');
+    if (aside !== undefined) oldData.set(replica, aside);
+    setReplicaRole(layout, replica, next === 'gone' ? 'leaves' : next);
+    if (damage !== undefined) return options.detail?.(`${replica} joins as a new member, because ${damage}`);
+    outcome.faults.delete(replica);
+    report(replica, 'removed');
+  },
+};
+
+export const deleteOldData: StepKind<{ replica: string }> = {
+  text: ({ replica }) => `delete the former data of ${replica}`,
+  perform({ replica }, { oldData }) {
+    const aside = oldData.get(replica);
+    if (aside !== undefined) rmSync(aside, { recursive: true, force: true });
+  },
+};
+
+/** Gives up the certificates and records of replicas that have left. */
+export function forgetReplicas(layout: Layout, gone: readonly string[]): void {
+  for (const name of gone) {
+    for (const ending of ['crt', 'key']) rmSync(join(layout.pkiDir, `${name}-etcd.${ending}`), { force: true });
+  }
+  const started = everStarted(layout).filter((name) => !gone.includes(name));
+  updateState(layout.dataDir, { places: undefined, started });
+  for (const name of gone) setReplicaRole(layout, name, undefined);
+}
+
+export const forget: StepKind<{ replicas: readonly string[] }> = {
+  changesMembers: true,
+  text: ({ replicas }) => `release the ports and certificates of ${list(replicas)}`,
+  perform: ({ replicas }, { layout }) => forgetReplicas(layout, replicas),
+};
+
+/** Works without a majority, and so without the lease. */
+export const continueAlone: StepKind<{ replica: string; highestTerm: number; lost: readonly string[] }> = {
+  text: ({ replica, lost }) =>
+    `keep a copy of the data of ${replica}, and make it the only member${lost.length > 0 ? `, without the machines ${list(lost)}` : ''}`,
+  perform({ replica, highestTerm }, { layout, say }) {
+    keepCopy(replicaNamed(layout, replica).dir, say);
+    return doWork(layout, { kind: 'recover', replica, highestTerm }, say);
+  },
+};

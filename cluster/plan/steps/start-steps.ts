@@ -1,0 +1,138 @@
+/** The steps that prepare, start and stop the components of this machine. */
+import { counted } from '../../../base/text/counted.ts';
+import { removeLeftCgroups } from '../../../node/namespaces/left-cgroups.ts';
+import { type Work, finishWork } from '../../changes/unfinished-work.ts';
+import { renewKubeconfigs } from '../../kubeconfig/merged-contexts.ts';
+import { replicaNamed, routerName } from '../../layout/layout.ts';
+import { keepSchedulerFile } from '../../layout/scheduler-configuration.ts';
+import { findState, loadState, saveState } from '../../layout/state.ts';
+import { everStarted, lossText } from '../../membership/lost-replicas.ts';
+import { drainNodes, nodesText } from '../../objects/drain-nodes.ts';
+import { ensureFirstObjects, untilAnswered } from '../../objects/first-objects.ts';
+import { copyRestoredVolumes } from '../../objects/restored-volumes.ts';
+import { ensureWantedNodes } from '../../objects/wanted-nodes.ts';
+import { ensurePki } from '../../pki/cluster-pki.ts';
+import { endClients } from '../../processes/component-signals.ts';
+import { haltsOf } from '../../processes/fleet.ts';
+import type { RunState } from '../../processes/processes.ts';
+import { endUnusedNamespaces, stopComponents } from '../../processes/stop-components.ts';
+import { type Origin, noteOrigin } from '../../project/origin.ts';
+import { readinessChecks } from '../../start/readiness.ts';
+import { restartComponent } from '../../start/restart-component.ts';
+import { runningStart, startNow, untilReady } from '../../start/start-one.ts';
+import { type StepKind, list } from './step-kind.ts';
+
+/** Changes the members, so the other steps are planned after it. */
+export const finish: StepKind<{ work: Work['kind'] }> = {
+  text: ({ work }) => `finish the interrupted \`kuorum ${work}\`, then plan the other steps`,
+  perform: (_, { layout, say }) => finishWork(loadState(layout.dataDir), say),
+};
+
+export const drain: StepKind<{ nodes: readonly string[] }> = {
+  text: (step) => `drain ${nodesText(step.nodes)}`,
+  async perform(step, { layout, client, say, options }, report) {
+    const halts = haltsOf(layout);
+    const running = step.nodes.filter((name) => halts[name] === undefined);
+    await drainNodes(client(), running, { say, timeoutMs: options.drainTimeoutMs, signal: options.signal });
+    report(`${nodesText(step.nodes)} `, 'drained');
+  },
+};
+
+export const stop: StepKind<{ components: readonly string[] }> = {
+  text: ({ components }) => `stop ${list(components)}, because the size of the cluster changes`,
+  async perform({ components }, { layout, say }) {
+    await Promise.all(components.filter((name) => name.startsWith('replica-')).map((name) => endClients(layout, name)));
+    await stopComponents(layout, components);
+    say(`Stopped ${list(components)}, because the size of the cluster changes`);
+  },
+};
+
+/** `changed` has the keys of cluster.yaml that differ from the stored ones; undefined for a new cluster. */
+export const save: StepKind<{ changed: readonly string[] | undefined; origin: Origin | undefined }> = {
+  text({ changed }) {
+    if (changed === undefined) return 'save the settings of a new cluster';
+    return changed.length === 0 ? 'keep the settings' : `save the changed settings: ${list(changed)}`;
+  },
+  perform({ origin }, { layout }) {
+    saveState(layout.config, everStarted(findState(layout.dataDir) ?? layout));
+    keepSchedulerFile(layout);
+    if (origin !== undefined) noteOrigin(layout.dataDir, origin);
+    removeLeftCgroups();
+    return endUnusedNamespaces(layout); // the next node makes new ones, with the new settings
+  },
+};
+
+export const loadSnapshot: StepKind<{ file: string }> = {
+  text: ({ file }) => `fill the store from ${file}`,
+  perform: async ({ file }, { layout }) =>
+    (await import('../../snapshots/snapshot-file.ts')).beginWithSnapshotFile(layout.config, file),
+};
+
+export const certificates: StepKind<{ names: readonly string[] }> = {
+  text: ({ names }) => `make ${counted(names.length, 'certificate')}${names.length > 4 ? '' : `: ${list(names)}`}`,
+  async perform({ names }, { layout }, report) {
+    await ensurePki(layout, true, names);
+    report('certificates', `made ${names.length}`);
+  },
+};
+
+export const kubeconfig: StepKind = {
+  text: () => 'keep the kubeconfig up to date',
+  perform: (_, { layout }) => renewKubeconfigs(layout),
+};
+
+/** Does not wait, so that all components start at the same time. */
+export const start: StepKind<{ component: string; mayStartRouter?: boolean }> = {
+  text: ({ component, mayStartRouter }) =>
+    `start ${component}${mayStartRouter ? `, and the router (${routerName}) if the node runs real containers` : ''}`,
+  perform: ({ component }, { layout, starts }) => starts.set(component, startNow(layout, component)),
+};
+
+export const restart: StepKind<{ component: string; leads: boolean; allowsOutage: boolean }> = {
+  text({ component, leads }) {
+    if (component.startsWith('node-')) return `restart the kubelet of ${component}`;
+    return `restart ${component}${leads ? ', which leads now' : ''}`;
+  },
+  async perform({ component, allowsOutage }, { layout, lease }, report) {
+    await restartComponent(layout, component, allowsOutage ? undefined : lease);
+    report(component, 'restarted');
+  },
+};
+
+/** A replica without its data would vote without regard to its earlier promises. */
+export const skipLost: StepKind<{ replica: string }> = {
+  text: ({ replica }) => `do not start ${replica}, because it has lost its data`,
+  perform: ({ replica }, { layout, outcome }) => outcome.faults.set(replica, lossText(replicaNamed(layout, replica))),
+};
+
+/** `was` is a component's state before the plan runs. */
+export const wait: StepKind<{ components: readonly { component: string; was: RunState }[] }> = {
+  text: ({ components }) =>
+    `wait until these are ready: ${list(components.map(({ component, was }) => (was === 'paused' ? `${component} (paused)` : component)))}`,
+  perform({ components }, { layout, outcome, starts, client }) {
+    const readiness = readinessChecks(layout, client());
+    const waits = components.map(({ component, was }) => {
+      if (was === 'paused') return outcome.addPaused(component);
+      const begun = starts.get(component) ?? runningStart(layout, component);
+      const ready = untilReady(layout, begun, () => readiness(component));
+      return outcome.add(component, was === 'running' ? 'was running' : 'ready', ready);
+    });
+    return Promise.all(waits);
+  },
+};
+
+export const objects: StepKind = {
+  text: () => "create the cluster's own objects where they are missing",
+  perform: (_, { layout, client, isNew }) => ensureFirstObjects(client(), loadState(layout.dataDir), isNew),
+};
+
+export const nodes: StepKind = {
+  text: () => 'match the Node objects with nodes.count and nodes.groups',
+  perform: (_, { layout, client }) => untilAnswered(() => ensureWantedNodes(client(), layout.config)),
+};
+
+export const copyVolumes: StepKind = {
+  text: () => 'copy the volumes that the restored backup names and this cluster lacks',
+  perform: (_, { layout, client, progress }) =>
+    copyRestoredVolumes(client(), layout, (from, ms) => progress('volume', `copied from ${from} `, ms)),
+};
