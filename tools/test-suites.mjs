@@ -38,6 +38,7 @@ export const longUnits = [
   'apiserver/testing/',
   'apiserver/transport/',
   'cluster/balancer/balancer',
+  'cluster/plan/model',
   'controllers/manager/clock-jumps',
   'controllers/manager/daemonset/promises',
   'controllers/manager/deployment/promises',

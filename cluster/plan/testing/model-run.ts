@@ -1,0 +1,369 @@
+/** One seeded run of the model: random commands and faults, then a calm. docs/internals/machines.md has the rules that it checks. */
+import { type Random, seededRandom } from '../../../base/random.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { isVoting, otherMachines, ownMachine } from '../../config/machine-table.ts';
+import { yieldsToTwin } from '../../link/conflicts.ts';
+import { nextVoterChange, withMachine } from '../../membership/table-changes.ts';
+import { tableOf } from '../../membership/testing/made-up-machines.ts';
+import { lossesText, newestTable } from '../../status/losses.ts';
+import { type MemberWish, removerOf } from '../plan-members.ts';
+import { ModelCommand, StepFailure, type Work } from './model-command.ts';
+import { askMachines, configOf, damagedOn } from './model-views.ts';
+import {
+  type Host,
+  type Planted,
+  Violation,
+  World,
+  emptyReplica,
+  isOut,
+  isVoter,
+  stopHost,
+  votersIn,
+} from './model-world.ts';
+
+/** See `tableOf`. A number stands for a single machine with that many replicas. */
+const beginnings = ['A B C', 'A B C -w', 'A B C D E', 'A B C d', 'AAA b', 'AAA b c', 'A B', 3, 5] as const;
+const turns = 60;
+const calmRounds = 8;
+
+interface Running {
+  readonly title: string;
+  readonly command: ModelCommand;
+  readonly work: Work;
+  /** true for work of a link or balancer, which runs beside the user's commands */
+  readonly isDuty: boolean;
+}
+
+function worldOf(beginning: string | number, planted: readonly Planted[]): World {
+  const world = new World(planted);
+  const whole = tableOf(typeof beginning === 'number' ? 'A'.repeat(beginning) : beginning);
+  const table = typeof beginning === 'number' ? undefined : whole;
+  const members = whole.machines.flatMap(({ replicas, isLearner }) =>
+    replicas.map((number) => ({ id: world.newId(), name: `replica-${number}`, isLearner, hasStarted: true })),
+  );
+  const log = { history: 0, index: 1, members, table, lease: undefined };
+  world.acknowledged.push(log);
+  world.hosts = whole.machines.map(({ name, key, replicas }) => ({
+    name,
+    key,
+    table: table && { ...table, own: key },
+    replicas: replicas.map((id) => ({ ...emptyReplica(`replica-${id}`), id, log, runs: true })),
+    isLinked: table !== undefined,
+    isHalted: false,
+    side: 0,
+    servedAt: 0,
+  }));
+  return world;
+}
+
+const copyOf = (host: Host): Host => ({ ...host, replicas: host.replicas.map((replica) => ({ ...replica })) });
+
+export class ModelRun {
+  readonly trace: string[] = [];
+  /** the commands that ran to their end, by their first word */
+  readonly completed: string[] = [];
+  readonly #random: Random;
+  readonly #world: World;
+  #running: Running[] = [];
+  #snapshot: Host | undefined;
+  #build = 0;
+
+  constructor(seed: number, planted: readonly Planted[] = []) {
+    this.#random = seededRandom(seed);
+    const beginning = this.#pick(beginnings)!;
+    this.trace.push(`begin with ${beginning}`);
+    this.#world = worldOf(beginning, planted);
+  }
+
+  /** Throws a Violation. */
+  run(): void {
+    for (let turn = 0; turn < turns; turn++) {
+      const host = this.#pick(this.#world.hosts)!;
+      const choice = this.#random.below(20);
+      if (choice >= 9 && this.#running.length === 0) continue;
+      if (choice < 2) this.#fault(host);
+      else if (choice < 6) this.#type(host);
+      else if (choice < 8) this.#duties(host);
+      else if (choice < 9) this.#checkStatus(host);
+      else this.#advance(this.#pick(this.#running));
+      this.#guarded(() => this.#world.settle());
+      if (turn % 4 === 0) this.#write();
+    }
+    this.#calm();
+  }
+
+  #pick<T>(list: readonly T[]): T | undefined {
+    return list[this.#random.below(list.length)];
+  }
+
+  /** A client writes, and leases expire whose holders have ended or are cut off. */
+  #write(): void {
+    for (const store of this.#world.stores()) {
+      const holder = this.#running.find(({ command }) => command === store.log.lease)?.command;
+      const isRenewed = holder !== undefined && this.#world.areLinked(holder.host, store.host);
+      this.#world.commit(store, isRenewed ? {} : { lease: undefined });
+    }
+  }
+
+  /** Rule 1: unless a fault is to blame, `action` leaves every majority serving. */
+  #guarded(action: () => void): void {
+    const world = this.#world;
+    const { faults } = world;
+    const before = world.stores().map(({ log }) => log.history);
+    action();
+    if (before.length === 0 || faults !== world.faults) return;
+    const after = world.stores().map(({ log }) => log.history);
+    const isStopped = before.some((history) => !after.includes(history) && !world.overruled.has(history));
+    if (isStopped) throw new Violation(1, 'a healthy majority was stopped');
+  }
+
+  #interrupt(isHit: (running: Running) => boolean): void {
+    this.#running = this.#running.filter((running) => !isHit(running));
+  }
+
+  #stop(host: Host): void {
+    stopHost(host);
+    this.#interrupt(({ command }) => command.host === host);
+  }
+
+  /** True if the loss of one copy of the data cannot lose a write. */
+  #hasSpareCopy(host: Host): boolean {
+    const store = this.#world.storeOf(host);
+    if (store === undefined || this.#running.length > 0 || store.log.members.length > store.reached.length)
+      return false;
+    const own = host.table ? host.replicas.length : 1;
+    return votersIn(store.log).length > 2 * own && host.replicas.every(({ role }) => role === undefined);
+  }
+
+  #fault(host: Host): void {
+    const world = this.#world;
+    const replica = this.#pick(host.replicas);
+    const victim = this.#pick(this.#running);
+    const faults: Record<string, () => unknown> = {
+      'power cut': () => this.#stop(host),
+      crash: () => replica && (replica.runs = false),
+      partition: () => (host.side = 1 - host.side),
+      'end of the partition': () => world.hosts.forEach((each) => (each.side = 0)),
+      interruption: () => this.#interrupt((running) => running === victim),
+      'lost disk': () =>
+        replica && this.#hasSpareCopy(host) && Object.assign(replica, emptyReplica(replica.name), { damage: 'lost' }),
+      rollback: () => this.#rollBack(host),
+      clone: () => this.#clone(host),
+    };
+    const [name, fault] = this.#pick(Object.entries(faults))!;
+    this.trace.push(`${host.name}: ${name}${name === 'interruption' ? ` of ${victim?.title}` : ''}`);
+    world.faults++;
+    fault();
+  }
+
+  /** Takes a snapshot of a machine's disk, or returns to the last one. The leader notices unless it is new. */
+  #rollBack(any: Host): void {
+    const snapshot = this.#snapshot;
+    const host = this.#world.hosts.find(({ key }) => key === (snapshot ?? any).key);
+    if (host?.table === undefined || !this.#hasSpareCopy(host)) return;
+    this.#snapshot = snapshot ? undefined : copyOf(host);
+    if (snapshot === undefined || snapshot.replicas[0]?.log?.history !== host.replicas[0]?.log?.history) return;
+    Object.assign(host, snapshot, { side: host.side });
+    this.#stop(host);
+    if (this.#random.below(2) === 0) for (const replica of host.replicas) replica.damage = 'rolled back';
+  }
+
+  /** Starts a copy whose original is connected with another machine, which refuses the copy. */
+  #clone(host: Host): void {
+    if (this.#world.peersOf(host).length < 2) return;
+    const clone = { ...copyOf(host), name: `copy of ${host.name}` };
+    const isAccepted = this.#random.below(2) === 0;
+    clone.isHalted = yieldsToTwin({ ownAgeMs: 0, twinAgeMs: this.#world.now + 1, isAccepted });
+    host.isHalted = yieldsToTwin({ ownAgeMs: this.#world.now + 1, twinAgeMs: 0, isAccepted: true });
+    if (!clone.isHalted || host.isHalted)
+      throw new Violation(1, `the wrong one of ${host.name} and its copy continues`);
+  }
+
+  #begin(host: Host, title: string, work: (command: ModelCommand) => Work, isDuty = false): void {
+    const isBusy = this.#running.some(
+      (each) => each.command.host === host && (!isDuty || !each.isDuty || each.title === title),
+    );
+    if (isOut(host) || isBusy) return;
+    const command = new ModelCommand(this.#world, host, () => this.#running.map((each) => each.command));
+    this.trace.push(`${host.name}$ ${title}`);
+    this.#running.push({ title, command, work: work(command), isDuty });
+  }
+
+  #change(host: Host, wish: MemberWish, isDuty = false): void {
+    this.#begin(host, Object.values(wish).join(' '), (command) => command.change(wish), isDuty);
+  }
+
+  #type(host: Host): void {
+    const replica = this.#pick(host.replicas)?.name;
+    const upgrade = (each: Host): void => this.#begin(each, 'upgrade', (command) => command.upgrade(this.#build));
+    const ofMember = (wish: 'add' | 'promote' | 'remove' | 'replace') => () =>
+      replica && this.#change(host, { do: wish, replica });
+    const up = (): void => this.#begin(host, 'up', (command) => command.up());
+    const upgradeAll = (): void => {
+      this.#build++;
+      for (const each of this.#world.hosts) if (each.replicas.length > 0) upgrade(each);
+    };
+    const onOne = [ofMember('remove'), ofMember('promote')];
+    const onSeveral = [() => this.#remove(host), () => this.#join(host), () => this.#recover(host)];
+    this.#pick([up, up, upgradeAll, ofMember('replace'), ofMember('add'), ...(host.table ? onSeveral : onOne)])!();
+  }
+
+  /** `kuorum machine remove`, or `kuorum leave` if the choice falls on the host itself. */
+  #remove(host: Host, gone = this.#pick(host.table!.machines)): void {
+    if (isOut(host) || !host.isLinked || gone === undefined) return;
+    const peers = this.#world.peersOf(host);
+    try {
+      const { key } = removerOf(
+        host.table!,
+        gone,
+        peers.map((peer) => peer.key),
+      );
+      this.#change(
+        peers.find((peer) => peer.key === key)!,
+        { do: 'remove-machine', key: gone.key },
+        true,
+      );
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+    }
+  }
+
+  #join(inviter: Host): void {
+    const world = this.#world;
+    if (world.hosts.length >= 7 || inviter.replicas.length === 0 || isOut(inviter) || !world.storeOf(inviter)) return;
+    const key = `n${world.newId()}`;
+    const newcomer = { name: key, key, isReplica: true, nodeCount: 0 };
+    if (inviter.table!.machines.flatMap(({ replicas }) => replicas).length >= 7) return;
+    const command = new ModelCommand(world, inviter, () => []);
+    const table = { ...command.changeTable((now) => withMachine(now, newcomer, configOf(inviter).network)), own: key };
+    const replicas = ownMachine(table)!.replicas.map((number) => emptyReplica(`replica-${number}`, 'joins'));
+    const host = { name: key, key, table, replicas, isLinked: false, isHalted: false, side: inviter.side, servedAt: 0 };
+    world.hosts.push(host);
+    this.#begin(host, 'join', (joining) => joining.up());
+  }
+
+  #recover(host: Host): void {
+    if (isOut(host)) return;
+    this.#world.faults++; // `kuorum down` is meant to stop the machine
+    this.#stop(host);
+    this.#begin(host, 'recover', (command) => command.recover());
+  }
+
+  #duties(host: Host): void {
+    if (!this.#world.storeOf(host) || host.replicas.length === 0 || (host.table && !host.isLinked)) return;
+    const isHealing = host.replicas.some(({ isHealing, id, runs }) => isHealing && (runs || id === undefined));
+    if (damagedOn(host).length > 0 || isHealing) this.#change(host, { do: 'heal' }, true);
+    if (host.table === undefined) return;
+    const peers = this.#world.peersOf(host);
+    const change = nextVoterChange(host.table, ({ key }) => peers.some((peer) => peer.key === key));
+    if (change?.by.key === host.key) this.#change(host, { do: 'choose-voters' }, true);
+    else if (this.#random.below(4) === 0) this.#change(host, { do: 'tidy' }, true);
+  }
+
+  #advance(running: Running | undefined): void {
+    if (running === undefined) return;
+    const { title, command, work } = running;
+    const end = (how: string): void => {
+      this.trace.push(`${command.host.name}: ${title} ${how}`);
+      this.#interrupt((each) => each === running);
+      command.release();
+    };
+    if (isOut(command.host)) return this.#interrupt((each) => each === running);
+    this.#guarded(() => {
+      try {
+        if (work.next().done !== true) return;
+        end('is done');
+        this.completed.push(title.split(' ')[0]!);
+      } catch (error) {
+        if (!(error instanceof UserError || error instanceof StepFailure)) throw error;
+        end(`fails: ${error.message}`);
+        if (error instanceof StepFailure && command.faultsAtPlan === this.#world.faults) {
+          throw new Violation(2, `${title} failed halfway without a fault; the planner should have refused it`);
+        }
+      }
+    });
+  }
+
+  /** Rule 5. Returns the sentence of `kuorum status`. */
+  #checkStatus(host: Host): string {
+    if (host.table === undefined || isOut(host)) return '';
+    const reports = askMachines(this.#world, host);
+    const table = newestTable(host.table, reports);
+    const text = lossesText(table, reports);
+    const history = host.replicas.find(({ log }) => log)?.log?.history;
+    const store = this.#world.stores().find(({ log }) => log.history === history);
+    const votesOn = ({ replicas }: Host): number =>
+      replicas.filter((each) => store?.reached.includes(each) && isVoter(each, store.log)).length;
+    const votes = this.#world.hosts.map(votesOn);
+    const survives = store && votes.reduce((a, b) => a + b) - Math.max(...votes) > votersIn(store.log).length / 2;
+    const isFalse = text.includes('takes no writes')
+      ? store !== undefined
+      : text.startsWith('The cluster survives') && !survives;
+    if (history !== undefined && isFalse) throw new Violation(5, `${host.name} says: ${text}`);
+    return text;
+  }
+
+  #finishCommands(): void {
+    for (let turn = 0; this.#running.length > 0; turn++) {
+      if (turn > 1000) throw new Violation(4, `${this.#running[0]?.title} never ends`);
+      this.#advance(this.#pick(this.#running));
+      this.#guarded(() => this.#world.settle());
+      if (turn % 4 === 0) this.#write();
+    }
+  }
+
+  /** Rule 4: the faults end, and the user types only what `kuorum status` names. */
+  #calm(): void {
+    const world = this.#world;
+    this.trace.push('the faults end');
+    world.faults++;
+    for (const host of world.hosts) host.side = 0;
+    for (let round = 0; round < calmRounds; round++) {
+      world.settle();
+      this.#finishCommands();
+      if (this.#trouble() === undefined) return;
+      for (const host of world.hosts) {
+        this.#checkStatus(host);
+        this.#followAdvice(host);
+        this.#finishCommands();
+        this.#duties(host);
+        this.#finishCommands();
+      }
+    }
+    throw new Violation(4, this.#trouble() ?? 'the cluster needed too many rounds');
+  }
+
+  #followAdvice(host: Host): void {
+    const world = this.#world;
+    const isGone = (key: string): boolean =>
+      world.hosts.some((each) => each.key === key && (isOut(each) || each.table!.removed.includes(host.key)));
+    const gone = otherMachines(host.table).find(({ key }) => isGone(key));
+    const broken = host.replicas.find(
+      (each) => each.damage !== undefined && each.role === undefined && !damagedOn(host).includes(each),
+    );
+    const isStopped = host.replicas.some(({ runs, role }) => role !== 'removed' && (!runs || role !== undefined));
+    if (broken && world.storeOf(host)) this.#change(host, { do: 'replace', replica: broken.name });
+    else if (isStopped || (host.table && !host.isLinked)) this.#begin(host, 'up', (command) => command.up());
+    this.#finishCommands();
+    if (gone && world.storeOf(host)) this.#remove(host, gone);
+  }
+
+  /** Returns what is unhealthy; undefined if all is well. */
+  #trouble(): string | undefined {
+    const stores = this.#world.stores();
+    if (stores.length === 0) return 'no majority serves';
+    const troubles = stores.map(({ host, log, reached }) => {
+      const wanted = host.table?.machines.flatMap((machine) =>
+        machine.replicas.map((n) => `replica-${n} ${isVoting(machine)}`),
+      );
+      const ofHost = host.replicas.filter(({ role }) => role !== 'removed').map(({ name }) => `${name} true`);
+      const actual = reached.filter(({ role }) => !role).map((each) => `${each.name} ${isVoter(each, log)}`);
+      const isWhole =
+        (wanted ?? ofHost).toSorted().join() === actual.toSorted().join() && actual.length === log.members.length;
+      if (!isWhole)
+        return `wanted ${String(wanted ?? ofHost)}, but ${String(actual)} work, of ${log.members.length} members`;
+      return host.table && nextVoterChange(host.table, () => true) ? 'the voters are not chosen' : undefined;
+    });
+    return troubles.find((trouble) => trouble !== undefined);
+  }
+}

@@ -1,0 +1,234 @@
+/**
+ * A model of machines, their links and the store, for the test of the rules for commands. The store commits at once on all members that
+ * its leader reaches; Raft itself is the simulator's job. All decisions come from the product's pure functions.
+ */
+import { isRecoveredFrom, isVoting, otherMachines, ownMachine } from '../../config/machine-table.ts';
+import type { Machine, MachineTable, Machines } from '../../config/machine-table.ts';
+import { answerToRecovery, isOutvoted } from '../../link/conflicts.ts';
+import type { ReplicaRole } from '../../membership/replica-roles.ts';
+import type { StoreMember } from '../plan-members.ts';
+
+export interface Member extends StoreMember {
+  readonly id: number;
+}
+
+/** The store after a commit. */
+export interface Log {
+  /** each recovery begins another history */
+  readonly history: number;
+  readonly index: number;
+  readonly members: readonly Member[];
+  readonly table: MachineTable | undefined;
+  /** the command that holds the lease */
+  readonly lease: object | undefined;
+}
+
+export interface Replica {
+  readonly name: string;
+  /** undefined without data */
+  id: number | undefined;
+  log: Log | undefined;
+  role: ReplicaRole | undefined;
+  damage: string | undefined;
+  isHealing: boolean;
+  runs: boolean;
+  build: number;
+}
+
+export interface Host {
+  readonly name: string;
+  readonly key: string;
+  /** undefined in a cluster of one machine */
+  table: Machines | undefined;
+  replicas: Replica[];
+  isLinked: boolean;
+  isHalted: boolean;
+  /** only hosts on the same side reach each other */
+  side: number;
+  servedAt: number;
+}
+
+export interface Store {
+  readonly leader: Replica;
+  readonly log: Log;
+  /** the members that follow the leader, with itself */
+  readonly reached: readonly Replica[];
+  readonly host: Host;
+}
+
+/** Faults of former versions, which the test must find. */
+export type Planted = 'recover asks nobody' | 'a majority obeys a recovery' | 'no lease';
+
+export class Violation extends Error {
+  constructor(rule: number, text: string) {
+    super(`rule ${rule}: ${text}`);
+  }
+}
+
+export const emptyReplica = (name: string, role?: ReplicaRole): Replica => ({
+  name,
+  role,
+  id: undefined,
+  log: undefined,
+  damage: undefined,
+  isHealing: false,
+  runs: false,
+  build: 0,
+});
+
+export const isOut = ({ table, isHalted }: Host): boolean => isHalted || (table !== undefined && !ownMachine(table));
+export const votersIn = ({ members }: Log): Member[] => members.filter(({ isLearner }) => !isLearner);
+export const isVoter = ({ id }: Replica, log: Log): boolean =>
+  log.members.some((member) => member.id === id && !member.isLearner);
+export const entryOf = ({ table }: Host, key: string): Machine | undefined =>
+  table?.machines.find((machine) => machine.key === key);
+
+export function stopHost(host: Host): void {
+  host.isLinked = false;
+  for (const replica of host.replicas) replica.runs = false;
+}
+
+export class World {
+  hosts: Host[] = [];
+  now = 0;
+  /** counts the faults, so that a command's failure can be told from bad luck */
+  faults = 0;
+  /** the last commit of each history. All commits are acknowledged */
+  readonly acknowledged: Log[] = [];
+  /** the histories that a serving majority has overruled */
+  readonly overruled = new Set<number>();
+  readonly planted: readonly Planted[];
+  #ids = 0;
+
+  constructor(planted: readonly Planted[]) {
+    this.planted = planted;
+  }
+
+  newId(): number {
+    return ++this.#ids;
+  }
+
+  /** True if `to` would accept a connection of `from`, if it knows that key. */
+  canDial(from: Host, to: Host): boolean {
+    return to.isLinked && from.side === to.side;
+  }
+
+  areLinked(a: Host, b: Host): boolean {
+    if (a === b) return true;
+    return (
+      a.isLinked &&
+      this.canDial(a, b) &&
+      a.key !== b.key &&
+      entryOf(a, b.key) !== undefined &&
+      entryOf(b, a.key) !== undefined
+    );
+  }
+
+  peersOf(host: Host): Host[] {
+    return this.hosts.filter((other) => this.areLinked(host, other));
+  }
+
+  /** Returns the stores that have a leader with a majority. */
+  stores(): Store[] {
+    const stores: Store[] = [];
+    for (const host of this.hosts) {
+      for (const leader of host.replicas) {
+        const { log } = leader;
+        if (!leader.runs || !log || !isVoter(leader, log) || stores.some(({ reached }) => reached.includes(leader)))
+          continue;
+        const reached: Replica[] = [];
+        for (const { replicas } of this.peersOf(host)) {
+          for (const other of replicas)
+            if (other.runs && log.members.some(({ id }) => id === other.id)) reached.push(other);
+        }
+        if (reached.some((other) => (other.log?.index ?? 0) > log.index)) continue;
+        const votes = reached.filter((other) => isVoter(other, log)).length;
+        if (votes > votersIn(log).length / 2) stores.push({ leader, log, reached, host });
+      }
+    }
+    return stores;
+  }
+
+  storeOf(host: Host, stores = this.stores()): Store | undefined {
+    return stores.find((store) => this.areLinked(host, store.host));
+  }
+
+  commit(store: Store, change: Partial<Log>): void {
+    if (store.log !== this.acknowledged[store.log.history])
+      throw new Violation(1, `${store.leader.name} leads without an acknowledged write`);
+    const log = { ...store.log, ...change, index: store.log.index + 1 };
+    this.acknowledged[log.history] = log;
+    for (const replica of store.reached) replica.log = log;
+  }
+
+  /** Lets the links exchange their news, and the members catch up. */
+  settle(): void {
+    this.now++;
+    for (const host of this.hosts) {
+      for (const teller of this.hosts) {
+        if (host !== teller && host.isLinked && this.canDial(host, teller) && entryOf(host, teller.key))
+          this.#hear(host, teller);
+      }
+    }
+    for (const store of this.stores()) this.#replicate(store);
+  }
+
+  adopt(host: Host, table: MachineTable): void {
+    if (host.table === undefined || table.version <= host.table.version) return;
+    host.table = { ...table, own: host.key };
+    const numbers = ownMachine(host.table)?.replicas ?? [];
+    host.replicas = host.replicas.filter(({ name }) => numbers.some((number) => name === `replica-${number}`));
+    if (isOut(host)) stopHost(host);
+  }
+
+  #replicate(store: Store): void {
+    const { log, reached } = store;
+    for (const replica of reached) replica.log = log;
+    const hasStarted = ({ id }: Member): boolean => reached.some((replica) => replica.id === id);
+    if (log.members.some((member) => !member.hasStarted && hasStarted(member))) {
+      this.commit(store, {
+        members: log.members.map((each) => ({ ...each, hasStarted: each.hasStarted || hasStarted(each) })),
+      });
+    }
+    for (const host of this.peersOf(store.host)) {
+      if (host.replicas.some((replica) => reached.includes(replica))) host.servedAt = this.now;
+      for (const replica of host.replicas.filter((each) => each.runs && !reached.includes(each))) {
+        replica.runs = false;
+        if (host.table !== undefined) replica.damage = 'its data is that of a former member';
+      }
+    }
+  }
+
+  #hear(host: Host, teller: Host): void {
+    const own = host.table!;
+    const heard = teller.table!;
+    const entry = entryOf(host, teller.key)!;
+    const decides = entry.replicas.length > 0;
+    const works = ({ key }: Machine): boolean =>
+      key === host.key ? host.replicas.some(({ runs }) => runs) : this.peersOf(host).some((peer) => peer.key === key);
+    const obeys = this.planted.includes('a majority obeys a recovery');
+    if (heard.recovery?.lost.includes(host.key) === true && !obeys) this.#hearOfRecovery(host, teller, decides);
+    else if (heard.removed.includes(host.key)) {
+      if (!decides || (!obeys && isOutvoted(own, entry, works))) return;
+      this.adopt(host, { ...own, version: own.version + 1, machines: otherMachines(own) });
+    } else if (decides && heard.version > own.version && entryOf(teller, host.key)) {
+      if (!isRecoveredFrom(own, heard) || !isOutvoted(own, entry, works)) this.adopt(host, heard);
+    }
+  }
+
+  #hearOfRecovery(host: Host, teller: Host, isFromReplica: boolean): void {
+    if (host.replicas.length === 0) return;
+    const answer = answerToRecovery({
+      recoveredAgoMs: this.now - teller.table!.recovery!.atMs,
+      servedAgoMs: this.now - host.servedAt,
+      isServing: this.stores().some(({ reached }) => host.replicas.some((replica) => reached.includes(replica))),
+      isFromReplica,
+    });
+    const hasGrown = otherMachines(teller.table).filter(isVoting).length > (teller.replicas.length > 0 ? 0 : 1);
+    if (answer === 'wait' || (answer === 'overrule' && hasGrown)) return;
+    const loser = answer === 'stop' ? host : teller;
+    if (loser === teller) for (const { log } of teller.replicas) this.overruled.add(log?.history ?? -1);
+    loser.isHalted = true;
+    stopHost(loser);
+  }
+}
