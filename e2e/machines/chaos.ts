@@ -1,8 +1,8 @@
 /**
- * Gives three machines with voters one fault after another, while the clients of `kuorum chaos` work on a fourth, and then checks their
+ * Gives three machines with voters one fault or command after another, while the clients of `kuorum chaos` work on a fourth, and then checks their
  * histories. The machines are namespaces of this one. Needs root.
  *
- *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient]
+ *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient] [--only commands|faults]
  *
  * `--period` is the pause of each client in milliseconds. `--patient` raises the timeouts, for a busy machine.
  */
@@ -16,6 +16,7 @@ import { print } from '../../base/print.ts';
 import { seededRandom } from '../../base/random.ts';
 import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
 import { type TestMachine, startMachines } from '../testing/test-machines.ts';
+import { commands } from './chaos-commands.ts';
 
 const { values: flags } = parseArgs({
   options: {
@@ -23,8 +24,10 @@ const { values: flags } = parseArgs({
     seed: { type: 'string', default: '1' },
     period: { type: 'string', default: '50' },
     patient: { type: 'boolean', default: false },
+    only: { type: 'string' },
   },
 });
+if (![undefined, 'commands', 'faults'].includes(flags.only)) throw new Error('--only must be commands or faults');
 const random = seededRandom(Number(flags.seed));
 const { machines, folder, powerOff, stop } = await startMachines('a', 'b', 'c', 'd');
 const { a, b, c, d } = machines;
@@ -65,6 +68,14 @@ const faults: Record<string, (machine: TestMachine, restarts: () => void) => Pro
   },
 };
 
+/** Types a command. It may restart any replica at any moment, and `restarts` tells the load so. */
+async function typeCommand(at: number, restarts: (at: number) => void): Promise<void> {
+  const [name, command] = Object.entries(commands)[random.below(Object.keys(commands).length)]!;
+  print(`${voters[at]!.name}: ${name}`);
+  const cancel = systemClock.every(200, () => voters.forEach((_, i) => restarts(i)));
+  await command({ machine: voters[at]!, replica: `replica-${at + 1}`, voters, random }).finally(cancel);
+}
+
 try {
   await a.ok(
     'cat >cluster.yaml; kuorum up --detach',
@@ -80,10 +91,15 @@ try {
   await Promise.race([once(load.stdout, 'data'), exit]);
   const endMs = systemClock.monotonicMs() + Number(flags.minutes) * 60_000;
   while (systemClock.monotonicMs() < endMs && load.exitCode === null) {
-    const [name, fault] = Object.entries(faults)[random.below(Object.keys(faults).length)]!;
     const at = random.below(voters.length);
-    print(`${voters[at]!.name}: ${name}`);
-    await fault(voters[at]!, () => load.stdin.write(`replica-${at + 1}\n`));
+    const restarts = (i: number): void => void load.stdin.write(`replica-${i + 1}\n`);
+    if (flags.only === 'commands' || (flags.only === undefined && random.below(3) === 0))
+      await typeCommand(at, restarts);
+    else {
+      const [name, fault] = Object.entries(faults)[random.below(Object.keys(faults).length)]!;
+      print(`${voters[at]!.name}: ${name}`);
+      await fault(voters[at]!, () => restarts(at));
+    }
     await d.until('kuorum status', /survives the loss of any/);
   }
   load.stdin.end();

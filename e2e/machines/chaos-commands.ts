@@ -1,0 +1,79 @@
+/** The commands that chaos.ts types on machines with voters. Each throws if it breaks a rule of docs/internals/machines.md. */
+import type { Random } from '../../base/random.ts';
+import type { ClusterStatus } from '../../cluster/cluster.ts';
+import type { TestMachine } from '../testing/test-machines.ts';
+
+export interface Typing {
+  readonly machine: TestMachine;
+  /** the name of its replica */
+  readonly replica: string;
+  /** all machines with voters, with `machine` */
+  readonly voters: readonly TestMachine[];
+  readonly random: Random;
+}
+
+function check(holds: boolean, rule: number, text: string): void {
+  if (!holds) throw new Error(`rule ${rule} is broken: ${text}`);
+}
+
+const membersOn = (machine: TestMachine): Promise<string> =>
+  machine.ok("kuorum member list | awk '{print $1, $2, $3}'");
+
+/** Types a line that is a dry run, or that must be refused. */
+async function changesNothing({ machine, voters }: Typing, line: string, isRefused: boolean): Promise<void> {
+  const witness = voters.find((each) => each !== machine)!;
+  const before = await membersOn(witness);
+  const { code, stdout, stderr } = await machine.run(line);
+  check((code !== 0) === isRefused, 1, `${line} exited with ${code}: ${stdout}${stderr}`);
+  check(!stderr.includes('etcdserver:'), 2, `${line} printed a bare error of etcd: ${stderr}`);
+  check(before === (await membersOn(witness)), 2, `${line} has changed the members`);
+}
+
+/** Returns when each replica restarted, from the output of `kuorum upgrade` with a time before each line. */
+const restartsIn = (output: string): { fromMs: number; toMs: number }[] =>
+  [...output.matchAll(/^(\d+) .*replica-\d +restarted +([\d.]+) s/gm)].map(([, atMs, seconds]) => ({
+    fromMs: Number(atMs) - Number(seconds) * 1000,
+    toMs: Number(atMs),
+  }));
+
+let installations = 0;
+
+export const commands: Record<string, (typing: Typing) => Promise<unknown>> = {
+  'dry runs': async (typing) => {
+    const other = typing.voters.find((each) => each !== typing.machine)!.name;
+    const lines = [`replace ${typing.replica}`, `machine remove ${other}`, 'leave', 'upgrade', 'up'];
+    await changesNothing(typing, `kuorum ${lines[typing.random.below(lines.length)]} --dry-run`, false);
+  },
+  'status and recover while it is stopped': async (typing) => {
+    const { machine } = typing;
+    await machine.ok('kuorum down');
+    await typing.voters.find((each) => each !== machine)!.until('kubectl get --raw /readyz', /^ok/);
+    const { losses = '' } = JSON.parse(await machine.ok('kuorum status -o json')) as ClusterStatus;
+    check(!losses.includes('no majority'), 5, losses);
+    await changesNothing(typing, 'kuorum recover --yes', true);
+    await machine.ok('kuorum up --detach');
+  },
+  'removals while it is stopped': async (typing) => {
+    const [first, second] = typing.voters.filter((each) => each !== typing.machine) as [TestMachine, TestMachine];
+    const line = typing.random.below(2) === 0 ? `kuorum machine remove ${second.name}` : 'kuorum leave --yes';
+    await typing.machine.ok('kuorum down');
+    await changesNothing({ ...typing, machine: first, voters: [second] }, line, true);
+    await typing.machine.ok('kuorum up --detach');
+  },
+  replace: ({ machine, replica }) => machine.ok(`kuorum replace ${replica}`),
+  'interrupted replace': async ({ machine, replica, random }) => {
+    await machine.run(`timeout -s KILL ${1 + random.below(8)} kuorum replace ${replica}`);
+    const { code, stdout, stderr } = await machine.run('kuorum up --detach');
+    check(code === 0, 2, `\`kuorum up\` did not continue: ${stdout}${stderr}`);
+  },
+  'upgrade on all at once': async ({ voters }) => {
+    // another copy of Node.js makes another installation
+    const folder = `node-${installations++ % 2}`;
+    const stamp = 'while read -r line; do echo "$(date +%s%3N) $line"; done';
+    const line = `set -o pipefail; mkdir -p ${folder}; cp -nL bin/node ${folder}/; PATH=~/${folder}:$PATH kuorum upgrade | ${stamp}`;
+    const restarts = (await Promise.all(voters.map((each) => each.ok(line)))).flatMap(restartsIn);
+    restarts.sort((a, b) => a.fromMs - b.fromMs);
+    const overlaps = restarts.some(({ fromMs }, i) => fromMs < (restarts[i - 1]?.toMs ?? 0));
+    check(restarts.length === voters.length && !overlaps, 3, `the restarts were ${JSON.stringify(restarts)}`);
+  },
+};
