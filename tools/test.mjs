@@ -18,8 +18,10 @@ import { isEndToEnd, suiteOf } from './test-suites.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum']);
+const isSlow = (file) => suiteOf(file) === 'slow';
 // a file or a group that hangs; how long one takes on a busy machine says nothing
-const timeoutMsOf = (files) => (files.length > 1 ? 1_200_000 : 720_000);
+const timeoutMsOf = (files) => (files.some(isSlow) ? 1_800_000 : files.length > 1 ? 1_200_000 : 720_000);
+const startsClusters = (file) => isEndToEnd(file) || isSlow(file);
 // as many as e2e/testing/ports.ts keeps apart
 const jobsMax = 8;
 // another file starts when the CPUs were idle for this share of this time
@@ -126,7 +128,7 @@ async function runAll(groups, jobs, start) {
   const jobsRunning = new Map();
   let room = true;
   for (const group of groups) {
-    const forMs = group.files.some(isEndToEnd) ? idleForClusterMs : idleForMs;
+    const forMs = group.files.some(startsClusters) ? idleForClusterMs : idleForMs;
     while (jobsRunning.size >= jobsAtLeast && !(room && jobsRunning.size < jobsAtMost))
       room = await Promise.race([cpusIdle(forMs), ...jobsRunning.values()]);
     let job = 0;
@@ -147,8 +149,8 @@ const { values: options, positionals: paths } = parseArgs({
   },
 });
 const filesOf = (path) => (statSync(path).isFile() ? [path] : [...testFiles(path, options.suite)]);
-// clusters and kubelets take longest: they run first, and the short files fill the gaps
-const rankOf = (file) => (isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2);
+// slow tests, clusters and kubelets take longest: they run first, and the short files fill the gaps
+const rankOf = (file) => (isSlow(file) ? -1 : isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2);
 const files = [...new Set((paths.length > 0 ? paths : [root]).flatMap(filesOf))]
   .map((file) => relative(root, file))
   .sort((a, b) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1));
@@ -167,13 +169,13 @@ function report(result) {
   if (result.failed > 0) console.log(result.output.replace(/^/gm, '     '));
 }
 
-if (files.some(isEndToEnd)) {
+if (files.some(startsClusters)) {
   // once for all: to look for changes takes as long as many a command of `kuorum`
   await build();
   environment.KUORUM_NO_BUILD = '1';
 }
 const compiled = await compileTests(root, files);
-const groups = groupTests(root, files, isEndToEnd).map((group) => ({
+const groups = groupTests(root, files, startsClusters).map((group) => ({
   name: nameOf(group),
   files: group,
   program: programOf(group, compiled),
