@@ -68,6 +68,15 @@ async function run(spec: ExecSpec, input: object, isInteractive: boolean): Promi
   }
 }
 
+/** The error does not quote the output, which may hold a secret. */
+function statusIn(output: string, command: string): Credential | undefined {
+  try {
+    return (JSON.parse(output) as { status?: Credential }).status;
+  } catch {
+    throw new Error(`${command} must print only an ExecCredential as JSON`);
+  }
+}
+
 /** `cluster` is what programs get that want `provideClusterInfo`. */
 export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = systemClock): ProgramCredentials {
   const apiVersion = spec.apiVersion ?? 'client.authentication.k8s.io/v1';
@@ -80,7 +89,7 @@ export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = s
     try {
       if (spec.interactiveMode === 'Always' && !interactive) throw new Error('it needs a terminal as its input');
       const text = await run(spec, { apiVersion, kind: 'ExecCredential', spec: input }, interactive);
-      const { status } = JSON.parse(text) as { status?: Credential };
+      const status = statusIn(text, spec.command);
       if (!status?.token && !status?.clientCertificateData)
         throw new Error('it printed neither a token nor a certificate');
       return status;

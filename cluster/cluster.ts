@@ -51,7 +51,7 @@ export { removeFolder, removeLinks, renewLinks } from './project/links.ts';
 export { forgetGoneClusters, knownClusters } from './project/state-home.ts';
 export { runtimeNoteOf, switchHint } from './runtime/choose-runtime.ts';
 export { nodeNotes } from './runtime/node-notes.ts';
-export { componentRestarter } from './start/restart-crashed.ts';
+export { componentRestarter, restartsComponents } from './start/restart-crashed.ts';
 export { checkLoopback } from './start/loopback.ts';
 export { beginStart, endStart } from './start/start-one.ts';
 export type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from './status/cluster-status.ts';

@@ -15,6 +15,7 @@ import {
   isStoppedByCommand,
   notifyReady,
   onWantedPorts,
+  restartsComponents,
   stopReasonOf,
   switchHint,
   wantedFor,
@@ -69,7 +70,10 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boo
     const { layout } = current(cluster);
     const known = crashed;
     crashed = componentsOf(layout).filter((name) => hasCrashed(layout, name));
-    for (const name of crashed) if (!known.includes(name)) say(`${name} ${stopReasonOf(layout, name)}`);
+    for (const name of crashed.filter((each) => !known.includes(each))) {
+      const next = restartsComponents(layout.config, isService) ? 'It starts again' : `Run \`kuorum start ${name}\``;
+      say(`${name} ${stopReasonOf(layout, name)}. ${next}`);
+    }
     const line = statusLine(await new Cluster(layout).status(), terminal ? process.stdout.columns : undefined);
     if (terminal) process.stdout.write(`\r\x1b[2K${line}`);
     const essence = line.replace(/revision \d+/, '');

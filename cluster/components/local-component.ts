@@ -47,7 +47,7 @@ function folderGuard(layout: Layout): Part {
   return { name: 'folder', failed, stop: () => Promise.resolve(cancel()) };
 }
 
-/** The balancer starts the other components again after a crash. The link, or else a replica, does that for the balancer. */
+/** The balancer starts the other components again after a crash. The link and the replicas do that for the balancer. */
 function restarter(layout: Layout, own: string, log: Log): Part[] {
   if (process.env['KUORUM_FRONT_HEALS'] === undefined) return [];
   const covers = (component: string): boolean => (own === 'front') !== (component === 'front');
@@ -203,8 +203,7 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   for (const { failed } of parts) void failed?.then(noteDamage);
   onEndClients(layout, name, endClients);
   const bounds = [name, ...(audit ? [auditLogOf(name)] : [])].map((each) => logBound(layout, each, log));
-  const restarts = layout.config.restartComponents === 'true' ? restarter(layout, name, log) : [];
-  await liveUntilSignal([folderGuard(layout), ...bounds, ...restarts, ...parts], log);
+  await liveUntilSignal([folderGuard(layout), ...bounds, ...restarter(layout, name, log), ...parts], log);
 }
 
 /** Runs one process of a cluster that `kuorum up` created. */

@@ -98,9 +98,8 @@ function documentOf(source: string, { path, lines }: Reading): Document.Parsed {
   const broken = document?.errors[0];
   if (document !== undefined && broken === undefined && second === undefined) return document;
   const { line } = lines.linePos(broken?.pos[0] ?? second?.range[0] ?? 0);
-  throw new UserError(
-    `${path}:${line}: ${shortened(broken?.message ?? 'the file has several documents, and only one is allowed')}`,
-  );
+  const reason = broken?.message ?? 'the file has several documents, and only one is allowed';
+  throw new UserError(`${path}:${line}: ${reason.includes('call stack') ? 'nested too deeply' : shortened(reason)}`);
 }
 
 /** Finds the targets of aliases, and refuses repeated keys. The package `yaml` needs quadratic time for both. */

@@ -30,7 +30,7 @@ export interface Plan {
 }
 
 /** Running processes read all other keys of cluster.yaml only at their start. */
-const keysWithoutRestart = ['replicas', 'nodes.count', 'nodes.groups'];
+const keysWithoutRestart = ['replicas', 'nodes.count', 'nodes.groups', 'restartComponents'];
 
 const stateIn = ({ processes }: Observed, component: string): RunState => processes[component] ?? 'stopped';
 const runningIn = (observed: Observed): string[] =>
