@@ -105,9 +105,9 @@ function seldom(pauseMs: number, duty: Duty): Duty {
   let [version, dueMs] = [0, 0];
   return async (host, own, log) => {
     const now = host.link.table.version;
-    if (version === now && systemClock.nowMs() < dueMs) return;
+    if (version === now && systemClock.monotonicMs() < dueMs) return;
     await duty(host, own, log);
-    [version, dueMs] = [now, systemClock.nowMs() + pauseMs];
+    [version, dueMs] = [now, systemClock.monotonicMs() + pauseMs];
   };
 }
 
