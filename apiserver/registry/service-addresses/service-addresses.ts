@@ -255,12 +255,14 @@ export class ServiceAddresses implements Allocator {
       guards.push({ key: this.#ipKey(ip), modRevision: 0 });
       operations.push({ put: { key: this.#ipKey(ip), value: encodeForStore(addressOf(ip, service)) } });
     }
-    const added = onlyIn(nodePortsOf(service), nodePortsOf(before)).map((port) => this.#portKey(port));
+    const ports = nodePortsOf(service);
+    const oldPorts = nodePortsOf(before);
+    const added = onlyIn(ports, oldPorts).map((port) => this.#portKey(port));
     const value = Buffer.from(JSON.stringify({ service: `${namespace}/${name}` }));
     for (const key of added) operations.push({ put: { key, value } });
     const released = [
       ...onlyIn(clusterIpsOf(before), clusterIpsOf(service)).map((ip) => this.#ipKey(ip)),
-      ...onlyIn(nodePortsOf(before), nodePortsOf(service)).map((port) => this.#portKey(port)),
+      ...onlyIn(oldPorts, ports).map((port) => this.#portKey(port)),
     ];
     for (const key of released) operations.push({ delete: { key } });
     if (added.length > portGuardsMax) {
