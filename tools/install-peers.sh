@@ -21,7 +21,7 @@ collector_release=0.165.0
 debian_packages=(etcd-server etcd-client nghttp2-client containerd runc umoci docker-registry busybox-static containernetworking-plugins
   iptables nftables iproute2 curl bind9-dnsutils netcat-openbsd dnsperf libcap2-bin redis-server uidmap zstd e2fsprogs wget socat iperf stress)
 # for all suites but `peers`
-ci_packages=(etcd-server etcd-client runc uidmap nftables iptables iproute2 busybox-static chromium curl e2fsprogs faketime nghttp2-client)
+ci_packages=(etcd-server etcd-client runc uidmap nftables iptables iproute2 busybox-static chromium curl e2fsprogs zstd)
 
 say() { echo "peers: $*"; }
 have() { command -v "$1" >/dev/null; }
