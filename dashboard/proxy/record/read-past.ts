@@ -8,6 +8,9 @@ const pageItems = 200;
 /** The server repeats its history at once, and ends the watch after this time. A busy one may have sent only a part, or nothing. */
 const watchSeconds = 1;
 const watchesMax = 20;
+const attemptsMax = 3;
+/** This message of API servers names the oldest version from which a watch may begin. */
+const tooOld = /^too old resource version: \d+ \((\d+)\)/;
 /** Stores forget earlier versions after five minutes. */
 const historyMsMax = 300_000;
 
@@ -45,6 +48,16 @@ export interface PastRequest {
 
 const versionOf = ({ metadata }: AnyObject): number => Number(metadata?.resourceVersion);
 
+/** The server's cache of a kind begins later than the store's history: it has started late, or has dropped old events. */
+class HistoryBeginsLater extends Error {
+  readonly from: number;
+
+  constructor(from: number) {
+    super(`the history begins after version ${from}`);
+    this.from = from;
+  }
+}
+
 async function* eventsOf(request: PastRequest): AsyncGenerator<PastEvent, void, void> {
   const { transport, path, from, until, signal } = request;
   const wanted = new Set(request.wanted);
@@ -53,6 +66,9 @@ async function* eventsOf(request: PastRequest): AsyncGenerator<PastEvent, void, 
     const query = `watch=true&resourceVersion=${version}&timeoutSeconds=${watchSeconds}`;
     const bytes = await transport.stream({ method: 'GET', path: `${path}?${query}`, signals: [signal] });
     for await (const event of parseJsonLines<PastEvent>(bytes)) {
+      const { message } = event.object as { readonly message?: string };
+      const oldest = event.type === 'ERROR' ? Number(tooOld.exec(message ?? '')?.[1]) : 0;
+      if (oldest > version && oldest < until) throw new HistoryBeginsLater(oldest);
       // the store has forgotten this part meanwhile
       if (event.type === 'ERROR' || versionOf(event.object) > until) return;
       version = versionOf(event.object);
@@ -80,11 +96,19 @@ async function firstVersions(request: PastRequest, wanted: Set<string>): Promise
   return found;
 }
 
-/**
- * Reads what has happened to the objects of a kind before the first list. It reads the history twice: first to learn which objects have
- * changed, because only their first versions matter, and then the changes.
- */
-export async function readPast(request: PastRequest): Promise<ClusterRecord> {
+/** Reads what has happened to the objects of a kind before the first list, as far back as the server can tell. */
+export async function readPast(request: PastRequest, attempt = 1): Promise<ClusterRecord> {
+  try {
+    return await readFrom(request);
+  } catch (error) {
+    if (!(error instanceof HistoryBeginsLater) || attempt === attemptsMax) throw error;
+    const { from } = error;
+    return readPast({ ...request, from, wanted: request.wanted.filter((version) => version > from) }, attempt + 1);
+  }
+}
+
+/** Reads the history twice: first to learn which objects have changed, because only their first versions matter, and then the changes. */
+async function readFrom(request: PastRequest): Promise<ClusterRecord> {
   const { kind, typed, pause } = request;
   const past = new ClusterRecord();
   const created = new Set<string>();
