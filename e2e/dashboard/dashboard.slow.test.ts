@@ -65,13 +65,13 @@ const views = ['', 'changes', 'list/pods', 'list/nodes', 'object/deployments.app
 void t.test('the dashboard of a running cluster', { skip: lacking('chromium', 'kubectl') }, async (t) => {
   const cluster = await startCluster({ replicas: 3, nodes: 2 });
   t.teardown(() => cluster.destroy());
-  await cluster.kubectl(['apply', '-f', '-'], {
-    input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: causes.map(({ object }) => object) }),
-  });
   const browser = await startBrowser(t);
   const replicas = clusterReplicas(cluster.dataDir, true);
   const dashboard = await openDashboard(t, cluster.kubeconfig, { replicas });
   const { page, faults } = await openPage(browser, dashboard.newLink());
+  await cluster.kubectl(['apply', '-f', '-'], {
+    input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: causes.map(({ object }) => object) }),
+  });
 
   await t.test('finds five causes why a pod does not start', async (t) => {
     for (const { says, shows } of causes) {
