@@ -1,4 +1,4 @@
-/** What a store of others can do to us: sit behind a slow link, refuse calls, go back in time, or be no etcd. */
+/** An external store may be behind a slow link, refuse calls, go back in time, or not be etcd. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import t from 'tap';
@@ -121,7 +121,8 @@ void t.test('kine is refused by name', async (t) => {
 });
 
 void t.test('a client notices lost writes, even if others have raised the revision again', async (t) => {
-  const [url, restored] = [await startStore(t), await startStore(t)];
+  const url = await startStore(t);
+  const restored = await startStore(t);
   const other = clientOf(t, { servers: [restored] });
   for (let i = 0; i < 10; i++) await put(other, '/a/other');
   const link = await startLink(t, url);

@@ -1,4 +1,4 @@
-/** What a link does after a `kuorum recover` beside a majority that was only out of reach. link/conflicts.ts decides. */
+/** Handles a `kuorum recover` that ran beside a majority that was only out of reach. link/conflicts.ts decides. */
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { haltFileOf, isVoting, linkFileOf, otherMachines, readLinkFile } from '../config/machine-table.ts';

@@ -4,7 +4,7 @@ import type { Machine, Machines } from '../config/machine-table.ts';
 import { answerOf } from '../link/asked.ts';
 import type { Reports } from '../status/machine-report.ts';
 
-/** What the data on this machine offers for a recovery. */
+/** The data on this machine that a recovery can use. */
 export interface OwnData {
   /** the number of its voters whose data is usable */
   readonly votes: number;

@@ -1,4 +1,4 @@
-/** What a machine tells the others about itself, and how a command asks them. */
+/** The report of a machine about itself, and the call that asks the others for theirs. */
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { longWaits } from '../../base/time/long-wait.ts';

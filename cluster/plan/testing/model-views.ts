@@ -1,4 +1,4 @@
-/** What a command on a host of the model observes, in the types that the planner gets from real machines. */
+/** The observations of a command on a host of the model, in the types that the planner gets from real machines. */
 import { parseClusterConfig } from '../../config/cluster-config.ts';
 import type { ClusterConfig } from '../../config/config-schema.ts';
 import type { Asked } from '../../link/asked.ts';
