@@ -2,7 +2,7 @@ import { nextRound, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { changeCluster } from '../changes/cluster-lock.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
-import { componentsOf, routerName, type Layout } from '../layout/layout.ts';
+import { componentsOf, type Layout } from '../layout/layout.ts';
 import { latestLayout } from '../layout/state.ts';
 import type { Part } from '../lifecycle/process-life.ts';
 import { hasCrashed, stopReasonOf } from '../processes/processes.ts';
@@ -36,10 +36,7 @@ export function componentRestarter(first: Layout, { covers, isService = false, s
   const look = async (): Promise<void> => {
     const layout = latest();
     if (!restartsComponents(layout.config, isService)) return;
-    // a shell restarts the router
-    const crashed = componentsOf(layout).filter(
-      (name) => name !== routerName && covers(name) && hasCrashed(layout, name),
-    );
+    const crashed = componentsOf(layout).filter((name) => covers(name) && hasCrashed(layout, name));
     for (const component of delays.due(crashed, systemClock.monotonicMs())) {
       await changeCluster(layout.dataDir, (now) => restart(now, component), say).catch((error: unknown) =>
         say(`cannot start ${component} again: ${messageOf(error)}`),
