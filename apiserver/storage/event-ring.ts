@@ -65,7 +65,8 @@ export class EventRing {
 
   /** Forgets expired events, and packs the replaced and deleted versions in the others. */
   age(): void {
-    for (const { type, previous, current } of this.since(this.#revisionsAtAge.at(-1) ?? 0) ?? this.#all()) {
+    const packedUpTo = Math.max(this.#revisionsAtAge.at(-1) ?? 0, this.#completeAfter);
+    for (const { type, previous, current } of this.since(packedUpTo) ?? []) {
       previous?.pack();
       if (type === 'DELETED') current.pack();
     }
@@ -76,10 +77,6 @@ export class EventRing {
       if ((this.#events[this.#head] as CacheEvent).revision > expired) break;
       this.#forgetOldest();
     }
-  }
-
-  #all(): CacheEvent[] {
-    return this.#events.slice(this.#head) as CacheEvent[];
   }
 
   #forgetOldest(): void {
