@@ -7,7 +7,7 @@ import type { Server, Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { systemClock } from '../clock.ts';
 
-/** The descriptors that each kind of client leaves free. The store's clients get more, so that an operator can still reach it. */
+/** The descriptors that each kind of client leaves free. The store's clients may use more, so that an operator can reach it. */
 const reserves = { api: 256, store: 128 } as const;
 /** Below this limit, the reserves shrink in proportion. */
 const limitOfFullReserve = 512;
