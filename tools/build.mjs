@@ -44,6 +44,7 @@ const sourceFolders = [
   'controllers',
   'node',
   'cluster',
+  'diagnosis',
   'dashboard',
   'library',
   'cli',

@@ -84,8 +84,9 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'node/fleet',
     'node/kubelet',
   ],
-  dashboard: ['client', 'api', 'controllers'],
-  library: ['api', 'client', 'cluster', 'dashboard'],
+  diagnosis: ['client', 'api'],
+  dashboard: ['client', 'api', 'controllers', 'diagnosis'],
+  library: ['api', 'client', 'cluster', 'diagnosis'],
   cli: ['*'],
   chaos: ['*'],
   bench: ['*'],
@@ -126,7 +127,7 @@ export const pure: readonly string[] = ['raft/core', 'store/mvcc', 'store/auth',
  * folder connect the rooms, and no room may import them.
  */
 export const rooms: Readonly<Record<string, readonly string[]>> = {
-  dashboard: ['model', 'page', 'proxy', 'why'],
+  dashboard: ['model', 'page', 'proxy'],
   cluster: [
     'folders',
     'config',

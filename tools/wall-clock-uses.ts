@@ -21,6 +21,7 @@ const stamps = [
   'cli/recording/',
   'cluster/log-export/',
   'dashboard/',
+  'diagnosis/',
   'library/testkit/object-server.ts',
   'node/fleet/fleet.ts',
   'node/fleet/served-node.ts',

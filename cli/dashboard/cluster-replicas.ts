@@ -1,8 +1,8 @@
 import { UserError } from '../../base/user-error.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
-import { replicaActions } from '../../dashboard/model/replicas.ts';
-import type { Election, ReplicaAction, ReplicasView, ReplicaView } from '../../dashboard/model/replicas.ts';
+import { replicaActions } from '../../diagnosis/model/replicas.ts';
+import type { Election, ReplicaAction, ReplicasView, ReplicaView } from '../../diagnosis/model/replicas.ts';
 import type { ReplicaSource } from '../../dashboard/proxy/show-replicas.ts';
 
 const electionsMax = 20;

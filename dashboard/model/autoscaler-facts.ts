@@ -5,7 +5,7 @@ import type {
   MetricStatus,
   MetricTarget,
 } from '../../api/types/autoscaling-v2.ts';
-import type { AnyObject } from './object.ts';
+import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { Fact } from './object-view.ts';
 
 type Value = Partial<MetricTarget>;

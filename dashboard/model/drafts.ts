@@ -1,4 +1,4 @@
-import type { Difference } from './differences.ts';
+import type { Difference } from '../../diagnosis/model/differences.ts';
 
 export interface ObjectRef {
   readonly kind: string;

@@ -1,7 +1,7 @@
 import type { Pod, ServiceStatus } from '../../api/types/core-v1.ts';
 import type { IngressSpec } from '../../api/types/networking-v1.ts';
 import { autoscalerFacts } from './autoscaler-facts.ts';
-import type { AnyObject } from './object.ts';
+import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ContainerView, Fact } from './object-view.ts';
 
 const text = (value: unknown): string => {

@@ -1,13 +1,13 @@
 /** The messages between the page and the proxy. One WebSocket of a tab carries all of its exchanges, each with a number. */
-import type { ChangeList, ChangesRequest } from './changes.ts';
+import type { ChangeList, ChangesRequest } from '../../diagnosis/model/changes.ts';
 import type { Draft, DraftRequest, ObjectRef } from './drafts.ts';
-import type { Evidence, EvidenceRequest } from './evidence.ts';
-import type { KindInfo } from './kinds.ts';
+import type { Evidence, EvidenceRequest } from '../../diagnosis/model/evidence.ts';
+import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 import type { LogBatch, LogRequest } from './log-lines.ts';
 import type { ObjectRequest, ObjectView } from './object-view.ts';
 import type { ProblemList, ProblemsRequest } from './problem-list.ts';
-import type { ReplicaAction, ReplicasView } from './replicas.ts';
-import type { Rollout } from './rollout.ts';
+import type { ReplicaAction, ReplicasView } from '../../diagnosis/model/replicas.ts';
+import type { Rollout } from '../../diagnosis/model/rollout.ts';
 import type { Found } from './search.ts';
 import type { TableRequest, TableWindow } from './tables.ts';
 import type { TerminalRequest } from './terminal.ts';

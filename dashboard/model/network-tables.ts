@@ -2,12 +2,12 @@ import { matcherOfSelector, matcherOfSet } from '../../api/meta/labels.ts';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { Ingress, NetworkPolicyIngressRule, NetworkPolicyPeer } from '../../api/types/networking-v1.ts';
-import { nameOf, namespaceOf } from './causes/cluster-view.ts';
-import type { ClusterView } from './causes/cluster-view.ts';
-import { policiesOf, policyKind } from './causes/network-policies.ts';
-import { routesOf } from './causes/route-causes.ts';
-import { backendCause } from './causes/service-causes.ts';
-import type { AnyObject } from './object.ts';
+import { nameOf, namespaceOf } from '../../diagnosis/model/causes/cluster-view.ts';
+import type { ClusterView } from '../../diagnosis/model/causes/cluster-view.ts';
+import { policiesOf, policyKind } from '../../diagnosis/model/causes/network-policies.ts';
+import { routesOf } from '../../diagnosis/model/causes/route-causes.ts';
+import { backendCause } from '../../diagnosis/model/causes/service-causes.ts';
+import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { RelatedRow, RelatedTable } from './object-view.ts';
 
 const rowsMax = 200;

@@ -1,7 +1,7 @@
-import type { Brief } from './brief.ts';
-import type { EventNote } from './causes/cause.ts';
-import type { Condition, ObjectLink } from './object.ts';
-import type { Level } from './state-words.ts';
+import type { Brief } from '../../diagnosis/model/brief.ts';
+import type { EventNote } from '../../diagnosis/model/causes/cause.ts';
+import type { Condition, ObjectLink } from '../../diagnosis/model/object.ts';
+import type { Level } from '../../diagnosis/model/state-words.ts';
 
 export interface ObjectRequest {
   readonly kind: string;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { orderShown } from './problem-list.ts';
 import type { ProblemList } from './problem-list.ts';
-import type { Problem } from './problems.ts';
+import type { Problem } from '../../diagnosis/model/problems.ts';
 
 const listOf = (ids: string, isReady: boolean): ProblemList => ({
   problems: ids.split('').map((id) => ({ id }) as Problem),

@@ -1,4 +1,4 @@
-import type { Problem } from './problems.ts';
+import type { Problem } from '../../diagnosis/model/problems.ts';
 
 export interface ProblemsRequest {
   /** '' for all */

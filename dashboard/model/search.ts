@@ -1,5 +1,5 @@
-import type { Brief } from './brief.ts';
-import type { ObjectLink } from './object.ts';
+import type { Brief } from '../../diagnosis/model/brief.ts';
+import type { ObjectLink } from '../../diagnosis/model/object.ts';
 
 export interface Found {
   readonly link: ObjectLink;

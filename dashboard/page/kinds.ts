@@ -1,5 +1,5 @@
 import { computed, signal } from '@preact/signals';
-import type { KindInfo } from '../model/kinds.ts';
+import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 import { ask, welcome } from './live.ts';
 import { changeQuery, namespace } from './route.ts';
 

@@ -1,4 +1,4 @@
-import { replicaKind } from '../model/replica-problems.ts';
+import { replicaKind } from '../../diagnosis/model/replica-problems.ts';
 import { computed, signal } from '@preact/signals';
 
 /** The address behind `#`: `#/list/pods?in=shop`. `in` is the namespace, and `at` a moment of the past. */

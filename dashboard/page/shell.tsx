@@ -1,13 +1,13 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import type { KindInfo } from '../model/kinds.ts';
+import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 import type { Welcome } from '../model/messages.ts';
 import { clockText } from './clock-text.ts';
 import { groups, kindNamed, kinds, namespaces, plural } from './kinds.ts';
 import { later } from './later.tsx';
 import { connection, welcome } from './live.ts';
 import { look, lookWords, nextLook } from './look.ts';
-import { isFault } from '../model/problems.ts';
+import { isFault } from '../../diagnosis/model/problems.ts';
 import { problems } from './problems.ts';
 import { changeQuery, href, moment, namespace, route } from './route.ts';
 import { isSearching } from './searching.ts';

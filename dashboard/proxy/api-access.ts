@@ -5,8 +5,8 @@ import { resourcePath } from '../../client/resources.ts';
 import { Transport } from '../../client/transport.ts';
 import { ApiError } from '../../client/types.ts';
 import type { ClientConfig, KubeClient, ResourceRef } from '../../client/types.ts';
-import { kindId } from '../model/kinds.ts';
-import type { KindInfo } from '../model/kinds.ts';
+import { kindId } from '../../diagnosis/model/kinds.ts';
+import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 
 /** Groups whose names end like this, and those without a dot, belong to Kubernetes. */
 const isBuiltIn = (group: string): boolean => !group.includes('.') || group.endsWith('.k8s.io');

@@ -7,7 +7,7 @@ import { DashboardServer } from './dashboard-server.ts';
 import { draftChange } from './draft-change.ts';
 import type { Handler, Handlers } from './exchange.ts';
 import { findObjects } from './find-objects.ts';
-import { ClusterRecord } from './record/cluster-record.ts';
+import { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { RecordFeed } from './record/feed-record.ts';
 import { PageLoading } from './page-loading.ts';
 import { openTerminal } from './open-terminal.ts';

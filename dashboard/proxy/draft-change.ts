@@ -3,9 +3,9 @@ import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { resourcePath } from '../../client/resources.ts';
-import { differencesOf } from '../model/differences.ts';
+import { differencesOf } from '../../diagnosis/model/differences.ts';
 import type { DraftRequest, Wish } from '../model/drafts.ts';
-import type { AnyObject } from '../model/object.ts';
+import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
 

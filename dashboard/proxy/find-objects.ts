@@ -1,7 +1,7 @@
 import type { Found } from '../model/search.ts';
 import { searchRank } from '../model/search.ts';
 import type { Handler } from './exchange.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 
 const foundMax = 40;
 

@@ -5,9 +5,9 @@ import { clusterListers } from '../../controllers/scheduler/cache/cluster-lister
 import type { ListerOf } from '../../controllers/scheduler/cache/cluster-listers.ts';
 import { PodFilter } from '../../controllers/scheduler/pod-filter.ts';
 import { podInfoOf } from '../../controllers/scheduler/cache/pod-info.ts';
-import type { NodeVerdict } from '../model/evidence.ts';
-import { refusalText } from '../model/causes/scheduling-causes.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
+import type { NodeVerdict } from '../../diagnosis/model/evidence.ts';
+import { refusalText } from '../../diagnosis/model/causes/scheduling-causes.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { recordLister } from './record/record-lister.ts';
 
 /** Objects to read in a turn of the event loop. */

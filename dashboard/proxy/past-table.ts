@@ -1,7 +1,7 @@
 import { rfc3339 } from '../../base/clock.ts';
-import { briefOf } from '../model/brief.ts';
+import { briefOf } from '../../diagnosis/model/brief.ts';
 import type { TableRow } from '../model/tables.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import type { TableSource } from './table-list.ts';
 
 const columns = [

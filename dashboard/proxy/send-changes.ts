@@ -2,7 +2,7 @@ import { systemClock } from '../../base/clock.ts';
 import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
 import { Bell } from './bell.ts';
 import type { Handler } from './exchange.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 
 const quietMsMin = 300;
 /** Reading takes at most a part of the time. */

@@ -1,10 +1,10 @@
 import { rfc3339, systemClock } from '../../base/clock.ts';
-import { briefOf } from '../model/brief.ts';
-import type { ChangeList, ChangesRequest, ChangeView, Minute } from '../model/changes.ts';
-import { differencesOf } from '../model/differences.ts';
+import { briefOf } from '../../diagnosis/model/brief.ts';
+import type { ChangeList, ChangesRequest, ChangeView, Minute } from '../../diagnosis/model/changes.ts';
+import { differencesOf } from '../../diagnosis/model/differences.ts';
 import type { Handler } from './exchange.ts';
-import { changeAgeMsMax } from './record/cluster-record.ts';
-import type { Change, ClusterRecord } from './record/cluster-record.ts';
+import { changeAgeMsMax } from '../../diagnosis/record/cluster-record.ts';
+import type { Change, ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import type { FeedState } from './record/feed-record.ts';
 import { sendChanges } from './send-changes.ts';
 

@@ -1,17 +1,17 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { fieldInTemplate } from '../model/evidence.ts';
-import type { Evidence, EvidenceRequest } from '../model/evidence.ts';
-import { excerptOfLog, readLinesMax } from '../model/mistakes/log-excerpt.ts';
-import type { AnyObject, ObjectLink } from '../model/object.ts';
+import { fieldInTemplate } from '../../diagnosis/model/evidence.ts';
+import type { Evidence, EvidenceRequest } from '../../diagnosis/model/evidence.ts';
+import { excerptOfLog, readLinesMax } from '../../diagnosis/model/mistakes/log-excerpt.ts';
+import type { AnyObject, ObjectLink } from '../../diagnosis/model/object.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
-import { inspectContainer } from './inspect-container.ts';
+import { inspectContainer } from '../../diagnosis/inspect-container.ts';
 import { nodeVerdicts } from './node-verdicts.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
-import { RecordView } from './record/record-view.ts';
-import type { Knows } from './record/record-view.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
+import { RecordView } from '../../diagnosis/record/record-view.ts';
+import type { Knows } from '../../diagnosis/record/record-view.ts';
 import { excerptOf } from './yaml-lines.ts';
 
 const logLines = 30;

@@ -5,8 +5,8 @@ import type { LogLine, LogRequest } from '../model/log-lines.ts';
 import type { ApiAccess } from './api-access.ts';
 import { Bell } from './bell.ts';
 import type { Exchange, Handler } from './exchange.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
-import { podsBelow } from './record/pods-below.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
+import { podsBelow } from '../../diagnosis/record/pods-below.ts';
 
 const sourcesMax = 50;
 const tailLines = 500;

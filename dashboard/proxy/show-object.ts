@@ -1,20 +1,20 @@
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { endpointSlices } from '../../client/resources.ts';
-import { briefOf } from '../model/brief.ts';
+import { briefOf } from '../../diagnosis/model/brief.ts';
 import { containersOf, factsOf } from '../model/facts.ts';
 import { networkTables } from '../model/network-tables.ts';
-import type { AnyObject } from '../model/object.ts';
+import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ObjectRequest, ObjectView, Relative } from '../model/object-view.ts';
-import { levelRanks } from '../model/state-words.ts';
+import { levelRanks } from '../../diagnosis/model/state-words.ts';
 import type { ApiAccess } from './api-access.ts';
 import { Bell } from './bell.ts';
 import type { Handler } from './exchange.ts';
 import { followList } from './follow-list.ts';
-import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
-import { hideSecrets } from './record/hide-secrets.ts';
-import { RecordView } from './record/record-view.ts';
-import type { Knows } from './record/record-view.ts';
+import type { ClusterRecord, Recorded } from '../../diagnosis/record/cluster-record.ts';
+import { hideSecrets } from '../../diagnosis/record/hide-secrets.ts';
+import { RecordView } from '../../diagnosis/record/record-view.ts';
+import type { Knows } from '../../diagnosis/record/record-view.ts';
 import { yamlOf } from './yaml-lines.ts';
 
 const relativesMax = 100;

@@ -1,9 +1,9 @@
 import { systemClock } from '../../base/clock.ts';
-import type { Problem } from '../model/problems.ts';
-import { replicaProblems } from '../model/replica-problems.ts';
+import type { Problem } from '../../diagnosis/model/problems.ts';
+import { replicaProblems } from '../../diagnosis/model/replica-problems.ts';
 import type { Handler } from './exchange.ts';
-import { ProblemFinder } from './problem-finder.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
+import { ProblemFinder } from '../../diagnosis/problem-finder.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import type { FeedState } from './record/feed-record.ts';
 import { sendChanges } from './send-changes.ts';
 import type { ReplicaSource } from './show-replicas.ts';

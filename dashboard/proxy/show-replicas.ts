@@ -1,5 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import type { ReplicaAction, ReplicasView } from '../model/replicas.ts';
+import type { ReplicaAction, ReplicasView } from '../../diagnosis/model/replicas.ts';
 import type { Handler } from './exchange.ts';
 
 const periodMs = 1000;

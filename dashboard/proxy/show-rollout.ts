@@ -1,9 +1,9 @@
-import type { Life, Rollout } from '../model/rollout.ts';
-import { rolloutOf } from '../model/rollout.ts';
+import type { Life, Rollout } from '../../diagnosis/model/rollout.ts';
+import { rolloutOf } from '../../diagnosis/model/rollout.ts';
 import type { ObjectRef } from '../model/drafts.ts';
 import type { Handler } from './exchange.ts';
-import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
-import { podsBelow } from './record/pods-below.ts';
+import type { ClusterRecord, Recorded } from '../../diagnosis/record/cluster-record.ts';
+import { podsBelow } from '../../diagnosis/record/pods-below.ts';
 import { sendChanges } from './send-changes.ts';
 
 const podsMax = 100;

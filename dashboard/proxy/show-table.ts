@@ -5,7 +5,7 @@ import { Bell } from './bell.ts';
 import type { Handler } from './exchange.ts';
 import { arrangeRows, isSelector } from './row-order.ts';
 import { pastTable } from './past-table.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { TableList } from './table-list.ts';
 import type { TableSource } from './table-list.ts';
 

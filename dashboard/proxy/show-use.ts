@@ -9,9 +9,9 @@ import type { ObjectRef } from '../model/drafts.ts';
 import type { UseRequest, UseView } from '../model/use.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
-import type { ClusterRecord } from './record/cluster-record.ts';
-import { unpack } from './record/packed.ts';
-import { podsBelow } from './record/pods-below.ts';
+import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
+import { unpack } from '../../diagnosis/record/packed.ts';
+import { podsBelow } from '../../diagnosis/record/pods-below.ts';
 
 const root = '/apis/metrics.k8s.io/v1beta1';
 /** Kubelets measure every 15 s. */

@@ -1,7 +1,7 @@
 import { isCollection, parseDocument } from 'yaml';
 import { writeYaml } from '../../api/codec/yaml.ts';
-import type { YamlLine } from '../model/evidence.ts';
-import type { AnyObject } from '../model/object.ts';
+import type { YamlLine } from '../../diagnosis/model/evidence.ts';
+import type { AnyObject } from '../../diagnosis/model/object.ts';
 
 const linesBefore = 3;
 const linesMax = 14;

@@ -6,7 +6,7 @@ import { configMaps } from '../../client/resources.ts';
 import { eventually } from '../../client/testing/eventually.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { ApiAccess } from '../../dashboard/proxy/api-access.ts';
-import { ClusterRecord } from '../../dashboard/proxy/record/cluster-record.ts';
+import { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { RecordFeed } from '../../dashboard/proxy/record/feed-record.ts';
 import type * as library from '../../library/types.ts';
 import { buildOnce, pause } from '../testing/local-cluster.ts';

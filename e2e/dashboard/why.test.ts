@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
-import type { Diagnosis } from '../../dashboard/why/diagnosis.ts';
+import type { Diagnosis } from '../../diagnosis/diagnosis.ts';
 import { startCluster } from '../../library/start-cluster.ts';
 import { buildOnce, kuorum } from '../testing/local-cluster.ts';
 

@@ -1,12 +1,12 @@
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { containersIn } from '../../dashboard/model/causes/spec-references.ts';
-import { kindId } from '../../dashboard/model/kinds.ts';
-import type { ClusterRecord, Recorded } from '../../dashboard/proxy/record/cluster-record.ts';
-import { lastLines } from '../../dashboard/why/diagnosis.ts';
-import { eventLines, section } from '../../dashboard/why/finding-text.ts';
-import { problemsText } from '../../dashboard/why/problems-text.ts';
-import { readCluster } from '../../dashboard/why/read-cluster.ts';
+import { containersIn } from '../../diagnosis/model/causes/spec-references.ts';
+import { kindId } from '../../diagnosis/model/kinds.ts';
+import type { ClusterRecord, Recorded } from '../../diagnosis/record/cluster-record.ts';
+import { lastLines } from '../../diagnosis/diagnosis.ts';
+import { eventLines, section } from '../../diagnosis/finding-text.ts';
+import { problemsText } from '../../diagnosis/problems-text.ts';
+import { readCluster } from '../../diagnosis/read-cluster.ts';
 import type { FoundTarget } from './find-target.ts';
 import { objectLines } from './report.ts';
 

@@ -1,5 +1,5 @@
 import { useComputed } from '@preact/signals';
-import { ageText } from '../../model/age.ts';
+import { ageText } from '../../../diagnosis/model/age.ts';
 import { nowMs } from '../now.ts';
 
 /** The browser takes 20 ms to prepare its first text of a date, so it comes with the pointer. */

@@ -1,4 +1,4 @@
-import type { Difference } from '../../model/differences.ts';
+import type { Difference } from '../../../diagnosis/model/differences.ts';
 
 /** `spec.template.spec.containers[web].image` → `containers[web].image`: the part that people know. */
 const shortPath = (path: string): string =>

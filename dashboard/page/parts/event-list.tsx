@@ -1,4 +1,4 @@
-import type { EventNote } from '../../model/causes/cause.ts';
+import type { EventNote } from '../../../diagnosis/model/causes/cause.ts';
 import { Age } from './age.tsx';
 import { Mark } from './mark.tsx';
 

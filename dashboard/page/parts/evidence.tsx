@@ -1,6 +1,6 @@
-import type { Evidence, NodeVerdict } from '../../model/evidence.ts';
-import { withMistake } from '../../model/evidence.ts';
-import type { Problem } from '../../model/problems.ts';
+import type { Evidence, NodeVerdict } from '../../../diagnosis/model/evidence.ts';
+import { withMistake } from '../../../diagnosis/model/evidence.ts';
+import type { Problem } from '../../../diagnosis/model/problems.ts';
 import { kindNamed } from '../kinds.ts';
 import { moment, objectHref } from '../route.ts';
 import { useTopic } from '../use-topic.ts';

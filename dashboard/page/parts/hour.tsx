@@ -1,4 +1,4 @@
-import type { Minute } from '../../model/changes.ts';
+import type { Minute } from '../../../diagnosis/model/changes.ts';
 import { clockText } from '../clock-text.ts';
 import { changeQuery, moment } from '../route.ts';
 

@@ -1,4 +1,4 @@
-import { logSpans } from '../../model/log-colors.ts';
+import { logSpans } from '../../../diagnosis/model/log-colors.ts';
 
 /** A log line in its colours. */
 export const LogText = ({ text }: { text: string }) => (

@@ -1,4 +1,4 @@
-import type { Level } from '../../model/state-words.ts';
+import type { Level } from '../../../diagnosis/model/state-words.ts';
 
 type Shape = Level | 'done';
 

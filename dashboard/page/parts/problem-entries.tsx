@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
-import type { Problem } from '../../model/problems.ts';
-import { replicaKind } from '../../model/replica-problems.ts';
+import type { Problem } from '../../../diagnosis/model/problems.ts';
+import { replicaKind } from '../../../diagnosis/model/replica-problems.ts';
 import { kindNamed } from '../kinds.ts';
 import { later } from '../later.tsx';
 import { Age } from './age.tsx';

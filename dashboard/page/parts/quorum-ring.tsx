@@ -1,4 +1,4 @@
-import type { ReplicaView } from '../../model/replicas.ts';
+import type { ReplicaView } from '../../../diagnosis/model/replicas.ts';
 
 const size = 190;
 const radius = 62;

@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import type { ObjectLink } from '../../model/object.ts';
+import type { ObjectLink } from '../../../diagnosis/model/object.ts';
 import type { UseRange } from '../../model/use.ts';
 import { useTopic } from '../use-topic.ts';
 

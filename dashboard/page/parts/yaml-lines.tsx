@@ -1,4 +1,4 @@
-import type { YamlLine } from '../../model/evidence.ts';
+import type { YamlLine } from '../../../diagnosis/model/evidence.ts';
 
 /** Splits `- name: web` into its parts, to colour the key. */
 const keyPattern = /^(\s*(?:- )*)("[^"]+"|[^\s:"'#][^:]*?)(:)(?= |$)(.*)$/;

@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import type { ChangeView } from '../../model/changes.ts';
+import type { ChangeView } from '../../../diagnosis/model/changes.ts';
 import { clockText } from '../clock-text.ts';
 import { kindNamed } from '../kinds.ts';
 import { Differences } from '../parts/differences.tsx';

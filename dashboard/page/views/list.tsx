@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { countText } from '../../model/count-text.ts';
 import type { Cell, TableColumn, TableRow, TableWindow } from '../../model/tables.ts';
-import { levelOfWord } from '../../model/state-words.ts';
+import { levelOfWord } from '../../../diagnosis/model/state-words.ts';
 import { kindNamed, plural } from '../kinds.ts';
 import { Age } from '../parts/age.tsx';
 import { Mark, isDone } from '../parts/mark.tsx';

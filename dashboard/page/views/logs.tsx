@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { countText } from '../../model/count-text.ts';
-import { plainText } from '../../model/log-colors.ts';
+import { plainText } from '../../../diagnosis/model/log-colors.ts';
 import type { LogLine } from '../../model/log-lines.ts';
 import { subscribe } from '../live.ts';
 import { LogText } from '../parts/log-text.tsx';

@@ -1,6 +1,6 @@
 import { countText } from '../../model/count-text.ts';
 import type { ObjectRequest, ObjectView as View } from '../../model/object-view.ts';
-import { levelOfWord } from '../../model/state-words.ts';
+import { levelOfWord } from '../../../diagnosis/model/state-words.ts';
 import { kindNamed } from '../kinds.ts';
 import { later } from '../later.tsx';
 import { welcome } from '../live.ts';

@@ -1,7 +1,7 @@
 import { counted } from '../../../base/text/counted.ts';
 import { countText } from '../../model/count-text.ts';
 import type { ProblemList } from '../../model/problem-list.ts';
-import { isFault } from '../../model/problems.ts';
+import { isFault } from '../../../diagnosis/model/problems.ts';
 import { ProblemEntries } from '../parts/problem-entries.tsx';
 import { problems } from '../problems.ts';
 

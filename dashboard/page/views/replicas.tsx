@@ -1,7 +1,12 @@
 import { useSignal } from '@preact/signals';
-import { failuresLeft } from '../../model/replicas.ts';
-import type { Election, ReplicaAction, ReplicasView as Replicas, ReplicaView } from '../../model/replicas.ts';
-import type { Level } from '../../model/state-words.ts';
+import { failuresLeft } from '../../../diagnosis/model/replicas.ts';
+import type {
+  Election,
+  ReplicaAction,
+  ReplicasView as Replicas,
+  ReplicaView,
+} from '../../../diagnosis/model/replicas.ts';
+import type { Level } from '../../../diagnosis/model/state-words.ts';
 import { ask } from '../live.ts';
 import { Age } from '../parts/age.tsx';
 import { Notice } from '../parts/notice.tsx';

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { Rollout, RolloutGroup } from '../../model/rollout.ts';
+import type { Rollout, RolloutGroup } from '../../../diagnosis/model/rollout.ts';
 import { Mark } from '../parts/mark.tsx';
 import { useTopic } from '../use-topic.ts';
 

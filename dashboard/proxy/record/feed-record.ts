@@ -4,26 +4,18 @@ import { isForbidden } from '../../../client/api-errors.ts';
 import type { Follower } from '../../../client/list-watch.ts';
 import { ApiError } from '../../../client/types.ts';
 import type { KubeList } from '../../../client/types.ts';
-import { sliceKind } from '../../model/causes/service-causes.ts';
-import type { KindInfo } from '../../model/kinds.ts';
-import type { AnyObject } from '../../model/object.ts';
+import { sliceKind } from '../../../diagnosis/model/causes/service-causes.ts';
+import { isFollowed, selectorOf } from '../../../diagnosis/record/recorded-kinds.ts';
+import type { KindInfo } from '../../../diagnosis/model/kinds.ts';
+import type { AnyObject } from '../../../diagnosis/model/object.ts';
 import type { ApiAccess } from '../api-access.ts';
 import { Bell } from '../bell.ts';
 import { followList } from '../follow-list.ts';
-import type { ClusterRecord } from './cluster-record.ts';
+import type { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
 import { oldestVersion } from './oldest-version.ts';
 import { changedMs, readPast } from './read-past.ts';
-import type { Knows } from './record-view.ts';
+import type { Knows } from '../../../diagnosis/record/record-view.ts';
 
-/** Kinds that only repeat others, or change all the time. */
-const leftOut = new Set([
-  'leases.coordination.k8s.io',
-  'endpoints',
-  'componentstatuses',
-  'events.events.k8s.io',
-  'pods.metrics.k8s.io',
-  'nodes.metrics.k8s.io',
-]);
 /** The kinds that tell what is wrong: they come first. */
 const urgent = new Set(['pods', 'nodes', 'deployments.apps', 'replicasets.apps', 'events']);
 const definitions = new Set(['customresourcedefinitions.apiextensions.k8s.io', 'apiservices.apiregistration.k8s.io']);
@@ -35,15 +27,6 @@ const sliceObjects = 25;
 const retryMs = 5000;
 /** An extension API server that hangs must not keep the page waiting. */
 const slowKindMs = 10_000;
-
-export const isFollowed = ({ id, verbs }: Pick<KindInfo, 'id' | 'verbs'>): boolean =>
-  verbs.includes('watch') && !leftOut.has(id);
-
-/** The EndpointSlices of a Service with a selector only repeat its pods. */
-export const selectorOf = (kind: string): { readonly labelSelector?: string } =>
-  kind === sliceKind
-    ? { labelSelector: 'endpointslice.kubernetes.io/managed-by!=endpointslice-controller.k8s.io' }
-    : {};
 
 /** Takes the objects of one kind over into the record. */
 class KindFeed implements Follower<AnyObject> {

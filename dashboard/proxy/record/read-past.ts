@@ -1,8 +1,8 @@
 import { systemClock } from '../../../base/clock.ts';
 import { parseJsonLines } from '../../../client/json-lines.ts';
 import type { Transport } from '../../../client/transport.ts';
-import type { AnyObject } from '../../model/object.ts';
-import { ClusterRecord } from './cluster-record.ts';
+import type { AnyObject } from '../../../diagnosis/model/object.ts';
+import { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
 
 const pageItems = 200;
 /** The server repeats its history at once, and ends the watch after this time. A busy one may have sent only a part, or nothing. */

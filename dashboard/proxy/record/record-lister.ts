@@ -1,5 +1,5 @@
 import type { KubeObject, Lister } from '../../../client/types.ts';
-import type { ClusterRecord, Recorded } from './cluster-record.ts';
+import type { ClusterRecord, Recorded } from '../../../diagnosis/record/cluster-record.ts';
 
 /** Reads one kind of the record like an informer's cache, as it was at a moment. */
 export function recordLister<T extends KubeObject>(record: ClusterRecord, kind: string, atMs: number): Lister<T> {

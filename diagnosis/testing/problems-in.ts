@@ -4,8 +4,8 @@ import { kindId } from '../model/kinds.ts';
 import { groupOf } from '../model/object.ts';
 import type { AnyObject } from '../model/object.ts';
 import type { Problem } from '../model/problems.ts';
-import { ProblemFinder } from '../proxy/problem-finder.ts';
-import { ClusterRecord } from '../proxy/record/cluster-record.ts';
+import { ProblemFinder } from '../problem-finder.ts';
+import { ClusterRecord } from '../record/cluster-record.ts';
 
 export const nowMs = Date.parse('2026-01-01T12:00:00Z');
 export const ago = (seconds: number): string => new Date(nowMs - seconds * 1000).toISOString();

@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
-import { lastAppliedAnnotation } from '../../../api/meta/annotations.ts';
-import type { AnyObject } from '../../model/object.ts';
+import { lastAppliedAnnotation } from '../../api/meta/annotations.ts';
+import type { AnyObject } from '../model/object.ts';
 
 /** Differs in each run, so that nobody can look the digests up. */
 const salt = randomBytes(16);

@@ -1,7 +1,7 @@
 import t from 'tap';
-import type { Clock } from '../../../base/clock.ts';
-import { systemClock } from '../../../base/clock.ts';
-import type { AnyObject } from '../../model/object.ts';
+import type { Clock } from '../../base/clock.ts';
+import { systemClock } from '../../base/clock.ts';
+import type { AnyObject } from '../model/object.ts';
 import { ClusterRecord, changeAgeMsMax } from './cluster-record.ts';
 
 const startMs = Date.parse('2026-01-01T12:00:00Z');

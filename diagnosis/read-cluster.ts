@@ -1,15 +1,15 @@
 import pLimit from 'p-limit';
-import { messageOf } from '../../base/message-of.ts';
-import { isForbidden } from '../../client/api-errors.ts';
-import { discoverResources } from '../../client/discovery.ts';
-import type { DiscoveredResource } from '../../client/discovery.ts';
-import { apiVersionOf } from '../../client/resources.ts';
-import type { KubeClient } from '../../client/types.ts';
-import { kindId } from '../model/kinds.ts';
-import type { AnyObject } from '../model/object.ts';
-import { ClusterRecord } from '../proxy/record/cluster-record.ts';
-import { isFollowed, selectorOf } from '../proxy/record/feed-record.ts';
-import type { Knows } from '../proxy/record/record-view.ts';
+import { messageOf } from '../base/message-of.ts';
+import { isForbidden } from '../client/api-errors.ts';
+import { discoverResources } from '../client/discovery.ts';
+import type { DiscoveredResource } from '../client/discovery.ts';
+import { apiVersionOf } from '../client/resources.ts';
+import type { KubeClient } from '../client/types.ts';
+import { kindId } from './model/kinds.ts';
+import type { AnyObject } from './model/object.ts';
+import { ClusterRecord } from './record/cluster-record.ts';
+import { isFollowed, selectorOf } from './record/recorded-kinds.ts';
+import type { Knows } from './record/record-view.ts';
 
 const pageItems = 500;
 const listsAtOnceMax = 8;

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { ProblemFinder } from '../proxy/problem-finder.ts';
+import { ProblemFinder } from '../problem-finder.ts';
 import { ago, eventOf, nowMs, objectOf, ownedBy, problemsIn, recordOf } from '../testing/problems-in.ts';
 import { bad } from './causes/cause.ts';
 import type { AnyObject } from './object.ts';

@@ -1,8 +1,8 @@
 import t from 'tap';
 import type { KubeClient } from '../../../client/types.ts';
 import { ago, eventOf, nowMs, objectOf, recordOf } from '../../testing/problems-in.ts';
-import { diagnose } from '../../why/diagnosis.ts';
-import type { Finding } from '../../why/diagnosis.ts';
+import { diagnose } from '../../diagnosis.ts';
+import type { Finding } from '../../diagnosis.ts';
 import type { AnyObject } from '../object.ts';
 
 interface Case {

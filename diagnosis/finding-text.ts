@@ -1,9 +1,9 @@
-import { counted } from '../../base/text/counted.ts';
-import { printable } from '../../base/readable-log.ts';
-import { ageText } from '../model/age.ts';
-import type { EventNote } from '../model/causes/cause.ts';
-import { someOf } from '../model/causes/cluster-view.ts';
-import { plainText } from '../model/log-colors.ts';
+import { counted } from '../base/text/counted.ts';
+import { printable } from '../base/readable-log.ts';
+import { ageText } from './model/age.ts';
+import type { EventNote } from './model/causes/cause.ts';
+import { someOf } from './model/causes/cluster-view.ts';
+import { plainText } from './model/log-colors.ts';
 import type { Finding, Named } from './diagnosis.ts';
 
 const eventsMax = 10;

@@ -1,5 +1,5 @@
-import { systemClock } from '../../base/clock.ts';
-import type { KubeClient } from '../../client/types.ts';
+import { systemClock } from '../base/clock.ts';
+import type { KubeClient } from '../client/types.ts';
 import { diagnose } from './diagnosis.ts';
 import type { Scope } from './diagnosis.ts';
 import { findingText } from './finding-text.ts';

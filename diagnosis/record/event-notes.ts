@@ -1,5 +1,5 @@
-import type { EventNote } from '../../model/causes/cause.ts';
-import type { AnyObject } from '../../model/object.ts';
+import type { EventNote } from '../model/causes/cause.ts';
+import type { AnyObject } from '../model/object.ts';
 
 const notesMaxEach = 20;
 const objectsMax = 5000;

@@ -1,8 +1,8 @@
-import { Slices } from '../../base/time/slices.ts';
-import { brokenSince, causeOf } from '../model/causes/object-causes.ts';
-import { isInNamespace } from '../model/object.ts';
-import { problemsOf } from '../model/problems.ts';
-import type { Broken, Problem } from '../model/problems.ts';
+import { Slices } from '../base/time/slices.ts';
+import { brokenSince, causeOf } from './model/causes/object-causes.ts';
+import { isInNamespace } from './model/object.ts';
+import { problemsOf } from './model/problems.ts';
+import type { Broken, Problem } from './model/problems.ts';
 import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
 import { RecordView } from './record/record-view.ts';
 import type { Knows, Unpacked } from './record/record-view.ts';

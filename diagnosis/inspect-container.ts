@@ -1,13 +1,13 @@
-import type { ConfigMap, Pod } from '../../api/types/core-v1.ts';
-import { timeoutSignal } from '../../base/time/timeout.ts';
-import { configMaps, resourcePath, secrets } from '../../client/resources.ts';
-import type { KubeClient } from '../../client/types.ts';
-import type { Cause } from '../model/causes/cause.ts';
-import { namespaceOf } from '../model/causes/cluster-view.ts';
-import type { ClusterView } from '../model/causes/cluster-view.ts';
-import { containersIn, requiredBy } from '../model/causes/spec-references.ts';
-import { findMistake } from '../model/mistakes/find-mistake.ts';
-import type { Mistake, Source } from '../model/mistakes/suspect.ts';
+import type { ConfigMap, Pod } from '../api/types/core-v1.ts';
+import { timeoutSignal } from '../base/time/timeout.ts';
+import { configMaps, resourcePath, secrets } from '../client/resources.ts';
+import type { KubeClient } from '../client/types.ts';
+import type { Cause } from './model/causes/cause.ts';
+import { namespaceOf } from './model/causes/cluster-view.ts';
+import type { ClusterView } from './model/causes/cluster-view.ts';
+import { containersIn, requiredBy } from './model/causes/spec-references.ts';
+import { findMistake } from './model/mistakes/find-mistake.ts';
+import type { Mistake, Source } from './model/mistakes/suspect.ts';
 
 const sourcesMax = 20;
 const timeoutMs = 5000;

@@ -1,9 +1,9 @@
-import type { LabelMatcher } from '../../../api/meta/labels.ts';
-import type { Pod } from '../../../api/types/core-v1.ts';
-import type { EventNote } from '../../model/causes/cause.ts';
-import { nameOf, namespaceOf, uidOf } from '../../model/causes/cluster-view.ts';
-import type { ClusterView, WithMetadata } from '../../model/causes/cluster-view.ts';
-import type { ObjectLink } from '../../model/object.ts';
+import type { LabelMatcher } from '../../api/meta/labels.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
+import type { EventNote } from '../model/causes/cause.ts';
+import { nameOf, namespaceOf, uidOf } from '../model/causes/cluster-view.ts';
+import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts';
+import type { ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
 
 /** Says whether a record has all objects of a kind in a namespace; '' means all namespaces. */

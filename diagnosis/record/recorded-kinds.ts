@@ -1,0 +1,21 @@
+import { sliceKind } from '../model/causes/service-causes.ts';
+import type { KindInfo } from '../model/kinds.ts';
+
+/** Kinds that only repeat others, or change all the time. */
+const leftOut = new Set([
+  'leases.coordination.k8s.io',
+  'endpoints',
+  'componentstatuses',
+  'events.events.k8s.io',
+  'pods.metrics.k8s.io',
+  'nodes.metrics.k8s.io',
+]);
+
+export const isFollowed = ({ id, verbs }: Pick<KindInfo, 'id' | 'verbs'>): boolean =>
+  verbs.includes('watch') && !leftOut.has(id);
+
+/** The EndpointSlices of a Service with a selector only repeat its pods. */
+export const selectorOf = (kind: string): { readonly labelSelector?: string } =>
+  kind === sliceKind
+    ? { labelSelector: 'endpointslice.kubernetes.io/managed-by!=endpointslice-controller.k8s.io' }
+    : {};
