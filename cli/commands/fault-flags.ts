@@ -10,12 +10,18 @@ export const refuse = (text: string): never => {
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
+/** Writes a time in the largest unit that divides it. */
+function limitText(ms: number): string {
+  const [unit, size] = Object.entries(unitMs).findLast(([, each]) => ms % each === 0)!;
+  return `${ms / size}${unit}`;
+}
+
 export function timeOf(flag: string, text: string, minMs: number, maxMs: number): number {
   const [, amount, unit = ''] = /^(\d+)(ms|s|m|h)$/.exec(text) ?? [];
   const ms = Number(amount) * (unitMs[unit] ?? NaN);
   if (ms >= minMs && ms <= maxMs) return ms;
   return refuse(
-    `${flag} must be a duration from ${minMs} ms to ${maxMs / 3_600_000} h, such as 30s or 5m, not "${text}"`,
+    `${flag} must be a duration from ${limitText(minMs)} to ${limitText(maxMs)}, such as 30s, not "${text}"`,
   );
 }
 
