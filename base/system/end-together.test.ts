@@ -1,0 +1,30 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import t from 'tap';
+import { sleep } from '../clock.ts';
+import { processStateOf } from './process-table.ts';
+
+/** Starts a paused process and an orphan in sessions of their own, prints their numbers, and then runs `end`. */
+const programOf = (end: string): string => `
+const { execSync, spawn } = require('node:child_process');
+const guard = require(${JSON.stringify(new URL('end-together.ts', import.meta.url).pathname)}).endTogether(2);
+const paused = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
+paused.unref();
+paused.kill('SIGSTOP');
+console.log(paused.pid, String(execSync('sleep 600 >/dev/null 2>&1 & echo $!')).trim());
+${end}`;
+
+async function childrenAfter(end: string): Promise<number[]> {
+  const parent = spawn(process.execPath, ['--import', 'tsx', '-e', programOf(end)], { stdio: 'pipe' });
+  const [[printed]] = await Promise.all([once(parent.stdout, 'data'), once(parent, 'exit')]);
+  return String(printed).split(' ').map(Number);
+}
+
+void t.test('endTogether() ends the processes of a command after SIGKILL, but not released ones', async (t) => {
+  const released = await childrenAfter('guard.release()');
+  t.teardown(() => released.forEach((pid) => process.kill(pid, 'SIGKILL')));
+  const pids = await childrenAfter('process.kill(process.pid, "SIGKILL")');
+  t.equal(pids.length, 2);
+  while (pids.some((pid) => processStateOf(pid) !== 'gone')) await sleep(20);
+  t.strictSame(released.map(processStateOf), ['paused', 'running']);
+});

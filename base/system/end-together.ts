@@ -1,0 +1,53 @@
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { endSignals } from './end-signals.ts';
+
+/** The time that a command has for its own clean-up after a signal. */
+const cleanUpMs = 15_000;
+
+/**
+ * Waits until its input closes, which the kernel does when the command ends in any way. Then it ends each process that has the
+ * variable `$1`: by SIGTERM, and after 3 s by SIGKILL. A line of input releases it.
+ */
+const guardScript = `
+read -r _ && exit
+marked() {
+  if [ -e /proc/self/environ ]; then grep -ls "$1=" /proc/[0-9]*/environ | cut -d/ -f3
+  else ps axeww -o pid,command | sed -n "s/^ *\\([0-9]*\\) .* $1[=].*/\\1/p"; fi
+}
+for signal in TERM CONT CONT KILL KILL KILL; do
+  pids=$(marked "$1")
+  [ -n "$pids" ] || exit
+  kill -s $signal $pids
+  [ $signal = TERM ] || sleep 1.5
+done`;
+
+export interface Guard {
+  /** the variable that marks the processes. A process that must outlive this one must not inherit it */
+  readonly variable: string;
+  /** lets the processes that still run continue */
+  release(): void;
+}
+
+/**
+ * Makes all processes that this one starts from now on, and theirs, end with it, even after SIGKILL. If this process still runs
+ * `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and should end sooner.
+ */
+export function endTogether(exitCode: number): Guard {
+  const variable = `KUORUM_RUN_${randomBytes(8).toString('hex')}`;
+  const guard = spawn('/bin/sh', ['-c', guardScript, 'kuorum-guard', variable], {
+    detached: true, // Ctrl-C and a kill of the process group must not reach it
+    stdio: ['pipe', 'ignore', 'ignore'],
+    cwd: '/',
+    env: { ...process.env, PATH: `${process.env['PATH']}:/usr/bin:/bin` },
+  });
+  guard.unref();
+  guard.stdin.on('error', () => {}); // somebody has killed the guard
+  process.env[variable] = '1';
+  const giveUp = (): never => {
+    process.stderr.write(`kuorum: the clean-up has not ended ${cleanUpMs / 1000} s after the signal; giving up\n`);
+    return process.exit(exitCode);
+  };
+  for (const name of endSignals) process.once(name, () => setTimeout(giveUp, cleanUpMs).unref());
+  return { variable, release: () => void guard.stdin.write('\n') };
+}
