@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPair } from '../../cluster/cluster.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
-import { EtcdCalls, type Fields } from '../../store/etcd/testing/etcd-calls.ts';
+import { EtcdCalls, type Fields } from '../../store/etcd/client/etcd-calls.ts';
 
 export interface StoreStream<Req extends object, Res> {
   send(request: Req): void;

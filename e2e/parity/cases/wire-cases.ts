@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { group } from '../parity-case.ts';
 import type { CaseOptions, ParityCase } from '../parity-case.ts';
 import type { Session } from '../session.ts';
-import { codecOf } from '../../../store/etcd/testing/etcd-calls.ts';
+import { codecOf } from '../../../store/etcd/client/etcd-calls.ts';
 import { framed } from '../wire-client.ts';
 
 const grpcHeaders = { 'content-type': 'application/grpc', te: 'trailers' };

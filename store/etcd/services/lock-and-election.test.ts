@@ -8,7 +8,7 @@ import type {
 } from '../../../wire/proto/etcd-services-types.ts';
 import type { LeaseGrantResponse, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { type Fields, addUser, answerOf, enableAuth, tokenOf } from '../testing/test-auth.ts';
-import type { StartedCall } from '../testing/etcd-calls.ts';
+import type { StartedCall } from '../client/etcd-calls.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';
 import type { EtcdMemberOptions } from '../member/member.ts';
 import { TestCluster } from '../testing/test-cluster.ts';

@@ -2,8 +2,8 @@
 import type { ChannelCredentials, ClientDuplexStream, ClientReadableStream } from '@grpc/grpc-js';
 import type { LeaseKeepAliveResponse, WatchRequest, WatchResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { EtcdCalls } from './etcd-calls.ts';
-import type { Fields, StartedCall } from './etcd-calls.ts';
+import { EtcdCalls } from '../client/etcd-calls.ts';
+import type { Fields, StartedCall } from '../client/etcd-calls.ts';
 
 export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 export const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();

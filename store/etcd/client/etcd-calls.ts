@@ -22,7 +22,7 @@ export function codecOf(path: string): ProtoMethod {
 }
 
 /**
- * Calls one member's etcd API by grpc-js, without retries. The clients of tests and benchmarks use this class, so that they do not
+ * Calls one member's etcd API by grpc-js, without retries. The clients of tests and of `kuorum chaos` use this class, so that they do not
  * share code with the tested server.
  */
 export class EtcdCalls {
