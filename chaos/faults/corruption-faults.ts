@@ -15,6 +15,7 @@ import { basename, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { recordHeaderBytes, segmentHeaderBytes } from '../../raft/runtime/wal/record.ts';
+import { recordsEnd } from '../../raft/runtime/wal/segment-scan.ts';
 import { snapshotCount } from '../cluster/chaos-cluster.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { bytesOf } from '../../sim/check/wire.ts';
@@ -138,7 +139,7 @@ const flipped = 'a bit of it is flipped';
 
 /** Flips a bit in acknowledged data before intact records, which no crash can explain. */
 function flipInLog({ planned }: Strike, file: string): { detail: string; undo: () => void } {
-  const lastSound = Math.floor(statSync(file).size / 2);
+  const lastSound = Math.floor(recordsEnd(file, readFileSync(file)) / 2);
   if (lastSound < segmentHeaderBytes + 2 * recordHeaderBytes) throw new NotNowError(`${file} is too short`);
   const at = segmentHeaderBytes + Math.floor(planned.strength * (lastSound - segmentHeaderBytes));
   const bit = planned.number % 8;
@@ -207,6 +208,7 @@ export const tornLog: Inject = (strike) =>
     if (bytes.length < segmentHeaderBytes + recordHeaderBytes) throw new NotNowError(`${file} is too short`);
     const record = recordHeaderBytes + bytes.readUInt32LE(segmentHeaderBytes + 4);
     const torn = 1 + Math.floor(strike.planned.strength * (record - 1));
+    truncateSync(file, recordsEnd(file, bytes));
     appendFileSync(file, bytes.subarray(segmentHeaderBytes, segmentHeaderBytes + torn));
     return {
       detail: `${torn} bytes of a record of ${record}`,

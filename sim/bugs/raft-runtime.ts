@@ -19,8 +19,8 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/wal/wal.ts',
-        find: 'sync ||= queued.sync;',
-        replace: 'sync = queued.sync;',
+        find: 'group.some((queued) => queued.sync);',
+        replace: 'group.at(-1)!.sync;',
       },
     ],
   },
@@ -53,8 +53,8 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/wal/wal.ts',
-        find: 'rest = dropBytes(rest, written);',
-        replace: 'rest = dropBytes(rest, Infinity);',
+        find: 'at += bytesWritten;',
+        replace: 'at += Math.max(bytesWritten, length);',
       },
     ],
   },
@@ -75,8 +75,8 @@ export const runtimeBugs: readonly Bug[] = [
     edits: [
       {
         file: 'raft/runtime/wal/open-wal.ts',
-        find: '      await truncateTail(disk, segment.file, scan.end);\n',
-        replace: '      void truncateTail;\n',
+        find: 'if (scan.end < bytes.length) await truncateTail(disk, segment.file, scan.end);',
+        replace: 'void truncateTail;',
       },
     ],
     notFound:

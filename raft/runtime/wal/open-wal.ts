@@ -112,8 +112,8 @@ async function readWal(options: OpenWalOptions, disk: Disk, segments: SegmentNam
       return replay.take(record, segment.file);
     });
     unsynced = bytes.subarray(unsyncedFrom, scan.end);
+    if (scan.end < bytes.length) await truncateTail(disk, segment.file, scan.end);
     if (scan.fault !== undefined) {
-      await truncateTail(disk, segment.file, scan.end);
       const fields = { file: segment.file, offset: scan.end, droppedBytes: bytes.length - scan.end };
       options.log.warn(
         fields,

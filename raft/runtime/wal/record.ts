@@ -1,7 +1,7 @@
 import { crc32c, flippedByte } from '../../../base/crypto/crc32c.ts';
 
 /**
- * A segment is a header and then records; all numbers are little-endian.
+ * A segment is a header and then records; all numbers are little-endian. The last segment may end with zeros.
  *
  *     segment:  | magic "KUORWAL1" | version u32 | salt u32 | sequence u64 | firstIndex u64 | zero u32 | crc u32 |   40 bytes
  *     record:   | magic u16 | type u8 | check u8 | length u32 | unsyncedFrom u32 | crc u32 | payload ... |       16 + length

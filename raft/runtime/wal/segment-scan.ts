@@ -1,11 +1,18 @@
 import { CorruptFileError } from '../disk/disk-error.ts';
-import { readRecord, recordMagicBytes, rottenByte, segmentHeaderBytes } from './record.ts';
+import {
+  decodeSegmentHeader,
+  readRecord,
+  recordHeaderBytes,
+  recordMagicBytes,
+  rottenByte,
+  segmentHeaderBytes,
+} from './record.ts';
 import type { ReadRecord, RecordFault } from './record.ts';
 
 const sectorBytes = 512;
 
 /**
- * Passes every record of a segment to `take`; returns the end of the valid part. It refuses a bad record in a segment that is
+ * Passes every record of a segment to `take`; returns the end of the valid part. Zeros after it are unused space. It refuses a bad record in a segment that is
  * not the last, or before data that was synced later; see `refuseUnlessTorn`.
  */
 export function scanSegment(
@@ -20,6 +27,7 @@ export function scanSegment(
     const record = readRecord(bytes, at, salt);
     if (typeof record === 'string') {
       if (!isLast) throw new CorruptFileError(file, at, `${faultText[record]}, and later segments follow`);
+      if (isZero(bytes.subarray(at))) break;
       refuseUnlessTorn(file, bytes, at, salt, record);
       return { end: at, fault: record };
     }
@@ -29,6 +37,12 @@ export function scanSegment(
   }
   return { end: at, fault: undefined };
 }
+
+/** The end of the records in a valid last segment, for tests that damage them. */
+export const recordsEnd = (file: string, bytes: Buffer): number =>
+  scanSegment(file, bytes, decodeSegmentHeader(bytes)?.salt ?? 0, true, () => undefined).end;
+
+const isZero = (bytes: Buffer): boolean => bytes.equals(Buffer.alloc(bytes.length));
 
 export const faultText: Readonly<Record<RecordFault, string>> = {
   short: 'a record is cut off',
@@ -48,7 +62,8 @@ function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number,
     throw new CorruptFileError(file, at, `${faultText[fault]}, and sound records follow at byte ${next.at}`);
   }
   if (next === undefined && fault === 'short') return;
-  const unwritten = zeroSectors(bytes, at, next?.at ?? bytes.length);
+  const hasLength = fault !== 'bad header' && at + recordHeaderBytes <= bytes.length;
+  const unwritten = zeroSectors(bytes, at, at + recordHeaderBytes + (hasLength ? bytes.readUInt32LE(at + 4) : 0));
   const rotten = unwritten.length > 0 ? rottenByte(bytes, at, salt) : undefined;
   const isRot = rotten !== undefined && !unwritten.some(([from, to]) => from <= rotten && rotten < to);
   if (unwritten.length > 0 && !isRot) return;
@@ -72,12 +87,12 @@ function nextRecord(bytes: Buffer, from: number, salt: number): { at: number; re
   return first;
 }
 
-/** Returns the parts of [from, to) that lie in sectors full of zeros. */
+/** Returns the sectors that overlap [from, to) and have only zeros from `from` on. */
 function zeroSectors(bytes: Buffer, from: number, to: number): [number, number][] {
   const found: [number, number][] = [];
-  for (let at = from; at < to;) {
-    const end = Math.min(to, at - (at % sectorBytes) + sectorBytes);
-    if (bytes.subarray(at, end).every((byte) => byte === 0)) found.push([at, end]);
+  for (let at = from; at < Math.min(to, bytes.length);) {
+    const end = at - (at % sectorBytes) + sectorBytes;
+    if (isZero(bytes.subarray(at, end))) found.push([at, end]);
     at = end;
   }
   return found;

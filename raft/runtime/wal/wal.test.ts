@@ -156,6 +156,41 @@ void t.test('a tail of zeros after a crash is repaired', async (t) => {
   await wal.close();
 });
 
+void t.test(
+  'small writes go into zeros, which a crash leaves behind and a start accepts without a warning',
+  async (t) => {
+    const dir = await tempDir(t);
+    const file = segmentFile(join(dir, 'wal'), 1, 2);
+    const { wal } = await openWal(optionsFor(dir));
+    const sizes = new Set();
+    for (const each of range(2, 50)) {
+      await write(wal, { entries: [each] });
+      sizes.add((await stat(file)).size);
+    }
+    await wal.abandon();
+    t.equal(sizes.size, 1, 'only the first write extends the file');
+    const again = await openWal(optionsFor(dir, { log: { ...silentLog, warn: () => t.fail('a warning') } }));
+    t.strictSame(plain(again.state.entries), plain(range(2, 50)));
+    await again.wal.close();
+  },
+);
+
+void t.test('unused space does not make a damaged last record look torn', async (t) => {
+  const dir = await tempDir(t);
+  const file = segmentFile(join(dir, 'wal'), 1, 2);
+  const { wal } = await openWal(optionsFor(dir));
+  const from = wal.bytes;
+  await write(wal, { entries: [entry(2, 1, 'x'.repeat(600))] });
+  await wal.abandon();
+  const bytes = await readFile(file);
+  for (let at = from; at < wal.bytes; at += at < from + 40 ? 1 : 37) {
+    const damaged = Buffer.from(bytes);
+    damaged[at]! ^= 0x5b;
+    await writeFile(file, damaged);
+    await t.rejects(openWal(optionsFor(dir)), { name: 'CorruptFileError', offset: from }, `byte ${at - from}`);
+  }
+});
+
 void t.test('a shorter record leaves nothing of a torn one', async (t) => {
   const dir = await tempDir(t);
   const { wal } = await openWal(optionsFor(dir));
@@ -177,7 +212,7 @@ void t.test('a batch with a missing sector is cut at its first hole', async (t) 
   const opened = await openWal(optionsFor(dir));
   await write(opened.wal, { entries: range(2, 3) });
   const from = opened.wal.bytes;
-  await Promise.all([4, 5, 6].map((i) => write(opened.wal, { entries: [entry(i, 1, 'x'.repeat(2000))] })));
+  await write(opened.wal, { entries: range(4, 6, 1, 'x'.repeat(2000)), hardState: { term: 1, vote: 'a', commit: 3 } });
   await opened.wal.close();
   const file = segmentFile(join(dir, 'wal'), 1, 2);
   const bytes = await readFile(file);

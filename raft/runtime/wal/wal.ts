@@ -15,8 +15,12 @@ import type { SegmentName } from './segment-files.ts';
 export const defaultSegmentBytes = 16 * 1024 * 1024;
 /** The approximate limit of one write and sync, so that the first waiting caller does not wait long. */
 const groupBytesMax = 16 * 1024 * 1024;
-/** IOV_MAX of Linux */
-const buffersPerWriteMax = 1024;
+/**
+ * A write that extends a file must also sync the file system's journal, which doubles its time. So a small write that does so adds
+ * this many zeros, which the next ones overwrite. Large writes add none, because that would double their bytes.
+ */
+const spareBytesMax = 256 * 1024;
+const smallWriteBytesMax = 16 * 1024;
 
 /** The data of a Ready that must become durable, in this order. */
 export interface WalWrite {
@@ -66,7 +70,10 @@ export class Wal {
   readonly #segments: SegmentName[];
   #handle: DiskFile;
   #salt: number;
+  /** the end of the current segment's records */
   #size: number;
+  /** the end of the zeros after them; never beyond `segmentBytes`, so a full segment has none */
+  #spareTo = 0;
   /** the first unsynced offset of the current segment */
   #unsyncedFrom: number;
   #olderBytes: number;
@@ -150,10 +157,12 @@ export class Wal {
     if (removed) await this.#options.faultPoint?.('raftAfterWALRelease');
   }
 
-  /** Finishes all queued writes. */
+  /** Finishes all queued writes, and frees the unused space. */
   async close(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
+    const hasSpare = !this.#ended && this.#spareTo > this.#size;
     this.#ended = true;
+    if (hasSpare) await this.#handle.truncate(this.#size).catch(() => {});
     await this.#handle.close().catch(() => {});
   }
 
@@ -172,9 +181,23 @@ export class Wal {
   }
 
   async #run(): Promise<void> {
+    const { clock, faultPoint, segmentBytes } = this.#options;
     try {
-      await Promise.resolve(); // so that writes of the same turn go out together
-      while (this.#queue.length > 0) await this.#writeGroup(this.#takeGroup());
+      while (this.#queue.length > 0) {
+        const group = this.#takeGroup();
+        const sync = group.some((queued) => queued.sync);
+        this.#groupStartedMs = clock.monotonicMs();
+        if (faultPoint !== undefined) await this.#pass('raftBeforeSave', 'write');
+        const syncedWrite = sync ? this.#syncedWrite() : undefined;
+        await this.#write(group, syncedWrite);
+        if (syncedWrite !== undefined) this.#synced(this.#groupStartedMs);
+        else if (sync) await this.#sync();
+        if (faultPoint !== undefined) await this.#pass('raftAfterSave', 'write');
+        for (const { write } of group) this.#remember(write);
+        for (const { done } of group) if (!this.#ended) done();
+        if (this.#size >= segmentBytes && !this.#ended) await this.#roll();
+        this.#groupStartedMs = undefined;
+      }
     } catch (error) {
       this.#ended = true;
       this.#queue = [];
@@ -196,29 +219,6 @@ export class Wal {
     return this.#queue.splice(0, count);
   }
 
-  async #writeGroup(group: readonly Queued[]): Promise<void> {
-    const buffers: Buffer[] = [];
-    let sync = false;
-    for (const queued of group) {
-      sync ||= queued.sync;
-      for (const { type, bytes } of queued.records) {
-        sealRecord(bytes, type, this.#unsyncedFrom, this.#salt);
-        buffers.push(bytes);
-      }
-    }
-    this.#groupStartedMs = this.#options.clock.monotonicMs();
-    if (this.#options.faultPoint !== undefined) await this.#pass('raftBeforeSave', 'write');
-    const syncedWrite = sync ? this.#syncedWrite() : undefined;
-    await this.#writeAll(buffers, syncedWrite ?? ((rest, position) => this.#handle.writev(rest, position)));
-    if (syncedWrite !== undefined) this.#synced(this.#groupStartedMs);
-    else if (sync) await this.#sync();
-    if (this.#options.faultPoint !== undefined) await this.#pass('raftAfterSave', 'write');
-    for (const { write } of group) this.#remember(write);
-    for (const { done } of group) if (!this.#ended) done();
-    if (this.#size >= this.#options.segmentBytes && !this.#ended) await this.#roll();
-    this.#groupStartedMs = undefined;
-  }
-
   /** Separate calls if faults are injected, because those happen between write and sync, and for data that is not synced yet. */
   #syncedWrite(): DiskFile['writevSynced'] {
     const { fsync, diskFault, faultPoint } = this.#options;
@@ -226,23 +226,34 @@ export class Wal {
     return alone ? this.#handle.writevSynced : undefined;
   }
 
-  async #writeAll(buffers: Buffer[], write: DiskFile['writev']): Promise<void> {
-    const { diskFault } = this.#options;
-    const file = this.#currentFile;
-    for (let from = 0; from < buffers.length; from += buffersPerWriteMax) {
-      let rest = buffers.slice(from, from + buffersPerWriteMax);
-      while (rest.length > 0) {
-        let written: number;
-        try {
-          if (diskFault !== undefined) await diskFault('write', file);
-          ({ bytesWritten: written } = await write(rest, this.#size));
-        } catch (error) {
-          throw new DiskError('write', file, error);
-        }
-        this.#size += written;
-        rest = dropBytes(rest, written);
+  async #write(group: readonly Queued[], syncedWrite: DiskFile['writevSynced']): Promise<void> {
+    const { diskFault, segmentBytes } = this.#options;
+    const records: Buffer[] = [];
+    let length = 0;
+    for (const queued of group) {
+      length += queued.size;
+      for (const { type, bytes } of queued.records) {
+        sealRecord(bytes, type, this.#unsyncedFrom, this.#salt);
+        records.push(bytes);
       }
     }
+    const start = this.#size;
+    const end = start + length;
+    const addsSpare = end > this.#spareTo && length <= smallWriteBytesMax;
+    const spareBytes = addsSpare ? Math.max(0, Math.min(spareBytesMax, segmentBytes / 4, segmentBytes - end)) : 0;
+    const bytes = Buffer.concat(records, length + Math.floor(spareBytes));
+    try {
+      for (let at = start; at < end;) {
+        if (diskFault !== undefined) await diskFault('write', this.#currentFile);
+        const rest = [at === start ? bytes : bytes.subarray(at - start)];
+        const { bytesWritten } = await (syncedWrite?.(rest, at) ?? this.#handle.writev(rest, at));
+        at += bytesWritten;
+        this.#spareTo = Math.max(this.#spareTo, at);
+      }
+    } catch (error) {
+      throw new DiskError('write', this.#currentFile, error);
+    }
+    this.#size = end;
   }
 
   async #sync(): Promise<void> {
@@ -303,6 +314,7 @@ export class Wal {
     this.#handle = handle;
     this.#salt = salt;
     this.#size = size;
+    this.#spareTo = 0;
     this.#unsyncedFrom = size;
   }
 }
@@ -313,15 +325,6 @@ function recordsOf({ mark, entries, hardState }: WalWrite): { type: RecordType; 
   for (const bytes of encodeEntries(entries)) records.push({ type: recordType.entries, bytes });
   if (hardState !== undefined) records.push({ type: recordType.hardState, bytes: encodeHardState(hardState) });
   return records;
-}
-
-function dropBytes(buffers: readonly Buffer[], count: number): Buffer[] {
-  let left = count;
-  for (const [i, buffer] of buffers.entries()) {
-    if (left < buffer.length) return [buffer.subarray(left), ...buffers.slice(i + 1)];
-    left -= buffer.length;
-  }
-  return [];
 }
 
 /** Creates a segment, which gets its name only when it is complete (header, metadata, mark, hard state) and durable. */
