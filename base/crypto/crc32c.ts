@@ -22,11 +22,10 @@ function makeTables(): Uint32Array {
 
 const table = makeTables();
 
-/** Returns the checksum of `bytes`, continued from `seed`: crc32c(b, crc32c(a)) is the checksum of a followed by b. */
-export function crc32c(bytes: Uint8Array, seed = 0): number {
+/** Returns the checksum of `bytes` from `start` to `end`, continued from `seed`: crc32c(b, crc32c(a)) is the checksum of a followed by b. */
+export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {
   let crc = ~seed;
-  const end = bytes.length;
-  let i = 0;
+  let i = start;
   for (const last = end - lanes; i <= last; i += lanes) {
     crc ^= bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
     crc =

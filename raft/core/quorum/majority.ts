@@ -11,7 +11,14 @@ export type VoteResult = 'won' | 'lost' | 'pending';
  */
 export function majorityIndex(voters: ReadonlySet<NodeId>, acked: (id: NodeId) => LogIndex): LogIndex {
   if (voters.size === 0) return Number.MAX_SAFE_INTEGER;
-  const sorted = [...voters].map(acked).sort((a, b) => b - a);
+  // an insertion sort, because `sort` would take several times as long for so few
+  const sorted: LogIndex[] = [];
+  for (const id of voters) {
+    const index = acked(id);
+    let at = sorted.length;
+    for (; at > 0 && sorted[at - 1]! < index; at--) sorted[at] = sorted[at - 1]!;
+    sorted[at] = index;
+  }
   return sorted[Math.floor(sorted.length / 2)]!;
 }
 

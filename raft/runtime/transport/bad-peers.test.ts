@@ -31,9 +31,9 @@ const cases: Readonly<Record<string, { bytes: Uint8Array; says: RegExp }>> = {
     bytes: pack([wire({ 6: [[1, 2, 7, Buffer.from('x')]] })]),
     says: /entry of the unknown type 7/,
   },
-  'a term that is no number': { bytes: pack([wire({ 3: 'two' })]), says: /whose term cannot be/ },
-  'a term below 0': { bytes: pack([wire({ 3: -1 })]), says: /whose term cannot be/ },
-  'a term beyond 2^53': { bytes: pack([wire({ 3: 2 ** 60 })]), says: /whose term cannot be/ },
+  'a term that is no number': { bytes: pack([wire({ 3: 'two' })]), says: /whose term is invalid/ },
+  'a term below 0': { bytes: pack([wire({ 3: -1 })]), says: /whose term is invalid/ },
+  'a term beyond 2^53': { bytes: pack([wire({ 3: 2 ** 60 })]), says: /whose term is invalid/ },
   'entries with a gap': {
     bytes: pack([
       wire({
@@ -43,9 +43,9 @@ const cases: Readonly<Record<string, { bytes: Uint8Array; says: RegExp }>> = {
         ],
       }),
     ]),
-    says: /whose entries cannot be/,
+    says: /whose entries is invalid/,
   },
-  'an entry without data': { bytes: pack([wire({ 6: [[1, 2, 0]] })]), says: /whose entries cannot be/ },
+  'an entry without data': { bytes: pack([wire({ 6: [[1, 2, 0]] })]), says: /whose entries is invalid/ },
   'a snapshot without a configuration': { bytes: pack([wire({ 0: 8, 11: { index: 1, term: 1 } })]), says: /snapshot/ },
 };
 

@@ -1,8 +1,6 @@
 import { Packr } from 'msgpackr';
-import type { Entry, EntryType, Message, MessageType } from '../../core/types.ts';
+import type { Entry, EntryType, Message, MessageType, SnapshotMeta } from '../../core/types.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { checkWireMessage } from './wire-message.ts';
-import type { WireEntry, WireMessage } from './wire-message.ts';
 
 /**
  * Encodes batches of messages as msgpack arrays, with positions instead of names and numbers for types. Append new fields
@@ -29,7 +27,7 @@ const entryTypes: readonly EntryType[] = ['normal', 'conf-change'];
 
 const packr = new Packr({ useRecords: false, variableMapSize: true });
 
-function toWire(m: Message): WireMessage {
+function toWire(m: Message): unknown[] {
   return [
     messageTypes.indexOf(m.type),
     m.from,
@@ -37,7 +35,7 @@ function toWire(m: Message): WireMessage {
     m.term,
     m.index ?? null,
     m.logTerm ?? null,
-    m.entries?.map((e): WireEntry => [e.term, e.index, entryTypes.indexOf(e.type), e.data]) ?? null,
+    m.entries?.map((e) => [e.term, e.index, entryTypes.indexOf(e.type), e.data]) ?? null,
     m.commit ?? null,
     m.reject ?? null,
     m.rejectHint ?? null,
@@ -47,30 +45,62 @@ function toWire(m: Message): WireMessage {
   ];
 }
 
-/** Fields in the order of `wholeMessage`, so that V8 uses one shape for received and own messages. */
-function fromWire(w: WireMessage): Message {
-  const type = messageTypes[w[0]];
-  if (type === undefined) throw new RangeError(`a peer sent a message of the unknown type ${w[0]}`);
-  const entries = w[6]?.map(([term, index, kind, data]): Entry => {
-    const entryType = entryTypes[kind];
-    if (entryType === undefined) throw new RangeError(`a peer sent an entry of the unknown type ${kind}`);
-    return { term, index, type: entryType, data };
-  });
-  const [, from, to, term, index, logTerm, , commit, reject, rejectHint, context, snapshot, commitTerm] = w;
+function refuse(field: string): never {
+  throw new RangeError(`a peer sent a message whose ${field} is invalid`);
+}
+
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+const isIds = (value: unknown): boolean => Array.isArray(value) && value.every((id) => typeof id === 'string');
+const count = (value: unknown, field: string): number => (isCount(value) ? value : refuse(field));
+const string = (value: unknown, field: string): string => (typeof value === 'string' ? value : refuse(field));
+const optionalCount = (value: unknown, field: string): number | undefined =>
+  value == null ? undefined : count(value, field);
+
+function entriesOf(wire: unknown): Entry[] {
+  if (!Array.isArray(wire)) refuse('entries');
+  const entries: Entry[] = [];
+  for (const fields of wire as unknown[]) {
+    if (!Array.isArray(fields)) refuse('entries');
+    const index = count(fields[1], 'entries');
+    const type = entryTypes[count(fields[2], 'entries')];
+    const data: unknown = fields[3];
+    if (type === undefined) throw new RangeError(`a peer sent an entry of the unknown type ${String(fields[2])}`);
+    // proposals have no index yet
+    const hasGap = index !== 0 && entries.length > 0 && index !== entries[entries.length - 1]!.index + 1;
+    if (hasGap || !(data instanceof Uint8Array)) refuse('entries');
+    entries.push({ term: count(fields[0], 'entries'), index, type, data });
+  }
+  return entries;
+}
+
+function snapshotOf(wire: Partial<SnapshotMeta>): SnapshotMeta {
+  const { voters, votersOutgoing, learners, learnersNext } = wire.confState ?? {};
+  const isValid =
+    isCount(wire.index) && isCount(wire.term) && [voters, votersOutgoing, learners, learnersNext].every(isIds);
+  return isValid ? (wire as SnapshotMeta) : refuse('snapshot');
+}
+
+/** Checks each field, because the core does not. Their order is that of `wholeMessage`, so that V8 uses one shape for all messages. */
+function fromWire(wire: unknown): Message {
+  if (!Array.isArray(wire)) throw new RangeError('a peer sent something else than a message');
+  const w = wire as unknown[];
+  const type = messageTypes[count(w[0], 'type')];
+  if (type === undefined) throw new RangeError(`a peer sent a message of the unknown type ${String(w[0])}`);
+  const reject = w[8] ?? undefined;
   return {
     type,
-    from,
-    to,
-    term,
-    index: index ?? undefined,
-    logTerm: logTerm ?? undefined,
-    entries,
-    commit: commit ?? undefined,
-    commitTerm: commitTerm ?? undefined,
-    reject: reject ?? undefined,
-    rejectHint: rejectHint ?? undefined,
-    context: context ?? undefined,
-    snapshot: snapshot ?? undefined,
+    from: string(w[1], 'from'),
+    to: string(w[2], 'to'),
+    term: count(w[3], 'term'),
+    index: optionalCount(w[4], 'index'),
+    logTerm: optionalCount(w[5], 'logTerm'),
+    entries: w[6] == null ? undefined : entriesOf(w[6]),
+    commit: optionalCount(w[7], 'commit'),
+    commitTerm: optionalCount(w[12], 'commitTerm'),
+    reject: reject === undefined || typeof reject === 'boolean' ? reject : refuse('reject'),
+    rejectHint: optionalCount(w[9], 'rejectHint'),
+    context: w[10] == null ? undefined : string(w[10], 'context'),
+    snapshot: w[11] == null ? undefined : snapshotOf(w[11]),
   };
 }
 
@@ -85,10 +115,7 @@ export function decodeMessages(bytes: Uint8Array): Message[] {
     throw new RangeError(`a peer sent what is no msgpack: ${messageOf(error)}`);
   }
   if (!Array.isArray(wire)) throw new RangeError('a peer sent something else than a batch of messages');
-  return wire.map((message: unknown) => {
-    checkWireMessage(message);
-    return fromWire(message);
-  });
+  return wire.map(fromWire);
 }
 
 /** The approximate size of a message on the wire and in a queue. */

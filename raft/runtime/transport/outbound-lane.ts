@@ -7,11 +7,11 @@ import type { Message } from '../../core/types.ts';
 import type { PeerAddress, TlsFiles } from '../types.ts';
 import { encodeMessages, messageBytes } from './message-codec.ts';
 import { dialUrl } from './dial-url.ts';
-import { batchBytesMax, identityFields, messagesPath } from './peer-protocol.ts';
+import { answerBytesMax, identityFields, messagesPath } from './peer-protocol.ts';
 import type { Identity, Lane } from './peer-protocol.ts';
 
 /** The limits of queues to a peer. Beyond them we drop messages, which Raft tolerates. */
-const queueBytesMax: Readonly<Record<Lane, number>> = { urgent: 4 * 1024 * 1024, bulk: 64 * 1024 * 1024 };
+const queueBytesMax: Readonly<Record<Lane, number>> = { urgent: 1024 * 1024, bulk: 64 * 1024 * 1024 };
 const backoffMinMs = 20;
 const backoffMaxMs = 200;
 /** The delay after a refusal, which rarely changes: the peer belongs to another cluster, for example. */
@@ -42,9 +42,6 @@ export class OutboundLane {
   #call: GrpcStream | undefined;
   #up = false;
   #stopped = false;
-  #queue: Message[] = [];
-  #queuedBytes = 0;
-  #flushing = false;
   #attempts = 0;
   #backoffMs = backoffMinMs;
   #lastTrouble = '';
@@ -71,15 +68,13 @@ export class OutboundLane {
 
   /** Returns false if the message was dropped. */
   send(message: Message): boolean {
-    if (!this.#up) return false;
-    const bytes = messageBytes(message);
-    if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > queueBytesMax[this.#options.lane]) return false;
-    this.#queue.push(message);
-    this.#queuedBytes += bytes;
-    if (!this.#flushing) {
-      this.#flushing = true;
-      queueMicrotask(() => this.#flush());
-    }
+    const call = this.#call;
+    if (!this.#up || call === undefined) return false;
+    const { lane, onSent } = this.#options;
+    if (call.queuedBytes > 0 && call.queuedBytes + messageBytes(message) > queueBytesMax[lane]) return false;
+    const bytes = encodeMessages([message]);
+    onSent(bytes.length);
+    call.send(bytes);
     return true;
   }
 
@@ -98,10 +93,9 @@ export class OutboundLane {
     let call: GrpcStream;
     try {
       call = new GrpcStream(
-        { url: dialUrl(url), path: messagesPath, metadata, tls, maxMessageBytes: batchBytesMax },
+        { url: dialUrl(url), path: messagesPath, metadata, tls, maxMessageBytes: answerBytesMax },
         {
           onMessage: () => this.#accepted(call, url),
-          onDrain: () => call === this.#call && this.#flush(),
           onEnd: (code, text) => this.#ended(call, code, text),
         },
       );
@@ -169,34 +163,6 @@ export class OutboundLane {
     const call = this.#call;
     this.#call = undefined;
     this.#up = false;
-    this.#queue = [];
-    this.#queuedBytes = 0;
-    this.#flushing = false;
     call?.close();
-  }
-
-  #flush(): void {
-    this.#flushing = false;
-    while (this.#call !== undefined && this.#queue.length > 0) {
-      const call = this.#call;
-      const bytes = encodeMessages(this.#takeBatch());
-      this.#options.onSent(bytes.length);
-      if (call.send(bytes)) continue;
-      this.#flushing = true; // until the stream has drained
-      return;
-    }
-  }
-
-  #takeBatch(): Message[] {
-    let count = 0;
-    let bytes = 0;
-    while (count < this.#queue.length && (count === 0 || bytes < batchBytesMax)) {
-      const next = messageBytes(this.#queue[count]!);
-      if (count > 0 && bytes + next > batchBytesMax) break;
-      bytes += next;
-      count++;
-    }
-    this.#queuedBytes -= bytes;
-    return this.#queue.splice(0, count);
   }
 }

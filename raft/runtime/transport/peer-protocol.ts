@@ -12,8 +12,9 @@ export type Lane = 'urgent' | 'bulk';
 const bulkTypes: ReadonlySet<MessageType> = new Set<MessageType>(['app', 'prop']);
 export const laneOf = (message: Message): Lane => (bulkTypes.has(message.type) ? 'bulk' : 'urgent');
 
-/** A frame contains one batch: either up to about `batchBytesMax`, or a single larger message. */
-export const batchBytesMax = 1024 * 1024;
+/** Answers are empty. */
+export const answerBytesMax = 1024;
+/** A frame is a list of messages. We send one in each, and older versions several. */
 export const frameBytesMax = 64 * 1024 * 1024;
 
 const protocolVersion = '1';

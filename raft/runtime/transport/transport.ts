@@ -12,7 +12,7 @@ import { decodeMessages } from './message-codec.ts';
 import { OutboundLane } from './outbound-lane.ts';
 import { OutboundSnapshot } from './outbound-snapshot.ts';
 import {
-  batchBytesMax,
+  answerBytesMax,
   bytesCodec,
   callerUrls,
   checkCaller,
@@ -149,7 +149,7 @@ export class Transport {
       path: snapshotPath,
       metadata: identityFields(own, offer.to, 'snapshot'),
       tls,
-      maxMessageBytes: batchBytesMax,
+      maxMessageBytes: answerBytesMax,
     });
     this.#snapshots.add(snapshot);
     try {

@@ -63,8 +63,8 @@ function headerCheck(bytes: Buffer, at: number): number {
 }
 
 function recordCrc(bytes: Buffer, at: number, length: number, salt: number): number {
-  const header = crc32c(bytes.subarray(at, at + 12), salt);
-  return crc32c(bytes.subarray(at + recordHeaderBytes, at + recordHeaderBytes + length), header);
+  const header = crc32c(bytes, salt, at, at + 12);
+  return crc32c(bytes, header, at + recordHeaderBytes, at + recordHeaderBytes + length);
 }
 
 /** Writes the header of a record whose payload starts at byte 16. */

@@ -25,7 +25,7 @@ export interface GrpcStreamTarget {
 export interface GrpcStreamEvents {
   onMessage(message: Uint8Array): void;
   /** called when there is room again after `send` returned false */
-  onDrain(): void;
+  onDrain?(): void;
   /** the last event. Not called if this side closes the stream */
   onEnd(code: GrpcCode, message: string): void;
 }
@@ -43,7 +43,7 @@ export class GrpcStream {
     this.#events = events;
     this.#connection = new ClientConnection(openSocket(url, tls && clientTls(tls)), {
       messageBytesMax: maxMessageBytes,
-      soon: (write) => process.nextTick(write), // callers send what belongs together as one message
+      soon: (write) => process.nextTick(write), // the messages of one callback leave together
     });
     const ended = (error: GrpcError | undefined): void => this.#end(error?.code ?? grpcCode.ok, error?.message ?? '');
     const listener = { message: (bytes: Uint8Array) => events.onMessage(bytes), ended };
@@ -52,6 +52,11 @@ export class GrpcStream {
       this.#end(grpcCode.unavailable, 'the peer does not answer'),
     );
     this.#stopKeepAlive = systemClock.every(lookMs, () => keepAlive.look(systemClock.monotonicMs()));
+  }
+
+  /** the bytes of messages that wait for the peer or the socket */
+  get queuedBytes(): number {
+    return this.#call.outboundBytes;
   }
 
   /** Sends a message, whose bytes must not change. If it returns false, wait for `onDrain`. */
@@ -67,7 +72,7 @@ export class GrpcStream {
     this.#isFull = true;
     await this.#call.drained();
     this.#isFull = false;
-    if (!this.#hasEnded) this.#events.onDrain();
+    if (!this.#hasEnded) this.#events.onDrain?.();
   }
 
   /** Ends the call and the connection, and drops unsent data. */
