@@ -1,4 +1,4 @@
-import { growHeapSlowly } from '../../base/system/grow-heap-slowly.ts';
+import { growHeapSlowly } from '../../base/system/heap-growth.ts';
 import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';

@@ -1,5 +1,7 @@
 import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
+import { growHeapFast } from '../../base/system/heap-growth.ts';
+import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { type EtcdMemberOptions, startEtcdMember } from '../../store/etcd/member/member.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
@@ -54,6 +56,8 @@ async function optionsFrom(settings: Settings, log: Log): Promise<EtcdMemberOpti
 export async function runEtcd(settings: Settings): Promise<void> {
   const log = logFrom(settings.values);
   dieLoudly(log);
+  growHeapFast();
+  releaseMemoryWhenIdle();
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const options = await optionsFrom(settings, log);
   const platform = await memberPlatformWithFaults(() => options.dataDir, log);

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
-import { growHeapSlowly } from '../../base/system/grow-heap-slowly.ts';
+import { growHeapSlowly } from '../../base/system/heap-growth.ts';
 import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
 import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';

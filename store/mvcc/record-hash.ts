@@ -1,15 +1,14 @@
-const multiply = Math.imul;
-
 /** FNV-1a over bytes, continued from `hash` */
 function overBytes(hash: number, bytes: Uint8Array): number {
-  let h = multiply(hash ^ bytes.length, 0x01000193);
-  for (let i = 0; i < bytes.length; i++) h = multiply(h ^ bytes[i]!, 0x01000193);
+  const { length } = bytes; // V8's middle tier would call a getter for each byte
+  let h = Math.imul(hash ^ length, 0x01000193);
+  for (let i = 0; i < length; i++) h = Math.imul(h ^ bytes[i]!, 0x01000193);
   return h;
 }
 
 function overNumber(hash: number, value: number): number {
-  const h = multiply(hash ^ (value >>> 0), 0x01000193);
-  return multiply(h ^ Math.floor(value / 4294967296), 0x01000193);
+  const h = Math.imul(hash ^ (value >>> 0), 0x01000193);
+  return Math.imul(h ^ Math.floor(value / 4294967296), 0x01000193);
 }
 
 /**
@@ -34,8 +33,8 @@ export function recordHash(
   if (lease !== 0n) h = overNumber(h, Number(BigInt.asUintN(48, lease)));
   // sums need good low bits, and FNV's are weak
   h ^= h >>> 16;
-  h = multiply(h, 0x85ebca6b);
+  h = Math.imul(h, 0x85ebca6b);
   h ^= h >>> 13;
-  h = multiply(h, 0xc2b2ae35);
+  h = Math.imul(h, 0xc2b2ae35);
   return (h ^ (h >>> 16)) >>> 0;
 }

@@ -48,16 +48,17 @@ export class OutBuffer {
   }
 
   append(bytes: Uint8Array): void {
-    this.#bytes += bytes.length;
-    if (bytes.length > copyBytesMax) {
+    const { length } = bytes;
+    this.#bytes += length;
+    if (length > copyBytesMax) {
       this.#closePart();
-      this.#parts.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+      this.#parts.push(Buffer.from(bytes.buffer, bytes.byteOffset, length));
       return;
     }
-    this.#reserve(bytes.length);
-    if (bytes.length >= setBytesMin) this.#chunk.set(bytes, this.#to);
-    else for (let i = 0; i < bytes.length; i++) this.#chunk[this.#to + i] = bytes[i]!;
-    this.#to += bytes.length;
+    this.#reserve(length);
+    if (length >= setBytesMin) this.#chunk.set(bytes, this.#to);
+    else for (let i = 0; i < length; i++) this.#chunk[this.#to + i] = bytes[i]!;
+    this.#to += length;
   }
 
   /** Returns the output since the last call. The bytes do not change until the socket has written them. */

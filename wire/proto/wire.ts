@@ -21,11 +21,13 @@ export class WireError extends Error {
 export class WireReader {
   readonly bytes: Uint8Array;
   pos = 0;
-  /** kept, because reading `bytes.buffer` is a call into V8 */
+  /** both are kept, because reading them from `bytes` is a call into V8 */
+  readonly #length: number;
   #buffer: ArrayBufferLike | undefined;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
+    this.#length = bytes.length;
   }
 
   /** the low 32 bits of a varint, unsigned */
@@ -194,12 +196,12 @@ export class WireReader {
   }
 
   #byte(): number {
-    if (this.pos >= this.bytes.length) throw new WireError(`message ends early at offset ${this.pos}`);
+    if (this.pos >= this.#length) throw new WireError(`message ends early at offset ${this.pos}`);
     return this.bytes[this.pos++]!;
   }
 
   #need(length: number): void {
-    if (this.pos + length > this.bytes.length) throw new WireError(`message ends early at offset ${this.pos}`);
+    if (this.pos + length > this.#length) throw new WireError(`message ends early at offset ${this.pos}`);
   }
 
   #advance(length: number): void {
@@ -212,17 +214,18 @@ export class WireReader {
 export class WireWriter {
   #buffer: Buffer = Buffer.allocUnsafeSlow(8192);
   #memory = this.#buffer.buffer;
+  #capacity = 8192;
   #pos = 8192;
 
   reset(): void {
     // a rare huge message must not stay in memory for ever
-    if (this.#buffer.length > 4 * 1024 * 1024) this.#use(Buffer.allocUnsafeSlow(8192));
-    this.#pos = this.#buffer.length;
+    if (this.#capacity > 4 * 1024 * 1024) this.#use(Buffer.allocUnsafeSlow(8192));
+    this.#pos = this.#capacity;
   }
 
   /** Small results share memory: not to be kept for long. */
   finish(): Uint8Array {
-    const size = this.#buffer.length - this.#pos;
+    const size = this.#capacity - this.#pos;
     const out = Buffer.allocUnsafe(size);
     if (size > loopBytesMax) out.set(new Uint8Array(this.#memory, this.#pos, size));
     else for (let i = 0; i < size; i++) out[i] = this.#buffer[this.#pos + i]!;
@@ -231,12 +234,12 @@ export class WireWriter {
 
   /** bytes written so far: a mark for `length` */
   mark(): number {
-    return this.#buffer.length - this.#pos;
+    return this.#capacity - this.#pos;
   }
 
   /** writes the length of what was written since `mark` */
   length(mark: number): void {
-    this.uint32(this.#buffer.length - this.#pos - mark);
+    this.uint32(this.#capacity - this.#pos - mark);
   }
 
   uint32(value: number): void {
@@ -325,10 +328,11 @@ export class WireWriter {
   }
 
   bytesField(value: Uint8Array): void {
-    this.#reserve(value.length + 5);
-    this.#pos -= value.length;
+    const { length } = value;
+    this.#reserve(length + 5);
+    this.#pos -= length;
     this.#buffer.set(value, this.#pos);
-    this.uint32(value.length);
+    this.uint32(length);
   }
 
   string(value: string): void {
@@ -352,8 +356,8 @@ export class WireWriter {
 
   #reserve(size: number): void {
     if (this.#pos >= size) return;
-    const used = this.#buffer.length - this.#pos;
-    let capacity = this.#buffer.length * 2;
+    const used = this.#capacity - this.#pos;
+    let capacity = this.#capacity * 2;
     while (capacity - used < size) capacity *= 2;
     const grown = Buffer.allocUnsafeSlow(capacity);
     grown.set(this.#buffer.subarray(this.#pos), capacity - used);
@@ -364,14 +368,15 @@ export class WireWriter {
   #use(buffer: Buffer): void {
     this.#buffer = buffer;
     this.#memory = buffer.buffer;
+    this.#capacity = buffer.length;
   }
 }
 
 const varintsMax = 1024;
 /** of the 64-bit integers written last */
-const varints = new Map<bigint, Uint8Array>();
+const varints = new Map<bigint, readonly number[]>();
 
-function varintOf(value: bigint): Uint8Array {
+function varintOf(value: bigint): number[] {
   const bytes: number[] = [];
   let low = Number(value & 0xffffffffn);
   let high = Number((value >> 32n) & 0xffffffffn);
@@ -381,5 +386,5 @@ function varintOf(value: bigint): Uint8Array {
     high >>>= 7;
   }
   bytes.push(low);
-  return Uint8Array.from(bytes);
+  return bytes;
 }

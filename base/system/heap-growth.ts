@@ -5,3 +5,9 @@ import { setFlagsFromString } from 'node:v8';
  * third more memory, and saves no time that could be measured.
  */
 export const growHeapSlowly = (): void => setFlagsFromString('--heap-growing-percent=60');
+
+/**
+ * Lets the heap grow fourfold between collections. A member of the store keeps its records outside a heap of a few megabytes, which V8
+ * would otherwise mark every two seconds under load.
+ */
+export const growHeapFast = (): void => setFlagsFromString('--heap-growing-percent=300');
