@@ -1,7 +1,7 @@
 import t from 'tap';
 import { obstacleOf } from './obstacles.ts';
 import { runInLanes } from './lanes.ts';
-import { areaOf, countOutcomes, mergeOutcomes, parseReport, tableOf } from './report.ts';
+import { areaOf, countOutcomes, mergeOutcomes, parseReport, summaryOf, tableOf } from './report.ts';
 import { setOf } from './sets.ts';
 
 const spec = (text: string, State: string, failure?: string, type = 'It'): object => ({
@@ -137,4 +137,19 @@ void t.test('runInLanes runs each test once, serial ones alone, and stops betwee
   done.length = 0;
   await runInLanes(names, { count: 1, run, isStopped: () => done.length > 0 });
   t.equal(done.length, 10);
+});
+
+void t.test('summaryOf keeps counts and failures, and counts equal reasons', async (t) => {
+  const summary = summaryOf([
+    { name: 'a', outcome: 'passed', commit: 'c1' },
+    { name: 'b', outcome: 'failed', reason: 'timeout', commit: 'c2' },
+    { name: 'c', outcome: 'unsupported', reason: 'needs SCTP' },
+    { name: 'd', outcome: 'unsupported', reason: 'needs SCTP' },
+  ]);
+  t.strictSame(summary, {
+    commits: ['c1', 'c2'],
+    counts: { all: 4, passed: 1, failed: 1, skipped: 0, container: 0, unsupported: 2, left: 0 },
+    failures: [{ name: 'b', reason: 'timeout' }],
+    reasons: { 'unsupported: needs SCTP': 2 },
+  });
 });

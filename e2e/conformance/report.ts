@@ -116,6 +116,18 @@ export function tableOf(outcomes: readonly TestOutcome[], groupOf: (name: string
   ];
 }
 
+/** What the repository keeps of a run: counts, failures, and why tests were left out. */
+export function summaryOf(outcomes: readonly TestOutcome[]): object {
+  const excused = outcomes.filter(({ outcome, reason }) => outcome !== 'failed' && reason !== undefined);
+  const reasons = grouped(excused, ({ outcome, reason }) => `${outcome}: ${reason}`);
+  return {
+    commits: [...new Set(outcomes.flatMap(({ commit }) => commit ?? []))],
+    counts: countOutcomes(outcomes),
+    failures: outcomes.filter(({ outcome }) => outcome === 'failed').map(({ name, reason }) => ({ name, reason })),
+    reasons: Object.fromEntries([...reasons].map(([reason, tests]) => [reason, tests.length])),
+  };
+}
+
 /** Returns the tests of `now`. Those that have not run get their result of an earlier run, unless they are unsupported. */
 export function mergeOutcomes(earlier: readonly TestOutcome[], now: readonly TestOutcome[]): TestOutcome[] {
   const known = new Map(earlier.map((each) => [each.name, each]));

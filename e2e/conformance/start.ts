@@ -28,7 +28,7 @@ import { containerdClusterMissing, startContainerdCluster } from './containerd-c
 import { imagesLack } from './images.ts';
 import { addonPrograms } from '../testing/peers/kubeadm-addons.ts';
 import { startOwnCluster } from './own-cluster.ts';
-import { areaOf, countOutcomes, hasRun, mergeOutcomes, parseReport, tableOf } from './report.ts';
+import { areaOf, countOutcomes, hasRun, mergeOutcomes, parseReport, summaryOf, tableOf } from './report.ts';
 import type { TestOutcome } from './report.ts';
 import type { RunningCluster } from './running-cluster.ts';
 import { setNames, setOf, whyUnsupported } from './sets.ts';
@@ -53,6 +53,7 @@ const { values: flags } = parseArgs({
     kubectl: { type: 'string' },
     timeout: { type: 'string', default: '24h' },
     out: { type: 'string' },
+    save: { type: 'boolean', default: false },
   },
 });
 
@@ -64,7 +65,9 @@ const { proxy = onContainerd ? 'kube-proxy' : 'kuorum', dns = onContainerd ? 'co
 const addons = (['kube-proxy', 'coredns'] as const).filter((name) => name === proxy || name === dns);
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const date = new Date(systemClock.nowMs()).toISOString().slice(0, 10);
-const out = flags.out ?? join(root, 'bench', 'results', sets ? 'beyond-conformance.json' : `conformance-${date}.json`);
+const resultName = `${sets ? 'beyond-' : ''}conformance${process.getuid?.() === 0 ? '' : '-ordinary-user'}.json`;
+/** has each test, so that a run can resume; git ignores its folder */
+const out = flags.out ?? join(root, 'bench', 'runs', resultName);
 const timeoutMs = goDurationMs(flags.timeout, anyDecimal);
 const endMs = systemClock.monotonicMs() + (timeoutMs ?? 0);
 const secondsLeft = (): number => Math.ceil((endMs - systemClock.monotonicMs()) / 1000);
@@ -111,6 +114,7 @@ async function runTests(
   return outcomes;
 }
 
+const jsonOf = (value: object): string => `${JSON.stringify(value, null, 1)}\n`;
 const escaped = (name: string): string => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 /** Returns the results of earlier runs from the file. */
@@ -239,11 +243,7 @@ async function runSelected(program: string): Promise<number> {
     const byName = new Map(ran.map((each) => [each.name, each]));
     tests = tests.map((each) => byName.get(each.name) ?? each);
     mkdirSync(dirname(out), { recursive: true });
-    writeWholeSync(
-      out,
-      `${JSON.stringify({ date, suite, counts: countOutcomes(tests), tests }, null, 1)}
-`,
-    );
+    writeWholeSync(out, jsonOf({ date, suite, counts: countOutcomes(tests), tests }));
   };
   record([]);
   if (flags.hydrophone) record(await runByHydrophone());
@@ -258,6 +258,8 @@ async function runSelected(program: string): Promise<number> {
   }
   for (const row of tableOf(tests, sets ? setOf : areaOf)) print(row);
   print(`written: ${out}`);
+  if (flags.save)
+    writeWholeSync(join(root, 'bench', 'results', resultName), jsonOf({ date, suite, ...summaryOf(tests) }));
   return Number(hasFailed);
 }
 
