@@ -56,6 +56,14 @@ function helpOf(command: Command): string {
   return help;
 }
 
+void t.test('the help lists each command under a task, in one line', (t) => {
+  const help = helpOf(createProgram());
+  t.match(help, /\nRun a cluster:\n {2}up +start a cluster\n[^]*\nInject faults:\n[^]*\nMeasure:\n/);
+  t.notMatch(help, /\nCommands:/);
+  t.notMatch(help, /\n {3}/);
+  t.end();
+});
+
 void t.test('the help of every command has a description and examples', (t) => {
   const cluster = ['up', 'status', 'kill', 'pause', 'resume', 'stop', 'start', 'down', 'reset', 'doctor'];
   const habits = ['list', 'prune', 'version', 'completion'];

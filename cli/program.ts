@@ -12,6 +12,7 @@ import { registerImageCommands } from './commands/image-commands.ts';
 import { registerMachineCommands } from './commands/machine-commands.ts';
 import { registerMembershipCommands } from './commands/membership-commands.ts';
 import { registerShakeCommand } from './commands/shake-command.ts';
+import { groupCommands } from './group-commands.ts';
 import { closest } from '../base/text/suggest.ts';
 import { version } from '../base/version.ts';
 
@@ -36,11 +37,7 @@ export function createProgram(): Command {
     // after a command, --version belongs to that command: `kuorum etcd --version` answers like etcd
     .enablePositionalOptions()
     .showHelpAfterError('(use --help to see the options and examples)')
-    .configureHelp({ sortSubcommands: false })
-    .addHelpText(
-      'after',
-      '\nExamples:\n  kuorum up\n  kuorum status\n  kuorum kill leader\n  kuorum doctor\n  kuorum up --help',
-    );
+    .addHelpText('after', '\nExamples:\n  kuorum up\n  kuorum kill leader\n  kuorum bench\n  kuorum up --help');
   registerClusterCommands(program);
   registerChangeCommands(program);
   registerDashboardCommand(program);
@@ -54,6 +51,7 @@ export function createProgram(): Command {
   registerBenchCommand(program);
   registerShakeCommand(program);
   registerHabitCommands(program);
+  groupCommands(program);
   suggestFlags(program);
   return program;
 }

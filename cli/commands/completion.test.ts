@@ -4,7 +4,7 @@ import { createProgram } from '../program.ts';
 import { complete, completionScripts } from './completion.ts';
 
 const lines: [string, string[]][] = [
-  ['res', ['resume', 'reset', 'restore']],
+  ['res', ['reset', 'resume', 'restore']],
   ['member re', ['remove', 'replace']],
   ['up --detach --r', ['--replicas', '--runtime']],
   ['up --runtime s', ['simulated']],
