@@ -1,4 +1,4 @@
-/** Checks that folders import each other in the order of layer-table.ts, and nothing in a circle. Run: npm run layers */
+/** Checks that folders import each other in the order of layer-table.ts, and nothing in a circle. Run: npm run ok layers */
 import { readFileSync } from 'node:fs';
 import { fileCircles, folderCircles, importsOf, isTestFile, sources, type Import } from './import-graph.ts';
 import { clusterEntries, mayImport, pure, rooms } from './layer-table.ts';

@@ -1,4 +1,4 @@
-/** Writes the record of a built-in kind and its test: npm run new-kind -- node.k8s.io/v1 RuntimeClass */
+/** Writes the record of a built-in kind and its test: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -173,7 +173,7 @@ export function addKind(apiVersion: string, kind: string, root = '.'): string[] 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const [apiVersion, kind] = process.argv.slice(2);
   if (apiVersion === undefined || kind === undefined) {
-    console.error('usage: npm run new-kind -- GROUP/VERSION KIND');
+    console.error('usage: npx tsx tools/new-kind.ts GROUP/VERSION KIND');
     process.exitCode = 2;
   } else {
     try {

@@ -1,15 +1,27 @@
-// The one command that says whether all is well: types, lint, format, layers, tidy, the quick tests. `node tools/ok.mjs [--no-tests]`
+// The one command that says whether all is well. `npm run ok -- [--no-tests] [NAME...]` runs all checks, or the named ones.
 // The checks run side by side, since several use only one CPU; the tests follow alone.
 import { spawn } from 'node:child_process';
+import { resolve as resolvePath } from 'node:path';
 
-const checks = ['types', 'lint', 'format:check', 'layers', 'tidy'];
+const commands = {
+  types: 'tsc --noEmit && tsc --noEmit -p dashboard/page',
+  lint: 'oxlint --type-aware --deny-warnings',
+  format: 'oxfmt --list-different',
+  layers: 'tsx tools/layers.ts',
+  tidy: 'tsx tools/tidy.ts',
+};
+const names = process.argv.slice(2).filter((word) => word !== '--no-tests');
+const known = [...Object.keys(commands), 'tests'];
+if (names.some((name) => !known.includes(name))) throw new Error(`the checks are ${known.join(', ')}`);
+const isWanted = (name) => names.length === 0 || names.includes(name);
+const checks = Object.keys(commands).filter(isWanted);
 // tsc and the linter are Go programs, whose garbage collector takes a good part of their time
-const env = { GOGC: '400', ...process.env };
+const env = { GOGC: '400', ...process.env, PATH: `${resolvePath('node_modules/.bin')}:${process.env.PATH}` };
 
 /** @returns whether it passed; its output is printed in one piece */
 function check(name) {
   const started = performance.now();
-  const child = spawn('npm', ['run', '--silent', name], { stdio: ['ignore', 'pipe', 'pipe'], env });
+  const child = spawn(commands[name], { shell: true, stdio: ['ignore', 'pipe', 'pipe'], env });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
   return new Promise((resolve) => {
@@ -22,13 +34,13 @@ function check(name) {
 }
 
 function test() {
-  const child = spawn('npm', ['run', '--silent', 'test:run'], { stdio: 'inherit' });
+  const child = spawn(process.execPath, ['tools/test.mjs', '--suite', 'quick'], { stdio: 'inherit' });
   return new Promise((resolve) => child.on('close', (code) => resolve(code === 0)));
 }
 
 const passed = await Promise.all(checks.map(check));
 const failed = checks.filter((_, i) => !passed[i]);
-if (!process.argv.includes('--no-tests') && !(await test())) failed.push('tests');
+if (isWanted('tests') && !process.argv.includes('--no-tests') && !(await test())) failed.push('tests');
 if (failed.length > 0) {
   console.error(`not ok: ${failed.join(', ')}`);
   process.exitCode = 1;

@@ -8,7 +8,11 @@ import { builtInGroups } from './lookup.ts';
 const nameOf = ({ group, version, resource }: (typeof resources)[number]): string => `${resource}.${version}.${group}`;
 
 void t.test('every resource of the type table has one record', (t) => {
-  t.strictSame(kinds.map(({ info }) => nameOf(info)).sort(), resources.map(nameOf).sort(), 'missing: npm run new-kind');
+  t.strictSame(
+    kinds.map(({ info }) => nameOf(info)).sort(),
+    resources.map(nameOf).sort(),
+    'missing: npx tsx tools/new-kind.ts',
+  );
   t.end();
 });
 

@@ -3,7 +3,7 @@
  * and documentation from a real kube-apiserver of the same minor release. Then it runs the generators.
  *
  *     KUBERNETES_RELEASE=1.37.2 KUORUM_PEERS=/tmp/peers npm run peers -- kube-apiserver
- *     KUORUM_PEERS=/tmp/peers npm run kubernetes-facts -- 1.37.2
+ *     KUORUM_PEERS=/tmp/peers npx tsx e2e/kubernetes-facts/update.ts 1.37.2
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -38,7 +38,7 @@ function writeList(name: string, items: readonly unknown[]): void {
 
 const release = process.argv[2] ?? '';
 const [, minor] = /^1\.(\d+)\.\d+$/.exec(release) ?? [];
-if (minor === undefined) throw new Error('name a release: npm run kubernetes-facts -- 1.37.2');
+if (minor === undefined) throw new Error('name a release: npx tsx e2e/kubernetes-facts/update.ts 1.37.2');
 
 const version = execFileSync(findPeer('kube-apiserver') ?? 'kube-apiserver', ['--version'], { encoding: 'utf8' });
 if (!version.includes(` v1.${minor}.`)) throw new Error(`needs a kube-apiserver of 1.${minor}, not ${version.trim()}`);

@@ -1,4 +1,4 @@
-/** `npm run recording`: runs the start of the tutorial on a real cluster and writes it to docs/pictures/session.svg. */
+/** `npx tsx e2e/recording/record.ts`: runs the start of the tutorial on a real cluster and writes it to docs/pictures/session.svg. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

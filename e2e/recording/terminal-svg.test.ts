@@ -19,10 +19,13 @@ void t.test('terminalSvg scrolls as soon as the screen is full', (t) => {
   t.end();
 });
 
-void t.test('docs/pictures/session.svg shows the start of the tutorial (`npm run recording` makes it)', (t) => {
-  const svg = readFileSync('docs/pictures/session.svg', 'utf8');
-  const shown = [...svg.matchAll(/<tspan class="green">\$<\/tspan> (.*?)<\/text>/g)].map(([, command]) => command);
-  const commands = picturedSession().map(({ command }) => coloured(command, 102));
-  t.strictSame(shown, commands);
-  t.end();
-});
+void t.test(
+  'docs/pictures/session.svg shows the start of the tutorial (`npx tsx e2e/recording/record.ts` makes it)',
+  (t) => {
+    const svg = readFileSync('docs/pictures/session.svg', 'utf8');
+    const shown = [...svg.matchAll(/<tspan class="green">\$<\/tspan> (.*?)<\/text>/g)].map(([, command]) => command);
+    const commands = picturedSession().map(({ command }) => coloured(command, 102));
+    t.strictSame(shown, commands);
+    t.end();
+  },
+);

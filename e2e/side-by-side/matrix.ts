@@ -1,5 +1,5 @@
 /**
- * `npm run matrix -- [--seed 1] [--steps 6]`: plays the same actions of users on all eight clusters that one can put together from our
+ * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: plays the same actions of users on all eight clusters that one can put together from our
  * store, API server and controllers and Kubernetes' own, and prints whether each ends up like Kubernetes. Needs
  * `npm run peers -- kubernetes` and etcd.
  * With `--nodes`, it tries all four nodes from our kubelet and proxy and Kubernetes' own instead.

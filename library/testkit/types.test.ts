@@ -1,4 +1,4 @@
-// The compiler is the judge here: `npm run types` fails if code of a user that once compiled no longer does.
+// The compiler is the judge here: `npm run ok types` fails if code of a user that once compiled no longer does.
 import type { V1Deployment, V1ObjectMeta } from '@kubernetes/client-node';
 import t from 'tap';
 import { TestKit } from './test-kit.ts';
