@@ -5,7 +5,8 @@ import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';
 import { startConnectProxy } from '../egress/testing/connect-proxy.ts';
-import { debianEtcdIsPresent, startDebianEtcd } from '../testing/debian-etcd.ts';
+import { startEtcd } from '../../e2e/testing/etcd-process.ts';
+import { findPeer } from '../../e2e/testing/peers.ts';
 import type { EtcdError } from './etcd-client.ts';
 import { prefixEnd, type EtcdClient, type StoreEvent } from './etcd-client.ts';
 import { GrpcEtcdClient } from './grpc-etcd-client.ts';
@@ -171,19 +172,19 @@ conformance('gRPC client through an HTTP proxy', async () => {
   return { client, stop: () => Promise.all([proxy.stop(), member.stop()]).then(remove) };
 });
 
-if (debianEtcdIsPresent) {
+const program = findPeer('etcd');
+if (program !== undefined) {
   conformance('gRPC client on a real etcd', async () => {
-    const [member] = await startDebianEtcd();
-    if (member === undefined) throw new Error('no member');
-    return { client: new GrpcEtcdClient({ servers: [member.url] }), stop: () => member.stop() };
+    const { urls, stop } = await startEtcd({ program });
+    return { client: new GrpcEtcdClient({ servers: urls }), stop };
   });
 
   void t.test('the gRPC client leaves a paused member within seconds, and its watch continues', async (t) => {
-    const members = await startDebianEtcd(3);
-    const client = new GrpcEtcdClient({ servers: members.map((m) => m.url) });
+    const { members, urls, stop } = await startEtcd({ program, count: 3 });
+    const client = new GrpcEtcdClient({ servers: urls });
     t.teardown(async () => {
       await client.close();
-      await Promise.all(members.map((m) => m.stop()));
+      await stop();
     });
     const before = await client.write({ guards: [], operations: [{ put: { key: '/p/a', value: bytes('1') } }] });
     const seen = record(client, '/p/', before.revision);

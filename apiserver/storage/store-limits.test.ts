@@ -11,7 +11,8 @@ import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';
 import type { ApiServerOptions } from '../server.ts';
-import { debianEtcdIsPresent, startDebianEtcd } from '../testing/debian-etcd.ts';
+import { startMember } from '../../e2e/testing/etcd-process.ts';
+import { findPeer, lacking } from '../../e2e/testing/peers.ts';
 import { startTestServer, type TestClient } from '../testing/test-server.ts';
 import { readEncryptionConfiguration } from './encryption/encryption-configuration.ts';
 import { prefixEnd } from './etcd-client.ts';
@@ -29,11 +30,7 @@ async function ownStore(t: Test, quotaBackendBytes?: number): Promise<string> {
   return options[0]!.listenClientUrls[0]!;
 }
 
-async function realStore(t: Test): Promise<string> {
-  const [member] = await startDebianEtcd();
-  t.teardown(() => member?.stop());
-  return member!.url;
-}
+const realStore = async (t: Test): Promise<string> => (await startMember(t, { program: findPeer('etcd') })).url;
 
 async function adminOn(t: Test, url: string, options: Partial<ApiServerOptions> = {}): Promise<TestClient> {
   const server = await startTestServer({ etcdServers: [url], ...options });
@@ -150,7 +147,7 @@ async function allocatesManyPorts(t: Test, url: string): Promise<void> {
 
 for (const [name, start, skip] of [
   ['our store', ownStore, false],
-  ['etcd', realStore, !debianEtcdIsPresent && 'etcd not installed'],
+  ['etcd', realStore, lacking('etcd')],
 ] as const) {
   void t.test(`${name} takes ConfigMaps and Secrets of 1 MiB`, { skip }, async (t) =>
     storesLargeObjects(t, await start(t)),

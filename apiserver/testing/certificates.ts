@@ -25,6 +25,16 @@ export interface CertificateTerms {
   readonly usages?: readonly string[];
 }
 
+const newKeys = (): Promise<webcrypto.CryptoKeyPair> => crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
+const authorityExtensions = (): x509.Extension[] => [
+  new x509.BasicConstraintsExtension(true, undefined, true),
+  new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+];
+const validity = ([from, to]: readonly [number, number] = [-1, 1]): { notBefore: Date; notAfter: Date } => ({
+  notBefore: new Date(systemClock.nowMs() + from * dayMs),
+  notAfter: new Date(systemClock.nowMs() + to * dayMs),
+});
+
 /** An authority for a test. */
 export class TestCa {
   readonly cert: string;
@@ -39,21 +49,9 @@ export class TestCa {
   }
 
   static async make(name = 'CN=kuorum test CA'): Promise<TestCa> {
-    const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-    const now = systemClock.nowMs();
-    const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-      serialNumber: '01',
-      name,
-      keys,
-      notBefore: new Date(now - dayMs),
-      notAfter: new Date(now + dayMs),
-      signingAlgorithm: algorithm,
-      extensions: [
-        new x509.BasicConstraintsExtension(true, undefined, true),
-        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
-      ],
-    });
-    return new TestCa(keys, certificate);
+    const keys = await newKeys();
+    const fields = { serialNumber: '01', name, keys, signingAlgorithm: algorithm, extensions: authorityExtensions() };
+    return new TestCa(keys, await x509.X509CertificateGenerator.createSelfSigned({ ...fields, ...validity() }));
   }
 
   /** Returns the authority's own self-signed certificate. */
@@ -63,54 +61,46 @@ export class TestCa {
 
   /** Creates an authority that this one signs. */
   async intermediate(name: string): Promise<TestCa> {
-    const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-    const now = systemClock.nowMs();
-    this.#serial++;
-    const certificate = await x509.X509CertificateGenerator.create({
-      serialNumber: this.#serial.toString(16).padStart(4, '0'),
-      subject: name,
-      issuer: this.#certificate.subject,
-      publicKey: keys.publicKey,
-      signingKey: this.#keys.privateKey,
-      notBefore: new Date(now - dayMs),
-      notAfter: new Date(now + dayMs),
-      signingAlgorithm: algorithm,
-      extensions: [
-        new x509.BasicConstraintsExtension(true, undefined, true),
-        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
-      ],
-    });
-    return new TestCa(keys, certificate);
+    const keys = await newKeys();
+    return new TestCa(keys, await this.#sign(name, keys, authorityExtensions()));
   }
 
-  /** Issues a certificate. `subject` is a text such as `O=system:masters,CN=admin`, or a name that needs another form. */
+  /** Issues a certificate. `subject` is a string such as `O=system:masters,CN=admin`, or a name that needs another form. */
   async issue(subject: string | x509.JsonName, terms: CertificateTerms = {}): Promise<KeyPair> {
-    const {
-      names = [],
-      days = [-1, 1],
-      usages = [x509.ExtendedKeyUsage.clientAuth, x509.ExtendedKeyUsage.serverAuth],
-    } = terms;
-    const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-    const now = systemClock.nowMs();
-    this.#serial++;
-    const certificate = await x509.X509CertificateGenerator.create({
-      serialNumber: this.#serial.toString(16).padStart(4, '0'),
+    const { names = [], days, usages = [x509.ExtendedKeyUsage.clientAuth, x509.ExtendedKeyUsage.serverAuth] } = terms;
+    const keys = await newKeys();
+    const extensions = [
+      new x509.ExtendedKeyUsageExtension([...usages]),
+      new x509.SubjectAlternativeNameExtension([
+        { type: 'dns', value: 'localhost' },
+        { type: 'ip', value: '127.0.0.1' },
+        ...names.map((value) => ({ type: 'dns' as const, value })),
+      ]),
+    ];
+    const certificate = await this.#sign(subject, keys, extensions, days);
+    return { cert: certificate.toString('pem'), key: await pemOfKey(keys.privateKey) };
+  }
+
+  /** Returns all that one side of mutual TLS needs. */
+  async tlsFor(commonName: string, terms?: CertificateTerms): Promise<KeyPair & { readonly ca: string }> {
+    return { ...(await this.issue(commonName === '' ? 'O=nameless' : `CN=${commonName}`, terms)), ca: this.cert };
+  }
+
+  #sign(
+    subject: string | x509.JsonName,
+    { publicKey }: webcrypto.CryptoKeyPair,
+    extensions: x509.Extension[],
+    days?: CertificateTerms['days'],
+  ): Promise<x509.X509Certificate> {
+    return x509.X509CertificateGenerator.create({
+      serialNumber: (++this.#serial).toString(16).padStart(4, '0'),
       subject,
       issuer: this.#certificate.subject,
-      publicKey: keys.publicKey,
+      publicKey,
       signingKey: this.#keys.privateKey,
-      notBefore: new Date(now + days[0] * dayMs),
-      notAfter: new Date(now + days[1] * dayMs),
       signingAlgorithm: algorithm,
-      extensions: [
-        new x509.ExtendedKeyUsageExtension([...usages]),
-        new x509.SubjectAlternativeNameExtension([
-          { type: 'dns', value: 'localhost' },
-          { type: 'ip', value: '127.0.0.1' },
-          ...names.map((value) => ({ type: 'dns' as const, value })),
-        ]),
-      ],
+      extensions,
+      ...validity(days),
     });
-    return { cert: certificate.toString('pem'), key: await pemOfKey(keys.privateKey) };
   }
 }

@@ -1,35 +1,28 @@
 import { sleep, systemClock } from '../../base/clock.ts';
+import { within } from '../../e2e/testing/within.ts';
 
 const pauseMsMin = 10;
 const pauseMsMax = 500;
 /** the limit of the last check, which may still be running when the time is up */
 const lastCheckMs = 60_000;
 
-/** Calls `holds`, and rejects if it has no result by `endMs`, because a check can hang. */
-async function looked(what: string, holds: () => boolean | Promise<boolean>, endMs: number): Promise<boolean> {
-  const answer = holds();
-  if (typeof answer === 'boolean') return answer;
-  let cancel = (): void => {};
-  const late = new Promise<never>((_, reject) => {
-    const leftMs = Math.max(0, endMs - systemClock.monotonicMs());
-    cancel = systemClock.after(leftMs, () => reject(new Error(`still looking whether it holds: ${what}`)));
-  });
-  return Promise.race([answer, late]).finally(() => cancel());
-}
+type NotYet = false | undefined;
 
 /**
- * Waits until `holds` returns true; throws with `what` after `timeoutMs`. The default is long enough for any busy machine. Pass a
- * time only in tests of speed.
+ * Calls `check` until its result is truthy, and returns that. Throws with `what` after `timeoutMs`. The default is long enough for
+ * any busy machine. Pass a time only in tests of speed.
  */
-export async function eventually(
+export async function eventually<T = boolean>(
   what: string,
-  holds: () => boolean | Promise<boolean>,
+  check: () => T | NotYet | Promise<T | NotYet>,
   timeoutMs = 60_000,
-): Promise<void> {
+): Promise<T> {
   const endMs = systemClock.monotonicMs() + timeoutMs;
   for (;;) {
     const startMs = systemClock.monotonicMs();
-    if (await looked(what, holds, endMs + lastCheckMs)) return;
+    const answer = check();
+    const result = answer instanceof Promise ? await within(answer, what, endMs + lastCheckMs - startMs) : answer;
+    if (result) return result;
     const nowMs = systemClock.monotonicMs();
     if (nowMs > endMs) throw new Error(`not within ${timeoutMs} ms: ${what}`);
     // checks slow down the system that they wait for, so pause most of the time

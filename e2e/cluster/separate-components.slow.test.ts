@@ -1,6 +1,5 @@
 import t from 'tap';
-import { startDebianEtcd } from '../../apiserver/testing/debian-etcd.ts';
-import { lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../testing/peers.ts';
 import { playSeparateComponents } from '../testing/separate-components.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -8,5 +7,5 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 void t.test(
   'components in their own processes survive the loss of the leader of a real etcd',
   { skip: lacking('kubectl', 'etcd') },
-  (t) => playSeparateComponents(t, () => startDebianEtcd(3)),
+  (t) => playSeparateComponents(t, findPeer('etcd')!),
 );

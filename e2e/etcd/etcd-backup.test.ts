@@ -14,7 +14,8 @@ import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { contentOf, fill } from '../../store/etcd/testing/test-content.ts';
 import { execute, kuorum } from '../testing/local-cluster.ts';
 import { freePort } from '../testing/ports.ts';
-import { etcdReleases, startRealEtcd } from '../testing/peers/real-etcd.ts';
+import { startEtcd } from '../testing/etcd-process.ts';
+import { etcdReleases } from '../testing/peers/real-etcd.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
@@ -63,9 +64,9 @@ for (const release of etcdReleases) {
     const place = ['--name=r', `--initial-cluster=r=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`];
     const theirs = join(directory, 'etcd');
     await run(release.offline, 'snapshot', 'restore', ours, `--data-dir=${theirs}`, ...place);
-    const etcd = await startRealEtcd(release, theirs, 'r', peerUrl);
+    const etcd = await startEtcd({ program: release.etcd, existing: { dataDir: theirs, name: 'r', peerUrl } });
     t.teardown(() => etcd.stop());
-    const other = new TestClient(etcd.url);
+    const other = new TestClient(etcd.urls[0]!);
     t.teardown(() => other.close());
     t.strictSame(await contentOf(other), before, 'a real etcd serves the same');
 
@@ -73,7 +74,7 @@ for (const release of etcdReleases) {
     await other.call('KV/DeleteRange', { key: bytes('k2') }); // 29
     const after = await contentOf(other);
     const back = join(directory, 'theirs.db');
-    await succeed(kuorum(['snapshot', 'save', back, '--endpoints', etcd.url]));
+    await succeed(kuorum(['snapshot', 'save', back, '--endpoints', etcd.urls[0]!]));
     const own = join(directory, 'kuorum');
     await succeed(kuorum(['snapshot', 'restore', back, `--data-dir=${own}`, ...place]));
     await etcd.stop();
@@ -115,12 +116,15 @@ for (const release of etcdReleases) {
     const peerUrl = `http://127.0.0.1:${await freePort()}`;
     const place = ['--name=r', `--initial-cluster=r=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`];
     await run(release.offline, 'snapshot', 'restore', ours, `--data-dir=${join(directory, 'etcd')}`, ...place);
-    const etcd = await startRealEtcd(release, join(directory, 'etcd'), 'r', peerUrl);
+    const etcd = await startEtcd({
+      program: release.etcd,
+      existing: { dataDir: join(directory, 'etcd'), name: 'r', peerUrl },
+    });
     t.teardown(() => etcd.stop());
-    await mayWhatSheMay(t, etcd.url);
+    await mayWhatSheMay(t, etcd.urls[0]!);
 
     const theirs = join(directory, 'theirs.db');
-    const save = ['snapshot', 'save', theirs, '--endpoints', etcd.url];
+    const save = ['snapshot', 'save', theirs, '--endpoints', etcd.urls[0]!];
     t.match(await kuorum(save), { code: 1, stderr: /user name is empty/ });
     await succeed(kuorum([...save, '--user', 'root:rootpw']));
     await succeed(kuorum(['snapshot', 'restore', theirs, `--data-dir=${join(directory, 'kuorum')}`, ...place]));
@@ -146,9 +150,12 @@ for (const release of etcdReleases) {
       const directory = mkdtempSync(join(tmpdir(), 'kuorum-e2e-backup-'));
       t.teardown(() => rmSync(directory, { recursive: true, force: true }));
       const peerUrl = `http://127.0.0.1:${await freePort()}`;
-      const etcd = await startRealEtcd(release, join(directory, 'etcd'), 'r', peerUrl);
+      const etcd = await startEtcd({
+        program: release.etcd,
+        existing: { dataDir: join(directory, 'etcd'), name: 'r', peerUrl },
+      });
       t.teardown(() => etcd.stop());
-      const client = new TestClient(etcd.url);
+      const client = new TestClient(etcd.urls[0]!);
       t.teardown(() => client.close());
       await client.call('KV/Put', { key: bytes('a'), value: bytes('1') }); // 2
       await client.call('KV/DeleteRange', { key: bytes('a') }); // 3
@@ -160,7 +167,7 @@ for (const release of etcdReleases) {
       for (const [name, act, revision] of cases) {
         await act();
         const file = join(directory, `${name}.db`);
-        await succeed(kuorum(['snapshot', 'save', file, '--endpoints', etcd.url]));
+        await succeed(kuorum(['snapshot', 'save', file, '--endpoints', etcd.urls[0]!]));
         const dataDir = join(directory, name);
         const said = await succeed(kuorum(['snapshot', 'restore', file, '--data-dir', dataDir]));
         t.match(said, new RegExp(`revision ${revision},`));

@@ -7,7 +7,7 @@ import { connect } from 'node:tls';
 import t from 'tap';
 import { readSettings } from '../../cli/etcd/read-settings.ts';
 import { eventually } from '../../client/testing/eventually.ts';
-import { createTestAuthority } from '../../wire/grpc/testing/certificates.ts';
+import { TestCa } from '../../apiserver/testing/certificates.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { execute, freePortBlock, kuorum, startKuorum } from '../testing/local-cluster.ts';
 import type { Outcome } from '../testing/local-cluster.ts';
@@ -108,11 +108,11 @@ function shown(url: string, certificates: { cert?: string; key?: string }): Prom
 
 void t.test('a running cluster takes new certificates, including those of a new CA', { skip }, async (t) => {
   const folder = new Folder(t);
-  const old = await createTestAuthority('old');
-  const next = await createTestAuthority('next');
-  const client = await old.issue('client');
-  folder.write('ca.crt', old.ca);
-  folder.pair('server', await old.issue('server-1'));
+  const old = await TestCa.make('CN=old');
+  const next = await TestCa.make('CN=next');
+  const client = await old.tlsFor('client');
+  folder.write('ca.crt', old.cert);
+  folder.pair('server', await old.tlsFor('server-1'));
   folder.pair('client', client);
   const tls = ['', 'peer-'].flatMap((prefix) => [
     `--${prefix}cert-file=${folder.at('server.crt')}`,
@@ -125,7 +125,7 @@ void t.test('a running cluster takes new certificates, including those of a new 
   const run = (name: string, ...args: string[]): Promise<Outcome> =>
     runner({
       ETCDCTL_ENDPOINTS: cluster.urls[0]!,
-      ETCDCTL_CACERT: folder.write('trust.crt', `${old.ca}\n${next.ca}`),
+      ETCDCTL_CACERT: folder.write('trust.crt', `${old.cert}\n${next.cert}`),
       ETCDCTL_CERT: folder.at(`${name}.crt`),
       ETCDCTL_KEY: folder.at(`${name}.key`),
     })(programs[0]!, '--dial-timeout=2s', '--command-timeout=4s', ...args);
@@ -134,29 +134,29 @@ void t.test('a running cluster takes new certificates, including those of a new 
     eventually(what, async () => (await run(...args)).code === 0);
   await succeeds('it writes', 'client', 'put', 'k', '1');
 
-  folder.pair('late', await old.issue('late', { notAfter: new Date('2021-01-01T00:00:00Z') }));
-  folder.pair('foreign', await next.issue('foreign'));
+  folder.pair('late', await old.tlsFor('late', { days: [-2, -1] }));
+  folder.pair('foreign', await next.tlsFor('foreign'));
   t.not((await run('late', 'get', 'k')).code, 0);
   t.not((await run('foreign', 'get', 'k')).code, 0);
   const refusals = /rejected connection on client endpoint[^]*CERT_HAS_EXPIRED|CERT_HAS_EXPIRED[^]*rejected connection/;
   await eventually('the log tells of them', () => refusals.test(cluster.members[0]!.log()));
 
   // first all members trust both authorities, then they use the new certificate, then they drop the old authority
-  folder.write('ca.crt', `${old.ca}\n${next.ca}`);
+  folder.write('ca.crt', `${old.cert}\n${next.cert}`);
   await succeeds('the new authority counts', 'foreign', 'get', 'k');
-  folder.pair('server', await next.issue('server-2'));
+  folder.pair('server', await next.tlsFor('server-2'));
   for (const url of cluster.urls) {
     await eventually(
       'the new certificate is shown',
       async () => (await shown(url, client).catch(String)) === 'server-2',
     );
   }
-  folder.write('ca.crt', next.ca);
+  folder.write('ca.crt', next.cert);
   await eventually('the old one is forgotten', async () => (await run('client', 'get', 'k')).code !== 0);
   await succeeds('the new one is not', 'foreign', 'put', 'k', '2');
   await succeeds('the members reach each other', 'foreign', 'endpoint', 'health', '--cluster');
   folder.write('server.crt', 'broken');
-  t.equal(await shown(cluster.urls[0]!, await next.issue('x')), 'server-2', 'a broken one leaves the one before');
+  t.equal(await shown(cluster.urls[0]!, await next.tlsFor('x')), 'server-2', 'a broken one leaves the one before');
   await eventually('the log tells', () => /changed certificates are invalid/.test(cluster.members[0]!.log()));
 });
 
@@ -181,8 +181,8 @@ void t.test("every flag of a real etcd's --help is known: it works, is taken, or
 
 void t.test('mistakes in flags and files are reported in one line', async (t) => {
   const folder = new Folder(t);
-  const { cert } = await (await createTestAuthority('a')).issue('a');
-  const other = await (await createTestAuthority('b')).issue('b');
+  const { cert } = await (await TestCa.make('CN=a')).tlsFor('a');
+  const other = await (await TestCa.make('CN=b')).tlsFor('b');
   folder.pair('odd', { cert, key: other.key });
   const https = '--listen-client-urls=https://127.0.0.1:1';
   const cases: readonly [readonly string[], RegExp][] = [

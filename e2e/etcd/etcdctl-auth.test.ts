@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
-import { createTestAuthority } from '../../wire/grpc/testing/certificates.ts';
+import { TestCa } from '../../apiserver/testing/certificates.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { execute } from '../testing/local-cluster.ts';
 import type { Outcome } from '../testing/local-cluster.ts';
@@ -175,12 +175,12 @@ void t.test(
       writeFileSync(join(folder, name), content);
       return join(folder, name);
     };
-    const authority = await createTestAuthority('clients');
-    const server = await authority.issue('member');
+    const authority = await TestCa.make('CN=clients');
+    const server = await authority.tlsFor('member');
     const jwt = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const pub = file('jwt.pub', jwt.publicKey.export({ type: 'spki', format: 'pem' }) as string);
     const priv = file('jwt.key', jwt.privateKey.export({ type: 'pkcs8', format: 'pem' }) as string);
-    const ca = file('ca.crt', authority.ca);
+    const ca = file('ca.crt', authority.cert);
     const { urls, stop } = await startEtcd({
       program: 'kuorum',
       flags: ['--bcrypt-cost=4', `--auth-token=jwt,sign-method=RS256,pub-key=${pub},priv-key=${priv},ttl=10m`],
@@ -197,7 +197,7 @@ void t.test(
     });
     t.teardown(stop);
     const shellOf = async (name: string): Promise<Shell> => {
-      const { cert, key } = await authority.issue(name);
+      const { cert, key } = await authority.tlsFor(name);
       const certs = [`--cacert=${ca}`, `--cert=${file(`${name}.crt`, cert)}`, `--key=${file(`${name}.key`, key)}`];
       return new Shell(findPeer('etcdctl') ?? '', urls, certs);
     };

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
 import { etcdctlTimeouts } from '../testing/local-cluster.ts';
-import { startMember } from '../testing/one-member.ts';
+import { startMember } from '../testing/etcd-process.ts';
 import { etcdctlReleases, findPeer, lacking } from '../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -34,7 +34,7 @@ function start(program: string, port: number, ...args: string[]) {
 
 for (const name of etcdctlReleases()) {
   void t.test(`${name} lock and elect, which wait on the client side`, { skip: lacking(name) }, async (t) => {
-    const port = await startMember(t);
+    const { port } = await startMember(t);
     const etcdctl = (...args: string[]) => start(findPeer(name)!, port, ...args);
 
     const holder = etcdctl('lock', 'm');

@@ -1,7 +1,7 @@
 import { execFile, spawn } from 'node:child_process';
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
-import { startMember } from '../testing/one-member.ts';
+import { startMember } from '../testing/etcd-process.ts';
 import { lacking } from '../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -35,7 +35,7 @@ function conversation(url: string) {
 }
 
 void t.test('the JSON gateway by curl, over TLS and HTTP/2 and over HTTP/1.1', { skip: lacking('curl') }, async (t) => {
-  const port = await startMember(t, { secure: true });
+  const { port } = await startMember(t, { tls: ['--auto-tls', '--peer-auto-tls'] });
   for (const [version, flag] of [
     ['2', '--http2'],
     ['1.1', '--http1.1'],
@@ -54,7 +54,7 @@ void t.test('the JSON gateway by curl, over TLS and HTTP/2 and over HTTP/1.1', {
 
 void t.test('a watch by curl stays open while events arrive', { skip: lacking('curl') }, async (t) => {
   for (const secure of [false, true]) {
-    const port = await startMember(t, { secure });
+    const { port } = await startMember(t, { tls: secure ? ['--auto-tls', '--peer-auto-tls'] : undefined });
     const url = `${secure ? 'https' : 'http'}://127.0.0.1:${port}/v3`;
     const watch = conversation(`${url}/watch`);
     t.teardown(() => watch.end());

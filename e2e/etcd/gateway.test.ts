@@ -1,11 +1,8 @@
-import { spawn } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
 import { gatewayCases, malformedCases } from '../testing/cases/gateway-cases.ts';
 import type { GatewayCase } from '../testing/cases/gateway-cases.ts';
-import { loneMember, startMember } from '../testing/one-member.ts';
+import { startMember } from '../testing/etcd-process.ts';
 import { findPeer, lacking } from '../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -89,32 +86,13 @@ async function askAll(port: number, cases: readonly GatewayCase[]): Promise<Answ
   return answers;
 }
 
-type Test = Pick<typeof t, 'teardown'>;
-
-async function startPeer(t: Test, program: string): Promise<number> {
-  const { client, args, dir } = await loneMember();
-  const child = spawn(program, args, { stdio: 'ignore' });
-  const ended = new Promise((resolve) => child.on('close', resolve));
-  t.teardown(async () => {
-    child.kill('SIGKILL');
-    await ended;
-    rmSync(dir, { recursive: true, force: true });
-  });
-  const healthy = (): Promise<boolean> =>
-    ask(client, { path: '/health', method: 'GET' }).then(
-      ({ status }) => status === 200,
-      () => false,
-    );
-  await eventually('etcd is ready', healthy);
-  return client;
-}
-
 const shown = ({ path, body, method = 'POST', headers = {} }: GatewayCase): string =>
   `${method} ${path} ${(typeof body === 'string' ? body : (JSON.stringify(body) ?? '')).slice(0, 200)} ${JSON.stringify(headers)}`;
 
 for (const peer of ['etcd-3.7', 'etcd-3.6']) {
   void t.test(`answers of the JSON gateway are those of ${peer}`, { skip: lacking(peer) }, async (t) => {
-    const [ours, theirs] = await Promise.all([startMember(t), startPeer(t, findPeer(peer)!)]);
+    const { port: ours } = await startMember(t);
+    const { port: theirs } = await startMember(t, { program: findPeer(peer)! });
     const cases = [...gatewayCases, ...malformedCases];
     const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
     for (const [i, one] of cases.entries()) {
@@ -125,7 +103,8 @@ for (const peer of ['etcd-3.7', 'etcd-3.6']) {
 }
 
 void t.test('answers equal those of etcd 3.4 for requests that both support', { skip: lacking('etcd') }, async (t) => {
-  const [ours, theirs] = await Promise.all([startMember(t), startPeer(t, findPeer('etcd')!)]);
+  const { port: ours } = await startMember(t);
+  const { port: theirs } = await startMember(t, { program: findPeer('etcd')! });
   const cases = gatewayCases.filter((one) => one.since === undefined);
   const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
   for (const [i, one] of cases.entries()) {

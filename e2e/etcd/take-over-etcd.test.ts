@@ -10,7 +10,8 @@ import { bytes, text, TestClient } from '../../store/etcd/testing/test-client.ts
 import { flagsOf } from '../testing/etcd-process.ts';
 import { execute, kuorum } from '../testing/local-cluster.ts';
 import { freePort } from '../testing/ports.ts';
-import { etcdReleases, startRealEtcd } from '../testing/peers/real-etcd.ts';
+import { startEtcd } from '../testing/etcd-process.ts';
+import { etcdReleases } from '../testing/peers/real-etcd.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
 
@@ -23,8 +24,8 @@ for (const release of etcdReleases) {
       t.teardown(() => rmSync(directory, { recursive: true, force: true }));
       const dataDir = join(directory, 'm1');
       const peerUrl = `http://127.0.0.1:${await freePort()}`;
-      const etcd = await startRealEtcd(release, dataDir, 'm1', peerUrl);
-      const client = new TestClient(etcd.url);
+      const etcd = await startEtcd({ program: release.etcd, existing: { dataDir, name: 'm1', peerUrl } });
+      const client = new TestClient(etcd.urls[0]!);
       await client.call('Lease/LeaseGrant', { ID: 7n, TTL: 5000 });
       const writes = Array.from({ length: 50 }, (_, i) => ({ key: bytes(`k${i}`), value: bytes(`v${i}`), lease: 7n }));
       for (const write of writes) await client.call('KV/Put', write);

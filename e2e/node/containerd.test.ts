@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import t from 'tap';
+import { eventually } from '../../client/testing/eventually.ts';
 import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
@@ -11,17 +12,7 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { deployments, endpointSlices, nodes, pods, services } from '../../client/resources.ts';
 import { machineAddresses } from '../../cluster/layout/machine-addresses.ts';
 import { containerdMissing, startContainerd, testImage } from '../../node/kubelet/testing/containerd.ts';
-import { pause, placeCluster } from '../testing/local-cluster.ts';
-
-async function eventually<T>(what: string, look: () => Promise<T | undefined>, timeoutMs = 180_000): Promise<T> {
-  const deadline = Date.now() + timeoutMs;
-  for (;;) {
-    const found = await look();
-    if (found !== undefined) return found;
-    if (Date.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    await pause(100);
-  }
-}
+import { placeCluster } from '../testing/local-cluster.ts';
 
 const fetchText = (url: string): Promise<string> =>
   new Promise((resolve, reject) => {

@@ -15,6 +15,7 @@ const ready = /ready to serve client requests|serving client traffic/;
 export interface EtcdMemberProcess {
   readonly name: string;
   readonly url: string;
+  readonly port: number;
   readonly peerUrl: string;
   readonly pid: number;
   /** returns the end of its output */
@@ -38,6 +39,8 @@ export interface EtcdProcessesOptions {
   readonly flags?: readonly string[];
   /** flags for TLS, with which URLs begin with https */
   readonly tls?: readonly string[];
+  /** a single member's existing data, with its name and peer URL; `stop` keeps that data */
+  readonly existing?: Omit<Place, 'url'>;
 }
 
 interface Place {
@@ -77,6 +80,7 @@ function start(place: Place, program: string, flags: readonly string[]): Promise
   const member: EtcdMemberProcess = {
     name: place.name,
     url: place.url,
+    port: Number(new URL(place.url).port),
     peerUrl: place.peerUrl,
     pid: child.pid ?? 0,
     log: () => log,
@@ -103,7 +107,8 @@ function start(place: Place, program: string, flags: readonly string[]): Promise
 }
 
 /** Starts a cluster of real etcd's or of ours with the same flags. Resolves when all members answer. */
-export async function startEtcd({ program, count = 1, flags = [], tls }: EtcdProcessesOptions): Promise<EtcdProcesses> {
+export async function startEtcd(options: EtcdProcessesOptions): Promise<EtcdProcesses> {
+  const { program, count = 1, flags = [], tls, existing } = options;
   const folder = mkdtempSync(join(scratch, 'kuorum-etcd-'));
   const ports = await freePorts(count * 2);
   const scheme = tls === undefined ? 'http' : 'https';
@@ -112,6 +117,7 @@ export async function startEtcd({ program, count = 1, flags = [], tls }: EtcdPro
     url: `${scheme}://127.0.0.1:${ports[i * 2]}`,
     peerUrl: `${scheme}://127.0.0.1:${ports[i * 2 + 1]}`,
     dataDir: join(folder, `m${i + 1}`),
+    ...existing,
   }));
   const cluster = places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   const starting = places.map((place) => start(place, program, [...flagsOf(place, cluster), ...flags, ...(tls ?? [])]));
@@ -128,4 +134,14 @@ export async function startEtcd({ program, count = 1, flags = [], tls }: EtcdPro
     throw failed.reason;
   }
   return { members, urls: members.map(({ url }) => url), stop };
+}
+
+/** Starts a single member that ends with the test. */
+export async function startMember(
+  t: { teardown(fn: () => unknown): unknown },
+  options: Partial<EtcdProcessesOptions> = {},
+): Promise<EtcdMemberProcess> {
+  const { members, stop } = await startEtcd({ program: 'kuorum', ...options });
+  t.teardown(stop);
+  return members[0]!;
 }

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import type { EtcdProcess } from '../../apiserver/testing/debian-etcd.ts';
+import { type EtcdMemberProcess, startEtcd } from './etcd-process.ts';
 import { layoutOf } from '../../cluster/layout/layout.ts';
 import type { Layout } from '../../cluster/layout/layout.ts';
 import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
@@ -93,7 +93,7 @@ class SeparateComponents {
   }
 }
 
-async function isLeading({ url }: EtcdProcess): Promise<boolean> {
+async function isLeading({ url }: EtcdMemberProcess): Promise<boolean> {
   const client = new TestClient(url);
   const { header, leader } = await client.call<StatusResponse>('Maintenance/Status', {});
   client.close();
@@ -101,7 +101,7 @@ async function isLeading({ url }: EtcdProcess): Promise<boolean> {
 }
 
 /** Returns the members with the leader first, because an API server connects to the first one. */
-async function leaderFirst(members: readonly EtcdProcess[]): Promise<EtcdProcess[]> {
+async function leaderFirst(members: readonly EtcdMemberProcess[]): Promise<EtcdMemberProcess[]> {
   let leading = -1;
   await eventually('one leads', async () => {
     leading = (await Promise.all(members.map(isLeading))).indexOf(true);
@@ -111,9 +111,10 @@ async function leaderFirst(members: readonly EtcdProcess[]): Promise<EtcdProcess
 }
 
 /** Runs each component in its own process with a store of three members, and kills the store's leader. */
-export async function playSeparateComponents(t: Test, start: () => Promise<EtcdProcess[]>): Promise<void> {
-  const members = await leaderFirst(await start());
-  t.teardown(() => Promise.all(members.map((member) => member.stop())));
+export async function playSeparateComponents(t: Test, program: string): Promise<void> {
+  const store = await startEtcd({ program, count: 3 });
+  t.teardown(store.stop);
+  const members = await leaderFirst(store.members);
   const components = await SeparateComponents.prepare();
   t.teardown(async () => {
     await components.stop();

@@ -7,7 +7,7 @@ import { serveGrpc } from './frames/grpc-server.ts';
 import { GrpcJsClient } from './grpc-js-client.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { Method, ServerStream } from './server.ts';
-import { createTestAuthority } from './testing/certificates.ts';
+import { TestCa } from '../../apiserver/testing/certificates.ts';
 import { pemTls } from './tls.ts';
 
 const asIs = { decode: (bytes: Uint8Array) => bytes, encode: (bytes: Uint8Array) => bytes };
@@ -75,11 +75,11 @@ void t.test(
 );
 
 void t.test('with TLS, the server needs a certificate of the client’s authority for its address', async (t) => {
-  const [authority, other] = [await createTestAuthority('ours'), await createTestAuthority('other')];
-  const server = await serveGrpc({ urls: ['https://0.0.0.0:0'], methods, tls: await authority.issue('server') });
+  const [authority, other] = [await TestCa.make('CN=ours'), await TestCa.make('CN=other')];
+  const server = await serveGrpc({ urls: ['https://0.0.0.0:0'], methods, tls: await authority.tlsFor('server') });
   t.teardown(() => server.close());
   const echo = async (host: string, from: typeof authority): Promise<Uint8Array> => {
-    const client = new GrpcJsClient(`https://${host}:${server.ports[0]}`, pemTls(await from.issue('client')));
+    const client = new GrpcJsClient(`https://${host}:${server.ports[0]}`, pemTls(await from.tlsFor('client')));
     return client.unary('/t.T/Echo', hello, timeoutMs).finally(() => client.close());
   };
   t.strictSame(await echo('127.0.0.1', authority), hello);

@@ -9,7 +9,7 @@ import { serveGrpcJs } from './grpc-js-server.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { GrpcServer, GrpcServerOptions, Method, MessageCodec, ServerStream } from './server.ts';
-import { createTestAuthority } from './testing/certificates.ts';
+import { TestCa } from '../../apiserver/testing/certificates.ts';
 
 type Test = typeof t;
 type Teardown = { teardown(fn: () => unknown): unknown };
@@ -271,8 +271,8 @@ each('a request above the bound is refused with ResourceExhausted; the next one 
 each(
   'mutual TLS: the certificate names the caller; without one there is no connection; ALPN chooses',
   async (t, kind) => {
-    const authority = await createTestAuthority('test CA');
-    const own = await authority.issue('server');
+    const authority = await TestCa.make('CN=test CA');
+    const own = await authority.tlsFor('server');
     const who: Method = {
       kind: 'unary',
       path: '/t.T/Who',
@@ -284,14 +284,14 @@ each(
       tls: { ...own, requireClientCert: true },
     });
     const credentials = (pem: { cert: string; key: string; ca: string }): grpc.ChannelCredentials =>
-      grpc.credentials.createSsl(Buffer.from(authority.ca), Buffer.from(pem.key), Buffer.from(pem.cert));
-    const alice = clientOf(t, server, credentials(await authority.issue('alice')));
+      grpc.credentials.createSsl(Buffer.from(authority.cert), Buffer.from(pem.key), Buffer.from(pem.cert));
+    const alice = clientOf(t, server, credentials(await authority.tlsFor('alice')));
     t.equal(await call(alice, '/t.T/Who', 'x'), 'alice');
-    const nobody = clientOf(t, server, grpc.credentials.createSsl(Buffer.from(authority.ca)));
+    const nobody = clientOf(t, server, grpc.credentials.createSsl(Buffer.from(authority.cert)));
     await t.rejects(call(nobody, '/t.T/Who', 'x'), { code: 14 });
-    const stranger = await (await createTestAuthority('another CA')).issue('alice');
+    const stranger = await (await TestCa.make('CN=another CA')).tlsFor('alice');
     await t.rejects(call(clientOf(t, server, credentials(stranger)), '/t.T/Who', 'x'), { code: 14 });
-    const alice2 = await authority.issue('alice');
+    const alice2 = await authority.tlsFor('alice');
     const protocol = await new Promise((resolve, reject) => {
       const socket = connect({
         port: server.ports[0]!,

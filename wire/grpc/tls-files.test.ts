@@ -14,8 +14,7 @@ import { eventually } from '../../client/testing/eventually.ts';
 import { serveGrpcJs } from './grpc-js-server.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import type { Method } from './server.ts';
-import { createTestAuthority } from './testing/certificates.ts';
-import type { TestAuthority } from './testing/certificates.ts';
+import { TestCa } from '../../apiserver/testing/certificates.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
 type Teardown = { teardown(fn: () => unknown): unknown };
@@ -74,9 +73,9 @@ function shown(port: number, more: ConnectionOptions = {}): Promise<string> {
 }
 
 /** the answer, or the status */
-function ask(port: number, authority: TestAuthority, pair?: Pair): Promise<string> {
+function ask(port: number, authority: TestCa, pair?: Pair): Promise<string> {
   const credentials = grpc.credentials.createSsl(
-    Buffer.from(authority.ca),
+    Buffer.from(authority.cert),
     pair ? Buffer.from(pair.key) : undefined,
     pair ? Buffer.from(pair.cert) : undefined,
   );
@@ -101,9 +100,9 @@ for (const [name, serve] of [
   ['grpc-js', serveGrpcJs],
 ] as const) {
   const setUp = async (t: Teardown, more: { crl?: string; commonNames?: string[] } = {}) => {
-    const [authority, files] = [await createTestAuthority('ca'), new Files(t)];
+    const [authority, files] = [await TestCa.make('CN=ca'), new Files(t)];
     const { log, errors } = recordingLog();
-    const paths = { ...files.pair(await authority.issue('first')), ca: files.write('ca.crt', authority.ca) };
+    const paths = { ...files.pair(await authority.tlsFor('first')), ca: files.write('ca.crt', authority.cert) };
     const tls = await tlsFromFiles(
       { ...paths, ...(more.crl !== undefined && { crl: files.write('list.crl', more.crl) }) },
       log,
@@ -124,9 +123,9 @@ for (const [name, serve] of [
     `${name}: a certificate that is replaced is shown to new connections, those that are open stay`,
     async (t) => {
       const { authority, files, errors, port } = await setUp(t);
-      const own = await authority.issue('client');
+      const own = await authority.tlsFor('client');
       t.equal(await shown(port, own), 'first');
-      files.pair(await authority.issue('second'));
+      files.pair(await authority.tlsFor('second'));
       await eventually('the new certificate is shown', async () => (await shown(port, own)) === 'second');
       t.equal(await ask(port, authority, own), 'hello');
       t.strictSame(errors, []);
@@ -137,8 +136,8 @@ for (const [name, serve] of [
     `${name}: a new certificate that is broken, or lacks its key, leaves the one before in use`,
     async (t) => {
       const { authority, files, errors, port } = await setUp(t);
-      const own = await authority.issue('client');
-      const third = await authority.issue('third');
+      const own = await authority.tlsFor('client');
+      const third = await authority.tlsFor('third');
       files.write('tls.crt', third.cert);
       await eventually('the log tells', async () => (await shown(port, own)) === 'first' && errors.length === 1);
       t.match(errors[0], /keeping the previous ones.*the key is not that of the certificate/);
@@ -151,12 +150,12 @@ for (const [name, serve] of [
 
   void t.test(`${name}: an authority that is replaced decides about new clients`, async (t) => {
     const { authority, files, port } = await setUp(t);
-    const [other, own] = [await createTestAuthority('other'), await authority.issue('client')];
-    const stranger = await other.issue('client');
+    const [other, own] = [await TestCa.make('CN=other'), await authority.tlsFor('client')];
+    const stranger = await other.tlsFor('client');
     t.equal(await ask(port, authority, own), 'hello');
     t.match(await ask(port, authority, stranger), /UNAVAILABLE/);
     t.match(await ask(port, authority), /UNAVAILABLE/, 'no certificate at all');
-    files.write('ca.crt', other.ca);
+    files.write('ca.crt', other.cert);
     await eventually('the other authority counts', async () => (await ask(port, authority, stranger)) === 'hello');
     t.match(await ask(port, authority, own), /UNAVAILABLE/);
   });
@@ -176,8 +175,8 @@ for (const [name, serve] of [
       crl: await list([]),
       commonNames: ['client', 'late'],
     });
-    const [own, someone] = [await authority.issue('client'), await authority.issue('someone')];
-    const expired = await authority.issue('late', { notAfter: new Date('2021-01-01T00:00:00Z') });
+    const [own, someone] = [await authority.tlsFor('client'), await authority.tlsFor('someone')];
+    const expired = await authority.tlsFor('late', { days: [-2, -1] });
     t.equal(await ask(port, authority, own), 'hello');
     t.match(await ask(port, authority, expired), /UNAVAILABLE/);
     t.match(await ask(port, authority, someone), /UNAVAILABLE|the common name someone is not allowed/);
@@ -235,10 +234,7 @@ void t.test('files of openssl are readable: an RSA certificate and a list in DER
 
 void t.test('unusable files are refused by name at the start', async (t) => {
   const files = new Files(t);
-  const [one, two] = [
-    await (await createTestAuthority('a')).issue('a'),
-    await (await createTestAuthority('b')).issue('b'),
-  ];
+  const [one, two] = [await (await TestCa.make('CN=a')).tlsFor('a'), await (await TestCa.make('CN=b')).tlsFor('b')];
   const { cert, key } = files.pair({ cert: one.cert, key: two.key });
   await t.rejects(tlsFromFiles({ cert, key }, silentLog), {
     message: /tls\.crt with the key .*tls\.key: the key is not/,

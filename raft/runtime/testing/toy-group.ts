@@ -1,7 +1,8 @@
+import { eventually } from '../../../client/testing/eventually.ts';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sleep, systemClock } from '../../../base/clock.ts';
+import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { silentLog } from '../../../base/log.ts';
 import { freePort } from '../../../e2e/testing/ports.ts';
@@ -163,19 +164,4 @@ export async function startGroup(
   const group = await ToyGroup.start(size, options);
   t.teardown(() => group.stop());
   return group;
-}
-
-/** Waits for a result. The default timeout suits very busy machines; only tests of speed set their own. */
-export async function eventually<T>(
-  what: string,
-  probe: () => T | undefined,
-  timeoutMs = defaultTimeoutMs,
-): Promise<T> {
-  const deadline = systemClock.monotonicMs() + timeoutMs;
-  for (;;) {
-    const result = probe();
-    if (result !== undefined) return result;
-    if (systemClock.monotonicMs() > deadline) throw new Error(`waited ${timeoutMs} ms in vain for: ${what}`);
-    await sleep(5);
-  }
 }

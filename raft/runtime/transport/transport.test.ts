@@ -2,13 +2,13 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import t from 'tap';
 import { freePort } from '../../../e2e/testing/ports.ts';
-import { createTestAuthority } from '../../../wire/grpc/testing/certificates.ts';
+import { TestCa } from '../../../apiserver/testing/certificates.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Message } from '../../core/types.ts';
 import { definedFields } from '../testing/defined-fields.ts';
-import { eventually } from '../testing/toy-group.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
 import { decodeMessages, encodeMessages } from './message-codec.ts';
 import { Transport } from './transport.ts';
 import type { TransportEvents, TransportOptions } from './transport.ts';
@@ -289,11 +289,11 @@ void t.test('a peer of another cluster, or at the wrong address, is not connecte
 });
 
 void t.test('peers know each other by mutual TLS', async (t) => {
-  const authority = await createTestAuthority('peers');
+  const authority = await TestCa.make('CN=peers');
   const listenUrls = ['https://127.0.0.1:0'];
-  const a = await start(t, 'a', { listenUrls, tls: await authority.issue('a') });
-  const b = await start(t, 'b', { listenUrls, tls: await authority.issue('b') });
-  const stranger = await start(t, 's', { listenUrls, tls: await (await createTestAuthority('others')).issue('s') });
+  const a = await start(t, 'a', { listenUrls, tls: await authority.tlsFor('a') });
+  const b = await start(t, 'b', { listenUrls, tls: await authority.tlsFor('b') });
+  const stranger = await start(t, 's', { listenUrls, tls: await (await TestCa.make('CN=others')).tlsFor('s') });
   a.transport.setPeers([b.peer('https')]);
   stranger.transport.setPeers([b.peer('https')]);
   await eventually('connection', () => a.transport.isUp('b') || undefined);

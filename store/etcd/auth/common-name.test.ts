@@ -1,6 +1,6 @@
 import * as grpc from '@grpc/grpc-js';
 import t from 'tap';
-import { createTestAuthority } from '../../../wire/grpc/testing/certificates.ts';
+import { TestCa } from '../../../apiserver/testing/certificates.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { refusal } from '../testing/test-membership.ts';
@@ -13,8 +13,8 @@ for (const grpcServer of ['lean', 'grpc-js'] as const) {
   void t.test(
     `${grpcServer}: the common name of a client's certificate says who calls, where no token does`,
     async (t) => {
-      const authority = await createTestAuthority('clients');
-      const clientTls = await authority.issue('member');
+      const authority = await TestCa.make('CN=clients');
+      const clientTls = await authority.tlsFor('member');
       const listenClientUrls = ['https://127.0.0.1:0'];
       const cluster = await TestCluster.start(1, {
         auth: { bcryptCost: 4, trustCommonName: true },
@@ -29,7 +29,7 @@ for (const grpcServer of ['lean', 'grpc-js'] as const) {
         await cluster.stop();
       });
       const clientOf = async (name: string): Promise<TestClient> => {
-        const { ca, cert, key } = await authority.issue(name);
+        const { ca, cert, key } = await authority.tlsFor(name);
         const credentials = grpc.credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert));
         const client = new TestClient(url, credentials);
         clients.push(client);

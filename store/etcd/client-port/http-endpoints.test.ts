@@ -8,7 +8,7 @@ import { startEtcdMember } from '../member/member.ts';
 import { grpcServerFrom } from '../options/grpc-server-choice.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions, TestCluster } from '../testing/test-cluster.ts';
-import { eventually } from '../testing/test-membership.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
 
 interface Answer {
   status: number;

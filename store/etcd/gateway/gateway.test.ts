@@ -8,7 +8,7 @@ import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
 import { eventually } from '../../../client/testing/eventually.ts';
-import { createTestAuthority } from '../../../wire/grpc/testing/certificates.ts';
+import { TestCa } from '../../../apiserver/testing/certificates.ts';
 import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { enableAuth } from '../testing/test-auth.ts';
 import { grpcServerFrom } from '../options/grpc-server-choice.ts';
@@ -236,14 +236,14 @@ void t.test('the gateway needs --enable-grpc-gateway', async (t) => {
 });
 
 void t.test('with authentication, a certificate does not identify the gateway’s user, like in etcd', async (t) => {
-  const authority = await createTestAuthority('a');
+  const authority = await TestCa.make('CN=a');
   const other = await TestCluster.start(1, {
-    clientTls: await authority.issue('server'),
+    clientTls: await authority.tlsFor('server'),
     listenClientUrls: ['https://127.0.0.1:0'],
     auth: { bcryptCost: 4 },
   });
   t.teardown(() => other.stop());
-  const { cert, key, ca } = await authority.issue('root');
+  const { cert, key, ca } = await authority.tlsFor('root');
   const secureUrl = other.running[0]!.clientUrls[0]!;
   const grpc = new TestClient(secureUrl, credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert)));
   t.teardown(() => grpc.close());

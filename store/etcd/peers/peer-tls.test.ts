@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { eventually } from '../../../client/testing/eventually.ts';
-import { type TestAuthority, createTestAuthority } from '../../../wire/grpc/testing/certificates.ts';
+import { TestCa } from '../../../apiserver/testing/certificates.ts';
 import { tlsFromFiles } from '../../../wire/grpc/tls-files.ts';
 import type { TlsAllowed } from '../../../wire/grpc/tls-files.ts';
 import { startEtcdMember, type EtcdMember, type EtcdMemberOptions } from '../member/member.ts';
@@ -18,8 +18,8 @@ const secure = (urls: readonly string[]): string[] => urls.map((url) => url.repl
 /** Three members over TLS whose certificates are in one folder. */
 async function setUp(t: { teardown(fn: () => unknown): unknown }, allowed: TlsAllowed = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-peer-tls-'));
-  const write = async (authority: TestAuthority, name: string, trusted = authority.ca): Promise<void> => {
-    const { cert, key } = await authority.issue(name);
+  const write = async (authority: TestCa, name: string, trusted = authority.cert): Promise<void> => {
+    const { cert, key } = await authority.tlsFor(name);
     writeFileSync(join(folder, 'ca.crt'), trusted);
     writeFileSync(join(folder, 'tls.crt'), cert);
     writeFileSync(join(folder, 'tls.key'), key);
@@ -53,7 +53,7 @@ async function setUp(t: { teardown(fn: () => unknown): unknown }, allowed: TlsAl
 }
 
 void t.test('running and starting members connect with certificates of a new authority', async (t) => {
-  const [old, next] = [await createTestAuthority('old'), await createTestAuthority('next')];
+  const [old, next] = [await TestCa.make('CN=old'), await TestCa.make('CN=next')];
   const { write, start, members, put, revisionOf } = await setUp(t);
   await write(old, 'one');
   await Promise.all([0, 1, 2].map(start));
@@ -70,7 +70,7 @@ void t.test('running and starting members connect with certificates of a new aut
 });
 
 void t.test('a peer with another common name in its certificate is refused', async (t) => {
-  const authority = await createTestAuthority('ca');
+  const authority = await TestCa.make('CN=ca');
   const { write, start, put, revisionOf } = await setUp(t, { commonNames: ['peer'] });
   await write(authority, 'peer');
   await Promise.all([0, 1].map(start));

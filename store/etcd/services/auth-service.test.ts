@@ -11,7 +11,8 @@ import { silentLog } from '../../../base/log.ts';
 import type { Log } from '../../../base/log.ts';
 import { forceNewCluster } from '../member/member.ts';
 import { bytes, text } from '../testing/test-client.ts';
-import { eventually, refusal, start } from '../testing/test-membership.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
+import { refusal, start } from '../testing/test-membership.ts';
 import { addUser, enableAuth, prefixOf, tokenOf } from '../testing/test-auth.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow

@@ -1,5 +1,5 @@
 /** For tests of the membership. */
-import { sleep } from '../../../base/clock.ts';
+import { eventually } from '../../../client/testing/eventually.ts';
 import type { Member } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import type { EtcdMemberOptions } from '../member/member.ts';
@@ -40,17 +40,6 @@ export async function refusal(call: Promise<unknown>): Promise<string> {
     const { code, details } = error as { code: number; details: string };
     return `${code} ${details}`;
   }
-}
-
-export async function eventually(
-  what: string,
-  holds: () => Promise<boolean> | boolean,
-  timeoutMs = 60_000,
-): Promise<void> {
-  for (const startedMs = performance.now(); performance.now() - startedMs < timeoutMs; await sleep(30)) {
-    if (await holds()) return;
-  }
-  throw new Error(`${what}: not within ${timeoutMs} ms`);
 }
 
 export const idOf = (cluster: TestCluster, i: number): bigint => idToBigint(cluster.members[i]!.id);

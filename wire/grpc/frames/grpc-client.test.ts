@@ -8,7 +8,7 @@ import { eventually } from '../../../client/testing/eventually.ts';
 import { serveGrpcJs } from '../grpc-js-server.ts';
 import { GrpcError, grpcCode } from '../server.ts';
 import type { GrpcServer, GrpcServerOptions, Method, ServerStream } from '../server.ts';
-import { createTestAuthority } from '../testing/certificates.ts';
+import { TestCa } from '../../../apiserver/testing/certificates.ts';
 import { pemTls } from '../tls.ts';
 import { CallError } from './client-connection.ts';
 import { GrpcClient } from './grpc-client.ts';
@@ -230,7 +230,7 @@ void t.test('an unreachable server has seen nothing, and the next call tries aga
 });
 
 void t.test('the server never sees a call that was cancelled before the connection', async (t) => {
-  const authority = await createTestAuthority('test');
+  const authority = await TestCa.make('CN=test');
   const heard: string[] = [];
   const handle = (request: Uint8Array): Uint8Array => {
     heard.push(Buffer.from(request).toString());
@@ -239,7 +239,7 @@ void t.test('the server never sees a call that was cancelled before the connecti
   const server = await serveGrpc({
     urls: ['https://127.0.0.1:0'],
     methods: [{ kind: 'unary', path: echo, request: asIs, response: asIs, handle }],
-    tls: await authority.issue('server'),
+    tls: await authority.tlsFor('server'),
   });
   t.teardown(() => server.close());
   let open = (): void => {};
@@ -249,7 +249,7 @@ void t.test('the server never sees a call that was cancelled before the connecti
     void opened.then(() => socket.pipe(on).pipe(socket));
     for (const each of [socket, on]) each.on('error', () => {});
   });
-  const tls = pemTls(await authority.issue('client'));
+  const tls = pemTls(await authority.tlsFor('client'));
   const client = new GrpcClient(`https://127.0.0.1:${await listening(t, gate)}`, tls);
   t.teardown(() => client.close());
   const early = failureOf(client.unary(echo, Buffer.from('early'), 100));
