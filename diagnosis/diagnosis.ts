@@ -4,7 +4,7 @@ import type { Pod, Service } from '../api/types/core-v1.ts';
 import { timeoutSignal } from '../base/time/timeout.ts';
 import { pods, resourcePath } from '../client/resources.ts';
 import type { KubeClient } from '../client/types.ts';
-import { unknownId } from './model/causes/cause.ts';
+import { isGuess, unknownId } from './model/causes/cause.ts';
 import type { Cause, EventNote } from './model/causes/cause.ts';
 import { fieldInTemplate, withMistake } from './model/evidence.ts';
 import { excerptOfLog, readLinesMax } from './model/mistakes/log-excerpt.ts';
@@ -44,6 +44,8 @@ export interface Finding extends Named {
   /** RFC 3339 */
   readonly since: string;
   readonly isCauseKnown: boolean;
+  /** true if the advice is not proven */
+  readonly isGuess: boolean;
   readonly affected: readonly Named[];
   /** those of the first affected object, the oldest first */
   readonly events: readonly EventNote[];
@@ -52,7 +54,7 @@ export interface Finding extends Named {
 
 export interface Diagnosis {
   readonly problems: readonly Finding[];
-  /** states that are probably intended */
+  /** states that are probably intended, and settings that look wrong while nothing is seen to fail */
   readonly notes: readonly Finding[];
   /** the number of objects in the namespace, or in the cluster */
   readonly objects: number;
@@ -123,6 +125,7 @@ async function findingOf(
     field,
     since,
     isCauseKnown: cause.id !== unknownId && cause.isVague !== true,
+    isGuess: isGuess(cause.advice),
     affected: broken.map((link) => named(record, link)),
     events: record.events.about(first.uid),
     log: log && { pod: first.name, container: log.container, lines: excerptOfLog(lines, logLinesMax) },

@@ -4,6 +4,7 @@ import { isForbidden } from '../client/api-errors.ts';
 import { discoverResources } from '../client/discovery.ts';
 import type { DiscoveredResource } from '../client/discovery.ts';
 import { apiVersionOf } from '../client/resources.ts';
+import { ApiError } from '../client/types.ts';
 import type { KubeClient } from '../client/types.ts';
 import { kindId } from './model/kinds.ts';
 import type { AnyObject } from './model/object.ts';
@@ -65,7 +66,11 @@ export async function readCluster(client: KubeClient, namespace: string): Promis
       .catch((error: unknown) =>
         isForbidden(error) && ref.namespaced ? read(namespace) : Promise.reject(error as Error),
       )
-      .catch((error: unknown) => unread.push({ kind: id, reason: messageOf(error) }));
+      .catch((error: unknown) => {
+        // without a login nothing can be read
+        if (error instanceof ApiError && error.code === 401) throw error;
+        unread.push({ kind: id, reason: messageOf(error) });
+      });
   });
   unread.sort((a, b) => a.kind.localeCompare(b.kind));
   return { record, unread, knows: (kind, wanted) => places.get(kind) === '' || places.get(kind) === wanted };

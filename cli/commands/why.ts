@@ -4,6 +4,7 @@ import { counted } from '../../base/text/counted.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
+import { ApiError } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { awaitedMachines, awaitedText } from '../../cluster/cluster.ts';
 import { someOf } from '../../diagnosis/model/causes/cluster-view.ts';
@@ -31,6 +32,18 @@ export interface WhyFlags extends KubeAccess {
 const failureCode = 2;
 const paints = { broken: colors.red, warning: colors.yellow, note: colors.dim } as const;
 
+const mainKinds = new Set([
+  'cronjobs.batch',
+  'daemonsets.apps',
+  'deployments.apps',
+  'events',
+  'ingresses.networking.k8s.io',
+  'jobs.batch',
+  'persistentvolumeclaims',
+  'services',
+  'statefulsets.apps',
+]);
+
 /** Finds `deployment/web` in the namespace. Without `-n`, a name that only one other namespace has is found there. */
 async function targetOf(
   client: KubeClient,
@@ -57,20 +70,21 @@ async function targetOf(
 }
 
 function summary(
-  { problems, objects, otherProblems }: Diagnosis,
+  { problems, notes, objects, otherProblems }: Diagnosis,
   { namespace }: Scope,
   target: string | undefined,
 ): string {
   const place = namespace && ` in the namespace ${namespace}`;
+  const well = notes.some(({ isGuess }) => isGuess) ? 'No failure was seen' : 'Nothing is wrong';
   if (target === undefined)
     return problems.length > 0
       ? `${counted(problems.length, 'problem')}${place}.`
-      : `Nothing is wrong with the ${counted(objects, 'object')}${place}.`;
+      : `${well} with the ${counted(objects, 'object')}${place}.`;
   const others =
     otherProblems === 0
       ? ''
       : ` \`kuorum why${namespace && ` -n ${namespace}`}\` shows ${counted(otherProblems, 'other problem')}.`;
-  return `${problems.length > 0 ? counted(problems.length, 'problem') : 'Nothing is wrong'} with ${target}.${others}`;
+  return `${problems.length > 0 ? counted(problems.length, 'problem') : well} with ${target}.${others}`;
 }
 
 /** Returns the problems of the replicas, if `kuorum up` runs the cluster on this machine. */
@@ -82,6 +96,25 @@ async function ownProblems(flags: WhyFlags, server: string | undefined): Promise
   return replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
 }
 
+/** Replicas that do not work explain a cluster that does not answer, but not a failed login. */
+function failureText(error: unknown, replicas: Scope['more'] = []): string {
+  const message = messageOf(error);
+  const code = error instanceof ApiError ? error.code : undefined;
+  if (code === 401)
+    return `the cluster refuses the kubeconfig's login: ${message}. Log in again, or choose another --context`;
+  const isLogin = code === 403 || /credentials|OIDC|token/i.test(message);
+  const hints = isLogin ? [] : replicas.map(({ subject, cause }) => `\n${subject.name} ${cause.what}. ${cause.advice}`);
+  return `cannot read the cluster: ${message}${hints.join('')}`;
+}
+
+/** Names the unread kinds that hide common problems. `-o json` has all of them. */
+function gapsText({ unread }: Reading, { namespace }: Scope): string {
+  const kinds = unread
+    .map(({ kind }) => kind)
+    .filter((kind) => mainKinds.has(kind) || (kind === 'nodes' && namespace === ''));
+  return kinds.length === 0 ? '' : ` Could not check ${someOf(kinds.map((kind) => kind.replace(/\..*/, '')))}.`;
+}
+
 async function report(target: string | undefined, flags: WhyFlags): Promise<number> {
   if (flags.output !== undefined && flags.output !== 'json')
     throw new UserError(`-o ${flags.output} is unknown; use -o json`);
@@ -91,8 +124,7 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
   try {
     const more = await ownProblems(flags, config.servers[0]);
     const reading = await readCluster(client, namespace).catch((error: unknown) => {
-      const hints = (more ?? []).map(({ subject, cause }) => `\n${subject.name} ${cause.what}. ${cause.advice}`);
-      throw new UserError(`cannot read the cluster: ${messageOf(error)}${hints.join('')}`);
+      throw new UserError(failureText(error, more));
     });
     const { knows, unread } = reading;
     if (!knows('pods', namespace))
@@ -114,8 +146,7 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
     const texts = [...diagnosis.problems, ...diagnosis.notes].map((finding) =>
       findingText(finding, nowMs, paints[finding.severity]),
     );
-    const gaps = unread.length === 0 ? '' : ` Could not check ${someOf(unread.map(({ kind }) => kind))}.`;
-    const text = [...texts, summary(diagnosis, scope, target) + gaps].join('\n\n');
+    const text = [...texts, summary(diagnosis, scope, target) + gapsText(reading, scope)].join('\n\n');
     print(flags.output === 'json' ? JSON.stringify({ ...diagnosis, unread }, null, 2) : text);
     return diagnosis.problems.length > 0 ? 1 : 0;
   } finally {

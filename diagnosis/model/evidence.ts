@@ -1,3 +1,4 @@
+import { isGuess } from './causes/cause.ts';
 import type { Cause, EventNote } from './causes/cause.ts';
 import type { Mistake } from './mistakes/suspect.ts';
 import type { AnyObject, ObjectLink } from './object.ts';
@@ -53,12 +54,14 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
 /** Returns a cause with the mistake that its container's log and settings reveal. */
 export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
   if (mistake === undefined) return cause;
+  if (cause.isAdviceFinal === true) return { ...cause, why: `${mistake.why} ${cause.why}`, isVague: false };
   // the advice for a probe or a limit stays, because the mistake may be another matter
   const isReplaced = cause.isVague === true || (cause.log === undefined && mistake.field !== undefined);
+  const both = isGuess(mistake.advice) ? [cause.advice, mistake.advice] : [mistake.advice, cause.advice];
   return {
     ...cause,
     why: isReplaced ? `${mistake.why} ${cause.why}` : `${cause.why.replace(/\.?\s*$/, '.')} ${mistake.why}`,
-    advice: isReplaced ? mistake.advice : `${mistake.advice} ${cause.advice}`,
+    advice: (isReplaced ? [mistake.advice, cause.lastAdvice ?? ''] : both).join(' ').trim(),
     field: isReplaced ? (mistake.field ?? cause.field) : cause.field,
     isVague: false,
   };

@@ -33,7 +33,7 @@ const idOf = (broken: Broken): string => `${rootOf(broken).uid} ${broken.cause.i
 const rankOf = ({ cause }: { readonly cause: Cause }): number => levelRanks[cause.level];
 const isSymptom = ({ cause }: Broken): boolean => cause.follows !== undefined;
 
-/** True unless it is only a note about a state that is probably intended. */
+/** True unless it is only a note. */
 export const isFault = ({ cause }: { readonly cause: Cause }): boolean => cause.level !== 'good';
 
 /** Returns a function that finds the object whose cause explains another one; that object itself if there is none. */

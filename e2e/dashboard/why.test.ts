@@ -1,3 +1,5 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../client/testing/eventually.ts';
 import type { Diagnosis } from '../../diagnosis/diagnosis.ts';
@@ -115,9 +117,8 @@ void t.test('kuorum why names the problems of a cluster', async (t) => {
     await eventually(
       'the problems are as expected',
       async () => {
-        found = (JSON.parse((await why('-o', 'json')).stdout) as Diagnosis).problems
-          .map(({ name, what }) => `${name} ${what}`)
-          .sort();
+        const { problems, notes } = JSON.parse((await why('-o', 'json')).stdout) as Diagnosis;
+        found = [...problems, ...notes].map(({ name, what }) => `${name} ${what}`).sort();
         return found.join() === wanted.toSorted().join();
       },
       120_000,
@@ -135,14 +136,26 @@ void t.test('kuorum why names the problems of a cluster', async (t) => {
     code: 1,
     stdout: /^✗ deployment\/many cannot [^]* Do: +Raise the quota[^]*\n1 problem with deploy\/many\.\n$/,
   });
-  t.match(await why('deployment/web'), { code: 1, stdout: /service\/number sends[^]*\n2 problems with/ });
+  t.match(await why('deployment/web'), { code: 1, stdout: /service\/number sends[^]*\n1 problem with/ });
   t.match(await why('deployment', 'alone'), {
     code: 0,
-    stdout: /^Nothing is wrong with deployment\/alone\. `kuorum why -n default` shows 11 other problems/,
+    stdout: /^Nothing is wrong with deployment\/alone\. `kuorum why -n default` shows 8 other problems/,
   });
+  t.match(await why('service/number'), { code: 0, stdout: /Do: +A guess: [^]*\nNo failure was seen with/ });
   t.match(await why('deployment/wbe'), {
     code: 2,
     stderr: /found no Deployment wbe in the namespace default \(did you mean web\?\)/,
+  });
+  const strangers = join(t.testdir(), 'config');
+  writeFileSync(
+    strangers,
+    readFileSync(cluster.kubeconfig, 'utf8')
+      .replace(/client-certificate-data.*/, 'token: wrong')
+      .replace(/client-key-data.*/, ''),
+  );
+  t.match(await kuorum(['why', '--kubeconfig', strangers]), {
+    code: 2,
+    stderr: /^[^\n]*refuses the kubeconfig's login.*\n$/,
   });
   t.match(await why('-n', 'none'), { code: 2, stderr: /found no Namespace none/ });
 });

@@ -4,7 +4,7 @@ import type { Level } from '../state-words.ts';
 export interface Cause {
   /** equal causes of objects with the same top owner are one problem */
   readonly id: string;
-  /** `good` is a note about a state that is probably intended, such as a suspended CronJob */
+  /** `good` is a note: a state that is probably intended, or a setting that looks wrong while nothing is seen to fail */
   readonly level: Level;
   /** follows the object's name: `cannot start: its image does not exist` */
   readonly what: string;
@@ -17,6 +17,12 @@ export interface Cause {
   readonly log?: { readonly container: string; readonly previous: boolean };
   /** it only says that a program has failed; its log and its settings may say why */
   readonly isVague?: boolean;
+  /** a note that also explains why the object is not in its wanted state, such as a paused rollout */
+  readonly explainsState?: boolean;
+  /** the advice holds whatever mistake the container's log reveals */
+  readonly isAdviceFinal?: boolean;
+  /** the end of the advice, which stays if a mistake replaces the rest */
+  readonly lastAdvice?: string;
   /** RFC 3339; when it began, if the object's conditions do not tell */
   readonly since?: string;
   /** a pod that waits for a node: each node's reason tells more */
@@ -44,6 +50,24 @@ const ofLevel =
 export const bad = ofLevel('bad');
 export const warning = ofLevel('wait');
 export const note = ofLevel('good');
+
+const guessMark = 'A guess: ';
+
+export const isGuess = (advice: string): boolean => advice.startsWith(guessMark);
+
+/** Marks advice that the objects, events and logs suggest, but do not prove. */
+export const guess = (advice: string): string =>
+  isGuess(advice) ? advice : guessMark + advice.replace(/^[A-Z](?=[a-z ])/, (letter) => letter.toLowerCase());
+
+/** Turns a cause into a note, because it comes from settings alone. Healthy clusters have such settings too. */
+export const unobserved = (cause: Cause): Cause => ({
+  ...cause,
+  level: 'good',
+  why: `${cause.why} Nothing was seen to fail.`.trim(),
+  advice: guess(cause.advice),
+});
+
+export const suspicion = (...parts: Parameters<typeof note>): Cause => unobserved(note(...parts));
 
 /** An event of the API, shortened. */
 export interface EventNote {

@@ -7,7 +7,7 @@ import type { APIService } from '../../../api/types/apiregistration-v1.ts';
 import type { RoleBinding } from '../../../api/types/rbac-v1.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, note } from './cause.ts';
+import { bad, note, unobserved } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -55,11 +55,10 @@ export const webhookCause = ({ webhooks }: ValidatingWebhookConfiguration, clust
       service &&
       backendCause(
         isIgnored ? 'is skipped' : 'fails the requests that it should check',
-        { ...service, port: service.port, field: `webhooks.${i}.clientConfig.service` },
+        { ...service, port: service.port, field: `webhooks.${i}.clientConfig.service`, isAlwaysCalled: !isIgnored },
         cluster,
       );
-    // API servers are no pods, so policies may not apply to them
-    if (cause === undefined || cause.what.includes('NetworkPolicy')) return undefined;
+    if (cause === undefined) return undefined;
     return {
       ...cause,
       level: isIgnored ? 'wait' : 'bad',
@@ -70,7 +69,11 @@ export const webhookCause = ({ webhooks }: ValidatingWebhookConfiguration, clust
 export function apiServiceCause(object: APIService, cluster: ClusterView): Cause | undefined {
   const { namespace = '', name = '', port } = object.spec?.service ?? {};
   if (conditionOf(object as AnyObject, 'Available')?.status !== 'False') return undefined;
-  const cause = backendCause('is not available', { namespace, name, port, field: 'spec.service' }, cluster);
+  const cause = backendCause(
+    'is not available',
+    { namespace, name, port, field: 'spec.service', isAlwaysCalled: true },
+    cluster,
+  );
   return (
     cause && {
       ...cause,
@@ -79,15 +82,17 @@ export function apiServiceCause(object: APIService, cluster: ClusterView): Cause
   );
 }
 
-export const policyBindingCause = (
+export function policyBindingCause(
   { spec }: ValidatingAdmissionPolicyBinding,
   cluster: ClusterView,
-): Cause | undefined =>
-  missingCause(
+): Cause | undefined {
+  const cause = missingCause(
     'has no effect',
     { kind: 'ValidatingAdmissionPolicy', namespace: '', name: spec?.policyName ?? '', field: 'spec.policyName' },
     cluster,
   );
+  return cause && unobserved(cause);
+}
 
 /** For RoleBindings and ClusterRoleBindings. */
 export function roleBindingCause(binding: RoleBinding, cluster: ClusterView): Cause | undefined {
@@ -108,5 +113,5 @@ export function roleBindingCause(binding: RoleBinding, cluster: ClusterView): Ca
           )
         : undefined,
     );
-  return cause && { ...cause, level: 'wait' };
+  return cause && unobserved(cause);
 }

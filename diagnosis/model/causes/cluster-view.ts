@@ -3,7 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import type { AnyObject, ObjectLink } from '../object.ts';
-import { bad } from './cause.ts';
+import { bad, warning } from './cause.ts';
 import type { Cause, EventNote } from './cause.ts';
 
 export interface WithMetadata {
@@ -69,11 +69,13 @@ export const kindIds = {
   Node: 'nodes',
   PersistentVolume: 'persistentvolumes',
   PersistentVolumeClaim: 'persistentvolumeclaims',
+  PriorityClass: 'priorityclasses.scheduling.k8s.io',
   ReplicaSet: 'replicasets.apps',
   ReplicationController: 'replicationcontrollers',
   ResourceClaim: 'resourceclaims.resource.k8s.io',
   ResourceClaimTemplate: 'resourceclaimtemplates.resource.k8s.io',
   Role: 'roles.rbac.authorization.k8s.io',
+  RuntimeClass: 'runtimeclasses.node.k8s.io',
   Secret: 'secrets',
   Service: 'services',
   ServiceAccount: 'serviceaccounts',
@@ -120,4 +122,16 @@ export function missingCause(effect: string, reference: Reference, cluster: Clus
   const id = kindIds[kind];
   const isMissing = name !== '' && cluster.knows(id, namespace) && cluster.get(id, namespace, name) === undefined;
   return isMissing ? absenceCause(effect, reference, cluster) : undefined;
+}
+
+/** An event or a status may be older than the object that it calls absent. Returns another cause if that object exists by now. */
+export function rechecked(cause: Cause, namespace: string, cluster: ClusterView): Cause {
+  const [, word = '', name = ''] = /the (\w+) (\S+) does not exist$/.exec(cause.what) ?? [];
+  const [kind, id] = Object.entries(kindIds).find(([each]) => each.toLowerCase() === word.toLowerCase()) ?? [];
+  if (id === undefined || cluster.get(id, word.endsWith('Class') ? '' : namespace, name) === undefined) return cause;
+  return warning(
+    `waits for the next try: the ${kind} ${name} was missing, but exists now`,
+    cause.why,
+    'Wait. The pause between tries can be several minutes.',
+  );
 }

@@ -2,9 +2,9 @@ import { restartPolicyOf } from '../../../api/pods/restart-policy.ts';
 import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { counted } from '../../../base/text/counted.ts';
 import { ageText } from '../age.ts';
-import { bad, causeByRules, lastEvent, warning } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
 import type { Cause, EventNote, Rule } from './cause.ts';
-import { msSince, namespaceOf } from './cluster-view.ts';
+import { msSince, namespaceOf, rechecked } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { imageCause, imageReasons } from './image-causes.ts';
 import { probeCause } from './probe-causes.ts';
@@ -56,11 +56,16 @@ const startRules: readonly Rule[] = [
   [
     /exec format error/i,
     'its program is for another kind of processor, or is a script without #!',
-    "Build the image for the node's architecture, or add the script's first line.",
+    guess("Build the image for the node's architecture, or add the script's first line."),
     'image',
   ],
   [/no command specified/i, 'neither it nor its image has a command', 'Set a command.'],
-  [/subPath/i, 'the subPath of a volume cannot be mounted', 'Check that the volume has this path.', 'volumeMounts'],
+  [
+    /subPath/i,
+    'the subPath of a volume cannot be mounted',
+    guess('Check that the volume has this path.'),
+    'volumeMounts',
+  ],
   [
     /seccomp|apparmor/i,
     'the node lacks its security profile',
@@ -71,7 +76,7 @@ const startRules: readonly Rule[] = [
   [
     /mount/i,
     'a volume cannot be mounted at its path',
-    'Check mountPath: a file cannot replace a folder, and a read-only volume cannot hold another mount.',
+    guess('Check mountPath: a file cannot replace a folder, and a read-only volume cannot hold another mount.'),
     'volumeMounts',
   ],
   [
@@ -94,7 +99,7 @@ const startRules: readonly Rule[] = [
   ],
 ];
 
-function startCause({ pod, path }: PodContainer, message: string): Cause {
+function startCause({ pod, path, cluster }: PodContainer, message: string): Cause {
   const cause =
     causeByRules(startRules, 'cannot start: ', message) ??
     bad('cannot start: the node could not create its container', message, 'Correct what the message names.');
@@ -102,7 +107,8 @@ function startCause({ pod, path }: PodContainer, message: string): Cause {
   const reference = requiredBy(pod.spec, namespaceOf(pod)).find(
     ({ name, field }) => name === source && field?.startsWith(path),
   );
-  return { ...cause, field: reference?.field ?? (cause.field === undefined ? path : `${path}.${cause.field}`) };
+  const field = reference?.field ?? (cause.field === undefined ? path : `${path}.${cause.field}`);
+  return rechecked({ ...cause, field }, namespaceOf(pod), cluster);
 }
 
 const exitMeanings: Readonly<Record<number, string>> = {
@@ -110,7 +116,7 @@ const exitMeanings: Readonly<Record<number, string>> = {
   127: 'A command was not found.',
   132: 'The program uses instructions that the processor lacks.',
   134: 'The program aborted itself.',
-  137: 'Something killed the program: often a lack of memory, or a failed liveness probe.',
+  137: 'Something killed the program with SIGKILL.',
   139: 'The program accessed memory that it does not own.',
   143: 'The program was told to stop.',
 };
@@ -150,9 +156,11 @@ function lastExitCause(own: PodContainer): Cause {
   const subject = `The ${path.includes('init') ? 'init ' : ''}container "${name}"`;
   if (reason === 'OOMKilled') {
     const limit = container.resources?.limits?.['memory'];
-    const why = `${subject} used more than ${limit === undefined ? 'the node has' : `its limit of ${limit}`}, so it was killed.${restarts}`;
+    const why = `${subject} used more than ${limit === undefined ? 'its pod or its node had left' : `its limit of ${limit}`}, so it was killed.${restarts}`;
+    const cure =
+      limit === undefined ? 'It has no limit of its own. Request the memory that it needs' : 'Raise the limit';
     const field = limit === undefined ? path : `${path}.resources.limits.memory`;
-    return bad('runs out of memory', why, 'Raise the limit, or find out why the program needs so much.', {
+    return bad('runs out of memory', why, `${cure}, or find out why the program needs so much.`, {
       log,
       field,
     });

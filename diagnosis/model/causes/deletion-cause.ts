@@ -1,9 +1,10 @@
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import { ageText } from '../age.ts';
+import { groupOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, warning } from './cause.ts';
+import { bad, guess, suspicion, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { msSince, nameOf, someOf } from './cluster-view.ts';
+import { msSince, nameOf, namespaceOf, someOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { nodeDownCause } from './pod-causes.ts';
 import { usersOf } from './volume-causes.ts';
@@ -45,11 +46,17 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
       'Look at those objects.',
       { ...more, follows: [] },
     );
-  const patch = `kubectl patch ${object.kind?.toLowerCase()} ${nameOf(object)} --type merge -p '{"metadata":{"finalizers":null}}'`;
+  const deletedMs = msSince(object.metadata?.deletionTimestamp, cluster);
+  const what = `${effect}: the finalizer ${someOf(finalizers)} keeps it`;
+  const why = 'It was deleted, but the controller of the finalizer has not removed it.';
+  if (deletedMs < graceMsMax) return warning(what, why, 'Wait, because a clean-up can take minutes.', more);
+  const type = [object.kind?.toLowerCase(), groupOf(object)].filter(Boolean).join('.');
+  const place = namespaceOf(object) && ` -n ${namespaceOf(object)}`;
+  const patch = `kubectl patch${place} ${type} ${nameOf(object)} --type merge -p '{"metadata":{"finalizers":null}}'`;
   return bad(
-    `${effect}: the finalizer ${someOf(finalizers)} keeps it`,
-    'It was deleted, but the controller of the finalizer has not removed it.',
-    `Check that controller. If it is gone, skip its clean-up: \`${patch}\`.`,
+    what,
+    why,
+    guess(`That controller is stuck or gone. Only if it is gone, skip its clean-up: \`${patch}\`.`),
     more,
   );
 }
@@ -60,7 +67,7 @@ export function deletionCause(object: AnyObject, cluster: ClusterView): Cause | 
   const lateMs = msSince(deletionTimestamp, cluster);
   const leftMs = Date.parse(deletionTimestamp ?? '') - cluster.nowMs;
   if (leftMs > graceMsMax && deletionGracePeriodSeconds * 1000 - leftMs > deletionMsMax) {
-    return warning(
+    return suspicion(
       'takes long to end',
       `It has not stopped yet, and may take another ${ageText(leftMs)}.`,
       'Make the program end on SIGTERM, shorten its preStop hook, or lower terminationGracePeriodSeconds.',

@@ -1,8 +1,8 @@
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
-import { bad, causeByRules, lastEvent, warning } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
-import { firstCause, missingCause, namespaceOf } from './cluster-view.ts';
+import { firstCause, missingCause, namespaceOf, someOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 
 const loadAdvice = 'In Kuorum, `kuorum image load` adds an image from this machine.';
@@ -36,12 +36,12 @@ const pullRules: readonly Rule[] = [
   [
     /unauthori[sz]ed|denied|authentication|forbidden|\b40[13]\b/i,
     'the registry refuses access to its image',
-    'Check the name, and name a Secret with the login in imagePullSecrets.',
+    guess('Check the name, and name a Secret with the login in imagePullSecrets.'),
   ],
   [
     /no such host|timeout|timed out|refused|unreachable|offline|dial|ENOTFOUND|EAI_AGAIN|ENETUNREACH/i,
     'its image is not on the node, and its registry does not answer',
-    `Check the image's name and tag, and whether nodes reach the registry. ${loadAdvice}`,
+    guess(`Check the image's name and tag, and whether nodes reach the registry. ${loadAdvice}`),
   ],
   [
     /not found|manifest unknown|does not exist|\b404\b/i,
@@ -68,7 +68,7 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
   const said = `${status} ${why}`.replaceAll(image, '');
   const cause =
     causeByRules(pullRules, 'cannot start: ', said) ??
-    bad('cannot start: its image cannot be pulled', why, `Check the name of the image. ${loadAdvice}`);
+    bad('cannot start: its image cannot be pulled', why, guess(`Check the name of the image. ${loadAdvice}`));
   const login = firstCause(pod.spec?.imagePullSecrets, ({ name = '' }, i) =>
     missingCause(
       'cannot pull its image',
@@ -76,8 +76,15 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
       cluster,
     ),
   );
-  if (login !== undefined && !/Invalid|Never/.test(status)) return { ...login, why: `${login.why} ${why}` };
-  return { ...cause, id: `image ${image}`, why, field };
+  // the node ignores a missing pull Secret, so it matters only if the registry wants a login
+  const wantsLogin = cause.advice.includes('imagePullSecrets');
+  if (wantsLogin && login !== undefined) return { ...login, why: `${login.why} ${why}` };
+  const logins = someOf((pod.spec?.imagePullSecrets ?? []).map(({ name = '' }) => name));
+  const advice =
+    wantsLogin && logins !== ''
+      ? guess(`Check the image's name, and that the pull Secret ${logins} has a valid login for this registry.`)
+      : cause.advice;
+  return { ...cause, id: `image ${image}`, why, advice, field };
 }
 
 /** Kuorum simulates pods with missing images until a registry has answered. They look ready, but their programs do not run. */

@@ -4,7 +4,7 @@ import { isTimeZone } from '../../../api/cron/time-zone.ts';
 import type { CronJob, Job } from '../../../api/types/batch-v1.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, lastEvent, note, warning } from './cause.ts';
+import { bad, guess, lastEvent, note, suspicion, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -40,7 +40,8 @@ export function jobCause(job: Job, cluster: ClusterView): Cause | undefined {
     );
   }
   if (failed?.status === 'True') {
-    const advice = `With restartPolicy: Never, its failed pods and their logs stay. ${repeatAdvice}`;
+    const keepsPods = spec?.template?.spec?.restartPolicy === 'Never';
+    const advice = `${keepsPods ? '' : 'With restartPolicy: Never, its failed pods and their logs would stay. '}${repeatAdvice}`;
     return bad('has failed, because its pods kept failing', failed.message ?? '', advice, {
       field: 'spec.backoffLimit',
       follows: [],
@@ -48,14 +49,15 @@ export function jobCause(job: Job, cluster: ClusterView): Cause | undefined {
   }
   if (spec?.suspend === true) return suspended;
   if (spec?.parallelism === 0)
-    return warning('starts no pods: its parallelism is 0', 'The Job is paused.', 'Raise spec.parallelism.', {
+    return note('starts no pods: its parallelism is 0', 'The Job is paused.', 'Raise spec.parallelism.', {
+      explainsState: true,
       field: 'spec.parallelism',
     });
   if (spec?.managedBy && spec.managedBy !== 'kubernetes.io/job-controller' && !job.status?.startTime) {
     return warning(
       `waits for the controller ${spec.managedBy}`,
       'Kubernetes leaves this Job to that controller.',
-      'Install the controller, or create the Job without managedBy.',
+      guess('Install the controller, or create the Job without managedBy.'),
       { field: 'spec.managedBy' },
     );
   }
@@ -84,15 +86,17 @@ export function cronJobCause(cronJob: CronJob, cluster: ClusterView): Cause | un
     'SawCompletedJob',
   );
   if (last?.reason === 'JobAlreadyActive') {
-    return warning(
+    return suspicion(
       'skips runs, because its last Job has not ended',
       last.message,
       'Find out why the Job does not end, or limit it with activeDeadlineSeconds.',
-      { field: 'spec.concurrencyPolicy', follows: [] },
+      { field: 'spec.concurrencyPolicy' },
     );
   }
   if (last?.isWarning === true)
-    return warning('misses its runs', last.message, 'Check startingDeadlineSeconds and timeZone.', { field: 'spec' });
+    return warning('misses its runs', last.message, guess('Check startingDeadlineSeconds and timeZone.'), {
+      field: 'spec',
+    });
   return (
     refusalCause(cronJob as AnyObject, cluster, template) ??
     templateCause(cronJob, jobTemplate?.spec?.template.spec, template, cluster)

@@ -1,7 +1,7 @@
 import { everything, matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
-import { note, warning } from './cause.ts';
+import { suspicion } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause, listOf, nameOf, namespaceOf, someOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -58,18 +58,18 @@ export function blockedCause(pod: Pod, port: PodPort, cluster: ClusterView): Cau
     return undefined;
   const what = `is blocked by the NetworkPolicy ${someOf(policies.map(nameOf))}`;
   if (rules.length === 0)
-    return warning(
+    return suspicion(
       what,
       'The policy selects its pods and allows no traffic to them.',
       'Add an ingress rule for the clients.',
     );
   if (open.length === 0)
-    return warning(
+    return suspicion(
       what,
       `No rule allows port ${port.number} of its pods.`,
       "Allow the pods' port in the policy. Policies do not see the port of the Service.",
     );
-  return warning(
+  return suspicion(
     what,
     'The rules allow only clients that do not exist: their selectors match no pod.',
     'Correct the labels in `from`. Clients in other namespaces need a namespaceSelector.',
@@ -78,20 +78,27 @@ export function blockedCause(pod: Pod, port: PodPort, cluster: ClusterView): Cau
 
 const dnsPort: PodPort = { number: 53, name: 'dns', protocol: 'UDP' };
 
+/** True if the policies of a pod let no query reach the cluster's nameserver. */
+export function blocksDns(pod: Pod, cluster: ClusterView): boolean {
+  const policies = policiesOf(pod, 'Egress', cluster);
+  if (policies.length === 0 || pod.spec?.hostNetwork === true) return false;
+  const leavesNamespace = ({ ipBlock, namespaceSelector }: NetworkPolicyPeer): boolean =>
+    Boolean(ipBlock ?? namespaceSelector) || namespaceOf(pod) === 'kube-system';
+  return !policies
+    .flatMap(({ spec }) => spec?.egress ?? [])
+    .some(({ ports, to = [] }) => allows(ports, dnsPort) && (to.length === 0 || to.some(leavesNamespace)));
+}
+
 function dnsCause(pod: Pod, policy: NetworkPolicy, cluster: ClusterView): Cause | undefined {
   const policies = policiesOf(pod, 'Egress', cluster);
   // the first one speaks for all
-  if (nameOf(policies[0] ?? {}) !== nameOf(policy) || pod.spec?.hostNetwork === true) return undefined;
+  if (nameOf(policies[0] ?? {}) !== nameOf(policy) || !blocksDns(pod, cluster)) return undefined;
   const rules = policies.flatMap(({ spec }) => spec?.egress ?? []);
-  const leavesNamespace = ({ ipBlock, namespaceSelector }: NetworkPolicyPeer): boolean =>
-    Boolean(ipBlock ?? namespaceSelector) || namespaceOf(pod) === 'kube-system';
-  if (rules.some(({ ports, to = [] }) => allows(ports, dnsPort) && (to.length === 0 || to.some(leavesNamespace))))
-    return undefined;
   const why =
     rules.length === 0
       ? 'It allows these pods no outgoing traffic at all.'
       : 'No egress rule allows UDP port 53, so these pods cannot resolve names.';
-  return warning(
+  return suspicion(
     `blocks DNS for ${cluster.rootOf(pod).name}`,
     why,
     'Add an egress rule for port 53, UDP and TCP, to the namespace kube-system.',
@@ -104,7 +111,12 @@ export function policyCause(policy: NetworkPolicy, cluster: ClusterView): Cause 
   const pods = cluster.pods(namespaceOf(policy), selector);
   if (pods.length > 0 || selector.empty || !cluster.knows('pods', namespaceOf(policy)))
     return firstCause(pods, (pod) => dnsCause(pod, policy, cluster));
-  return note('applies to no pod', `No pod in its namespace has ${selector.toString()}.`, 'Correct the podSelector.', {
-    field: 'spec.podSelector',
-  });
+  return suspicion(
+    'applies to no pod',
+    `No pod in its namespace has ${selector.toString()}.`,
+    'Correct the podSelector.',
+    {
+      field: 'spec.podSelector',
+    },
+  );
 }

@@ -58,19 +58,44 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   'a target port of a pod that declares none': [[service({ targetPort: 9090 }), pod('web', { ports: [] })]],
   'another protocol': [
     [service({ protocol: 'UDP' }), pod()],
-    'wait web sends to port 8080/UDP, which its pods do not declare',
+    'good web sends to port 8080/UDP, which its pods do not declare',
   ],
   'a selector that is too wide': [
     [service(), pod(), pod('db', { ports: [{ containerPort: 5432 }] })],
-    'wait web also selects the pods of db, which lack its port',
+    'good web also selects the pods of db, which lack its port',
   ],
   'a Service of a Deployment without replicas': [
     [service(), deployment({ replicas: 0 })],
-    'wait web has no endpoints: the Deployment web is scaled to 0',
+    'good web is scaled to 0',
+    'good web has no endpoints: the Deployment web is scaled to 0',
+  ],
+  'a webhook whose server is scaled to 0': [
+    [
+      service(),
+      deployment({ replicas: 0 }),
+      objectOf('admissionregistration.k8s.io/v1/ValidatingWebhookConfiguration', 'check', {
+        webhooks: [{ clientConfig: { service: { namespace: 'shop', name: 'web' } } }],
+      }),
+    ],
+    'bad check fails the requests that it should check: the Service web has no endpoints: the Deployment web is scaled to 0',
+    'good web is scaled to 0',
+    'good web has no endpoints: the Deployment web is scaled to 0',
+  ],
+  'a selector with a wrong second label': [
+    [service({}, { selector: { ...labels, tier: 'front' } }), pod()],
+    'bad web has no endpoints: its selector matches no pod',
+  ],
+  'a ServiceAccount that was created after the refusal': [
+    [
+      deployment({ replicas: 2 }),
+      eventOf('Deployment/web', 'FailedCreate', 'serviceaccount "api" not found'),
+      objectOf('v1/ServiceAccount', 'api'),
+    ],
+    'wait web waits for the next try: the ServiceAccount api was missing, but exists now',
   ],
   'a Service without a selector': [
     [service({}, { selector: undefined })],
-    'wait web has no endpoints: it has no selector',
+    'good web has no endpoints: it has no selector',
   ],
   'an ExternalName in the cluster': [
     [service({}, { externalName: 'db.data.svc.cluster.local' })],
@@ -85,7 +110,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   ],
   "a policy with the Service's port": [
     [service(), pod(), policy({ policyTypes: ['Ingress'], ingress: [{ ports: [{ port: 80 }] }] })],
-    'wait web is blocked by the NetworkPolicy fence',
+    'good web is blocked by the NetworkPolicy fence',
   ],
   'a policy for clients that do not exist': [
     [
@@ -93,11 +118,11 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
       pod(),
       policy({ policyTypes: ['Ingress'], ingress: [{ from: [{ podSelector: { matchLabels: { app: 'x' } } }] }] }),
     ],
-    'wait web is blocked by the NetworkPolicy fence',
+    'good web is blocked by the NetworkPolicy fence',
   ],
   'egress without DNS': [
     [pod(), policy({ policyTypes: ['Egress'], egress: [{ ports: [{ port: 53 }] }] })],
-    'wait fence blocks DNS for web',
+    'good fence blocks DNS for web',
   ],
   'egress with DNS': [
     [
@@ -148,7 +173,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   'a pod within its grace period': [[pod('web', {}, { deletionTimestamp: ago(-20), deletionGracePeriodSeconds: 30 })]],
   'a Secret that was deleted under running pods': [
     [deployment({}, { volumes: [{ secret: { secretName: 'keys' } }] })],
-    'wait web cannot start its next pod: the Secret keys does not exist',
+    'good web cannot start its next pod: the Secret keys does not exist',
   ],
   'pods that are ready, but not for long enough': [
     [deployment({ minReadySeconds: 9000 })],
@@ -164,11 +189,11 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   'a failed run before a successful one': [[cronJob({}, { lastSuccessfulTime: ago(60) }), failedJob]],
   'a run that blocks the next': [
     [cronJob({}), eventOf('CronJob/backup', 'JobAlreadyActive', '', 'Normal')],
-    'wait backup skips runs, because its last Job has not ended',
+    'good backup skips runs, because its last Job has not ended',
   ],
   'a binding without its Role': [
     [objectOf('rbac.authorization.k8s.io/v1/RoleBinding', 'read', { roleRef: { kind: 'Role', name: 'reader' } })],
-    'wait read grants nothing: the Role reader does not exist',
+    'good read grants nothing: the Role reader does not exist',
   ],
   'an APIService without its server': [
     [

@@ -3,7 +3,7 @@ import { ageText } from '../age.ts';
 import { briefOf, faultyCondition } from '../brief.ts';
 import { groupOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, unknownId, warning } from './cause.ts';
+import { bad, note, unknownId, unobserved, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { apiServiceCause, nodeCause, policyBindingCause, roleBindingCause, webhookCause } from './cluster-causes.ts';
 import { msSince } from './cluster-view.ts';
@@ -22,12 +22,19 @@ import { workloadCause } from './workload-causes.ts';
 /** After this time an object that is not ready counts as broken, even without a known cause. */
 const readyMsMax = 300_000;
 
+/** Operators report these reasons for a resource that is not ready on purpose. */
+const restReasons = /^(Paused|Suspended|Hibernat(ed|ing)|Stopped|Scaled(ToZero|Down)|Completed)$/;
+
+function claimSizeCause({ spec }: PersistentVolumeClaim): Cause | undefined {
+  const cause = sizeCause('storage request', spec?.resources?.requests?.['storage'], 'spec.resources.requests.storage');
+  return cause && unobserved(cause);
+}
+
 /** By group and kind. Each function takes the type of its kind. */
 const checks: Readonly<Record<string, (object: never, cluster: ClusterView) => Cause | undefined>> = {
   '/Node': nodeCause,
   '/PersistentVolumeClaim': (claim: PersistentVolumeClaim, cluster) =>
-    claimCause(claim, cluster) ??
-    sizeCause('storage request', claim.spec?.resources?.requests?.['storage'], 'spec.resources.requests.storage'),
+    claimCause(claim, cluster) ?? claimSizeCause(claim),
   '/Pod': podCause,
   '/ReplicationController': workloadCause,
   '/Service': serviceCause,
@@ -72,11 +79,12 @@ export function brokenSince(object: AnyObject): string {
   );
 }
 
-/** True if the object's state looks wrong but needs no action: a later try has succeeded, or nothing uses it yet. */
+/** True if the object's state looks wrong but needs no action: a later try has succeeded, nothing uses it yet, or it was stopped. */
 function isAtRest(object: AnyObject, cluster: ClusterView): boolean {
   const phase = object.status?.['phase'];
   if (typeOf(object) === '/PersistentVolumeClaim') return waitsForPod(object as PersistentVolumeClaim, cluster);
   if (typeOf(object) === '/PersistentVolume') return phase === 'Released';
+  if (groupOf(object).includes('.') && restReasons.test(briefOf(object).text)) return true;
   return (object.kind === 'Job' || phase === 'Failed') && isSuperseded(object, cluster);
 }
 
@@ -104,7 +112,7 @@ function unknownCause(object: AnyObject, cluster: ClusterView): Cause {
   return bad(
     `has not been ready for ${ageText(forMs)}, cause unknown`,
     why,
-    'Read its events, and check that its controller runs.',
+    'Read its events, and the log of its controller.',
     more,
   );
 }
@@ -114,18 +122,21 @@ function knownCause(object: AnyObject, cluster: ClusterView): Cause | undefined 
   try {
     return checks[typeOf(object)]?.(object as never, cluster);
   } catch (error) {
-    return warning('could not be checked', String(error), 'Look at its status and events.');
+    const level = briefOf(object).level === 'good' ? 'good' : 'wait';
+    return note('could not be checked', String(error), 'Look at its status and events.', { level });
   }
 }
 
 /**
- * Returns why an object does not work. Each object whose brief is not `good` has a cause that is not `good`, unless it is at rest or
- * its deletion is on time.
+ * Returns why an object does not work. Each object whose brief is not `good` has a cause that is not `good`, unless it is at rest, a
+ * note explains its state, or its deletion is on time.
  */
 export function causeOf(object: AnyObject, cluster: ClusterView): Cause | undefined {
   if (object.metadata?.deletionTimestamp !== undefined) return deletionCause(object, cluster);
   if (isAtRest(object, cluster)) return undefined;
   const known = knownCause(object, cluster);
-  const isExplained = briefOf(object).level === 'good' || (known !== undefined && known.level !== 'good');
+  const isExplained =
+    briefOf(object).level === 'good' ||
+    (known !== undefined && (known.level !== 'good' || known.explainsState === true));
   return isExplained ? known : unknownCause(object, cluster);
 }

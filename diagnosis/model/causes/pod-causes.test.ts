@@ -178,6 +178,12 @@ const cases: readonly Case[] = [
     what: 'cannot pull its image: the Secret login does not exist',
   },
   {
+    name: 'a pull secret that is missing, but not needed',
+    pod: { spec: { containers: [{ name: 'app', image: 'web:2' }], imagePullSecrets: [{ name: 'login' }] } },
+    state: waiting('ErrImagePull', 'manifest unknown'),
+    what: 'cannot start: its image does not exist',
+  },
+  {
     name: 'an init container that waits',
     pod: withInit({ running: { startedAt: longAgo } }),
     state: waiting('PodInitializing'),

@@ -1,13 +1,14 @@
-import type { StatefulSet } from '../../../api/types/apps-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { briefOf } from '../brief.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, lastEvent, warning } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, note, suspicion, unobserved, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { firstCause, kindIds, missingCause, msSince, nameOf, namespaceOf, someOf, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { containerCause } from './container-causes.ts';
 import { simulationCause } from './image-causes.ts';
+import { withOutdatedAdvice } from './outdated-pod.ts';
 import { schedulingCause } from './scheduling-causes.ts';
 import { podSizeCause } from './size-causes.ts';
 import { containersIn, requiredBy } from './spec-references.ts';
@@ -15,6 +16,8 @@ import { mountCause, podClaimCause } from './volume-causes.ts';
 
 /** The other containers of a Job's pod usually end within this time after the first. */
 const sidecarMsMax = 30_000;
+/** Pods that fail again and again leave a failed pod that is younger than this. */
+const replacedMsMin = 600_000;
 
 /** For `reason: message` of a pod that its node has ended or refused. */
 const failureRules: readonly Rule[] = [
@@ -27,7 +30,7 @@ const failureRules: readonly Rule[] = [
   [
     /^Evicted/,
     'was evicted: its node ran out of resources',
-    'Set requests, so that pods get nodes with enough room. Delete the pod to dismiss this.',
+    guess('Set requests, so that pods get nodes with enough room. Delete the pod to dismiss this.'),
   ],
   [
     /^DeadlineExceeded/,
@@ -74,7 +77,7 @@ const sandboxRules: readonly Rule[] = [
     'its node has no free pod address',
     "Remove pods from the node, or enlarge the node's pod range.",
   ],
-  [/network|cni/i, "the node cannot set up the pod's network", 'Check the network plugin on the node.'],
+  [/network|cni/i, "the node cannot set up the pod's network", guess('Check the network plugin on the node.')],
   [
     /^/,
     "the node cannot create the pod's sandbox",
@@ -120,7 +123,7 @@ function pendingCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   return warning(
     'waits for its image',
     last.message,
-    'A large image takes a while. Otherwise check whether the node reaches the registry.',
+    guess('A large image takes a while. Otherwise check whether the node reaches the registry.'),
   );
 }
 
@@ -129,11 +132,11 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const done = statuses.find(({ state }) => msSince(state?.terminated?.finishedAt, cluster) > sidecarMsMax);
   const running = statuses.filter(({ state }) => state?.running !== undefined).map(({ name }) => name);
   if (done !== undefined && running.length > 0) {
-    return warning(
-      `does not finish: its container ${someOf(running)} keeps running`,
+    return suspicion(
+      `may not finish: its container ${someOf(running)} keeps running`,
       `The container "${done.name}" has ended, but a pod ends only with all of its containers.`,
-      'Move a sidecar to initContainers, with restartPolicy: Always.',
-      { field: 'spec.containers' },
+      'If it is a sidecar, move it to initContainers, with restartPolicy: Always.',
+      { field: 'spec.containers', explainsState: true },
     );
   }
   const gate = pod.spec?.readinessGates?.find(
@@ -150,23 +153,27 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   );
 }
 
-/** A StatefulSet does not replace a pod that is not ready, even after its template was corrected. */
-function withOutdatedAdvice(cause: Cause, pod: Pod, cluster: ClusterView): Cause {
-  const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'StatefulSet');
-  const wanted =
-    owner && cluster.get<StatefulSet>(kindIds.StatefulSet, namespaceOf(pod), owner.name)?.status?.updateRevision;
-  if (!wanted || wanted === pod.metadata?.labels?.['controller-revision-hash']) return cause;
-  return {
-    ...cause,
-    advice: `The pod has an older template, and its StatefulSet waits for it. If the new template corrects this, delete the pod ${nameOf(pod)}. Otherwise: ${cause.advice}`,
-  };
+/** A failed pod stays until somebody deletes it. That is no fault once its replacement has worked for a while. */
+function isReplaced(pod: Pod, cluster: ClusterView): boolean {
+  const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet');
+  const set = owner && cluster.get(kindIds.ReplicaSet, namespaceOf(pod), owner.name);
+  const times = (pod.status?.conditions ?? []).map(({ lastTransitionTime }) => lastTransitionTime ?? '');
+  const failedAt = times.sort().at(-1) || pod.metadata?.creationTimestamp;
+  return set !== undefined && briefOf(set).level === 'good' && msSince(failedAt, cluster) > replacedMsMin;
+}
+
+function failedCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const { reason = '', message = '' } = pod.status ?? {};
+  const cause = causeByRules(failureRules, '', `${reason}: ${message}`) ?? containersCause(pod, cluster);
+  if (!isReplaced(pod, cluster)) return cause;
+  const advice = 'Other pods have replaced it. Delete the pod to dismiss this.';
+  return note(`had a pod that ${cause?.what ?? 'has failed'}`, cause?.why ?? message, advice, { explainsState: true });
 }
 
 function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
-  const { phase, reason = '', message = '' } = pod.status ?? {};
+  const { phase } = pod.status ?? {};
   if (phase === 'Succeeded') return undefined;
-  if (phase === 'Failed')
-    return causeByRules(failureRules, '', `${reason}: ${message}`) ?? containersCause(pod, cluster);
+  if (phase === 'Failed') return failedCause(pod, cluster);
   const down = nodeDownCause(pod, cluster);
   if (down !== undefined) return down;
   if (phase !== 'Running') return pendingCause(pod, cluster);
@@ -176,7 +183,7 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
 /** A size without its unit explains a lack of memory or disk. A runtime may also ignore it, and then the pod runs. */
 function withSizeCause(cause: Cause | undefined, { spec, status }: Pod): Cause | undefined {
   const size = status?.phase === 'Succeeded' ? undefined : podSizeCause(spec);
-  if (size === undefined || cause?.level !== 'bad') return cause?.level === 'wait' ? cause : (size ?? cause);
+  if (size === undefined || cause?.level !== 'bad') return cause ?? (size && unobserved(size));
   const isEffect =
     /memory|disk|sandbox|code 137|create its container/.test(cause.what) && !size.field?.includes('requests');
   return isEffect ? { ...size, level: 'bad', why: `${size.why} The pod ${cause.what}.`, since: cause.since } : cause;

@@ -1,5 +1,5 @@
 import type { Container } from '../../../api/types/core-v1.ts';
-import { bad } from './cause.ts';
+import { bad, guess } from './cause.ts';
 import type { Cause, EventNote } from './cause.ts';
 
 export type ProbeKind = 'liveness' | 'readiness' | 'startup';
@@ -22,7 +22,8 @@ function adviceFor(container: Container, kind: ProbeKind, message: string): stri
   const ports = container.ports ?? [];
   const isDeclared = ports.some(({ name, containerPort }) => port === name || port === containerPort);
   const status = Number(/statuscode: (\d+)/.exec(message)?.[1]);
-  if (status === 404) return `The program does not serve ${httpGet?.path ?? '/'}. Correct the probe's path.`;
+  if (status === 404)
+    return guess(`Correct the probe's path, because the program does not serve ${httpGet?.path ?? '/'}.`);
   if (status === 401 || status === 403) return 'The path needs a login. Probe a path that is open.';
   if (status > 0) return `The program answers ${status}. Its log may say why.`;
   if (/HTTP response to HTTPS|wrong version number|malformed HTTP/i.test(message))
@@ -34,8 +35,10 @@ function adviceFor(container: Container, kind: ProbeKind, message: string): stri
   if (!isDeclared && typeof port === 'string')
     return `The container has no port named ${port}. Correct the probe's port.`;
   if (!isDeclared && ports.length > 0)
-    return `The probe asks port ${port}, but the container declares ${ports.map((each) => each.containerPort).join(', ')}. Correct the probe's port.`;
-  return `Check that the program listens on port ${port}, and not only on 127.0.0.1.`;
+    return guess(
+      `Correct the probe's port: it asks ${port}, but the container declares ${ports.map((each) => each.containerPort).join(', ')}.`,
+    );
+  return guess(`Check that the program listens on port ${port}, and not only on 127.0.0.1.`);
 }
 
 /** Returns a cause if the container has such a probe, and an event says that it has failed. */
@@ -49,7 +52,9 @@ export function probeCause(
     ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
   );
   if (event === undefined || container[`${kind}Probe`] === undefined) return undefined;
-  return bad(effects[kind], event.message, `${adviceFor(container, kind, event.message)} ${slowAdvice[kind]}`, {
+  // a liveness probe begins after the startup probe has succeeded
+  const slow = kind === 'liveness' && container.startupProbe !== undefined ? '' : ` ${slowAdvice[kind]}`;
+  return bad(effects[kind], event.message, adviceFor(container, kind, event.message) + slow, {
     id: `${kind} ${container.name}`,
     field: `${path}.${kind}Probe`,
     log: { container: container.name, previous: false },

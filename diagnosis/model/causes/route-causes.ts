@@ -1,6 +1,6 @@
 import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.ts';
 import type { AnyObject, Condition } from '../object.ts';
-import { bad, warning } from './cause.ts';
+import { bad, suspicion, unobserved } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -31,6 +31,7 @@ export const routesOf = ({ spec }: Ingress): IngressRoute[] => [
 /** Prefers a fault of the object itself to a symptom. */
 const worstOf = (causes: readonly (Cause | undefined)[]): Cause | undefined =>
   causes.find((cause) => cause !== undefined && cause.follows === undefined && cause.level !== 'good') ??
+  causes.find((cause) => cause !== undefined && cause.level !== 'good') ??
   causes.find((cause) => cause !== undefined);
 
 function rivalCause(ingress: Ingress, cluster: ClusterView): Cause | undefined {
@@ -52,7 +53,7 @@ function rivalCause(ingress: Ingress, cluster: ClusterView): Cause | undefined {
     );
     return (
       rival &&
-      warning(
+      suspicion(
         `shares ${address} with the Ingress ${nameOf(rival)}`,
         'Only one of them gets the requests.',
         'Change the host or the path of one.',
@@ -88,17 +89,20 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
     cluster.links(kindIds.IngressClass, '').length === 0 || Boolean(ingress.status?.loadBalancer?.ingress?.length);
   return worstOf([
     ...backends,
-    ...secrets,
+    // controllers fall back on a default certificate
+    ...secrets.map((cause) => cause && unobserved(cause)),
     rivalCause(ingress, cluster),
-    noClass && mayWork ? { ...noClass, level: 'good' } : noClass,
+    noClass && mayWork ? unobserved(noClass) : noClass,
   ]);
 }
 
 interface GatewayRef {
+  readonly group?: string;
   readonly kind?: string;
   readonly namespace?: string;
   readonly name: string;
   readonly port?: number;
+  readonly weight?: number;
 }
 
 /** The fields of Gateways and of routes that matter here. */
@@ -121,8 +125,8 @@ export function gatewayCause(object: AnyObject, cluster: ClusterView): Cause | u
       : undefined,
   );
   const backends = (spec.rules ?? []).flatMap(({ backendRefs = [] }, i) =>
-    backendRefs.map(({ kind = 'Service', namespace = own, name, port }, k) =>
-      kind === 'Service'
+    backendRefs.map(({ group = '', kind = 'Service', namespace = own, name, port, weight }, k) =>
+      group === '' && kind === 'Service' && weight !== 0
         ? backendCause(effect, { namespace, name, port, field: `spec.rules.${i}.backendRefs.${k}` }, cluster)
         : undefined,
     ),

@@ -5,7 +5,7 @@ import type { PodDisruptionBudget } from '../../../api/types/policy-v1.ts';
 import { briefOf } from '../brief.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, note, warning } from './cause.ts';
+import { bad, causeByRules, guess, note, suspicion, unobserved, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -31,19 +31,37 @@ const scalingRules: readonly Rule[] = [
   [
     /^FailedGet(Container)?ResourceMetric/,
     'it gets no metrics of its pods',
-    'New pods need a minute. Otherwise check `kubectl top pods` and the metrics server.',
+    guess('Wait, because new pods need a minute. `kubectl top pods` shows whether there are metrics.'),
     'spec.metrics',
   ],
   [
     /^FailedGet\w+Metric/,
     'it does not get its custom or external metric',
-    "Install an adapter that serves the metric, or correct the metric's name.",
+    guess("Correct the metric's name, or configure the adapter to serve it."),
     'spec.metrics',
   ],
 ];
 
-function requestCause({ spec }: HorizontalPodAutoscaler, target: Deployment | undefined): Cause | undefined {
-  const pod = target?.spec?.template?.spec;
+const apiServiceKind = 'apiservices.apiregistration.k8s.io';
+
+/** Returns other advice if no adapter at all serves the kind of metric that is missing. */
+function adapterAdvice(reason: string | undefined, cluster: ClusterView): string | undefined {
+  const type = /^FailedGet(External|Pods|Object)Metric/.exec(reason ?? '')?.[1];
+  const group = `${type === 'External' ? 'external' : 'custom'}.metrics.k8s.io`;
+  if (type === undefined || !cluster.knows(apiServiceKind, '')) return undefined;
+  if (cluster.links(apiServiceKind, '').some(({ name }) => name.endsWith(group))) return undefined;
+  return `No APIService serves ${group}. Install an adapter for the metric.`;
+}
+
+function requestCause(
+  autoscaler: HorizontalPodAutoscaler,
+  target: Deployment | undefined,
+  cluster: ClusterView,
+): Cause | undefined {
+  const { spec } = autoscaler;
+  // a LimitRange may give the pods the requests that their template lacks
+  const [running] = cluster.pods(namespaceOf(autoscaler), matcherOfSelector(target?.spec?.selector));
+  const pod = running?.spec ?? target?.spec?.template?.spec;
   return firstCause(spec?.metrics, ({ resource }) => {
     if (resource?.target.type !== 'Utilization' || pod?.resources !== undefined) return undefined;
     const lacking = pod?.containers.find(
@@ -73,15 +91,16 @@ export function autoscalerCause(autoscaler: HorizontalPodAutoscaler, cluster: Cl
   );
   if (active?.reason === 'ScalingDisabled')
     return note('is off, because its target is scaled to 0', active.message ?? '', `Scale ${name} up.`);
-  // a LimitRange may give the pods the requests that their template lacks
-  const noRequest = active?.status === 'False' ? requestCause(autoscaler, target as Deployment | undefined) : undefined;
+  const noRequest =
+    active?.status === 'False' ? requestCause(autoscaler, target as Deployment | undefined, cluster) : undefined;
   const failed = [able, active].find((condition) => condition?.status === 'False');
   if (failed !== undefined) {
     const cause = noRequest ?? causeByRules(scalingRules, `${effect}: `, `${failed.reason}: ${failed.message}`);
-    return cause?.what.includes('no metrics') && target ? { ...cause, level: 'wait', follows: [uidOf(target)] } : cause;
+    if (cause?.what.includes('no metrics') && target) return { ...cause, level: 'wait', follows: [uidOf(target)] };
+    return cause && { ...cause, advice: adapterAdvice(failed.reason, cluster) ?? cause.advice };
   }
   if (limited?.status !== 'True' || limited.reason !== 'TooManyReplicas') return undefined;
-  return warning(
+  return note(
     `wants more than its maximum of ${maxReplicas} pods`,
     limited.message ?? '',
     'Raise maxReplicas, or find out why the load is high.',
@@ -97,7 +116,7 @@ export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): 
   const pods = cluster.pods(namespace, selector);
   if (pods.length === 0) {
     if (workloadsOf(selector, namespace, cluster).length > 0) return undefined;
-    return warning(
+    return suspicion(
       'protects nothing: its selector matches no pod',
       nearMiss(selector, namespace, cluster),
       'Correct the selector.',
@@ -110,7 +129,7 @@ export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): 
       pods.some(({ metadata }) => matcherOfSelector(other.spec?.selector).matches(metadata?.labels)),
   );
   if (rival !== undefined)
-    return warning(
+    return suspicion(
       `blocks node drains: the budget ${nameOf(rival)} selects the same pods`,
       'A pod with two budgets cannot be evicted.',
       'Keep one budget for these pods.',
@@ -125,10 +144,13 @@ export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): 
       ? (failure.message ?? '')
       : `It demands ${desiredHealthy} healthy pods, and ${currentHealthy} of ${expectedPods} are healthy.`;
   const unwell = pods.filter((pod) => briefOf(pod as AnyObject).level !== 'good').map(uidOf);
-  return warning(
+  const cause = warning(
     'blocks node drains: it allows no eviction',
     why,
     `${field === 'minAvailable' ? 'Lower' : 'Raise'} ${field}, or run more replicas.`,
-    { field: `spec.${field}`, ...(desiredHealthy < expectedPods && { follows: unwell }) },
+    { field: `spec.${field}` },
   );
+  if (desiredHealthy < expectedPods && unwell.length > 0)
+    return { ...cause, advice: 'Look at its pods that are not ready.', follows: unwell };
+  return unobserved(cause);
 }

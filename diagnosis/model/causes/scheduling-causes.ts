@@ -4,7 +4,7 @@ import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, warning } from './cause.ts';
+import { bad, causeByRules, guess, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { listOf, missingCause, msSince, nameOf, someOf, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -38,7 +38,7 @@ const lateRules: readonly Rule[] = [
   [
     /cannot allocate all claims|resourceclaim|device class/i,
     'no node has the devices that it claims',
-    'Check its ResourceClaim, the DeviceClass, and that the driver publishes ResourceSlices.',
+    guess('Check its ResourceClaim, the DeviceClass, and that the driver publishes ResourceSlices.'),
     'spec.resourceClaims',
   ],
   [
@@ -61,7 +61,7 @@ const lateRules: readonly Rule[] = [
   [
     /missing required label/,
     'the nodes lack the label by which it spreads',
-    'Correct the topologyKey, or label the nodes.',
+    guess('Correct the topologyKey, or label the nodes.'),
     'spec.topologySpreadConstraints',
   ],
   [
@@ -122,7 +122,7 @@ function resourceCause(pod: Pod, resource: string, nodes: readonly Node[]): Caus
     return bad(
       `${effect}no node offers ${resource}`,
       why,
-      'Correct the name of the resource, or install its device plugin.',
+      guess('Correct the name of the resource, or install its device plugin.'),
       more,
     );
   return bad(
@@ -170,7 +170,12 @@ export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined 
     const taint = untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoSchedule', 'NoExecute']);
     return taint === undefined ? [] : [{ node, taint }];
   });
-  const { node, taint } = tainted.find((each) => !each.taint.key.startsWith('node.kubernetes.io/')) ?? tainted[0] ?? {};
+  // a node without such a taint refuses the pod for another reason
+  if (tainted.length < selected.length) return undefined;
+  // few pods are meant for the control plane, so the other nodes come first
+  const others = tainted.filter((each) => !each.taint.key.startsWith('node-role.kubernetes.io/'));
+  const { node, taint } =
+    others.find((each) => !each.taint.key.startsWith('node.kubernetes.io/')) ?? others[0] ?? tainted[0] ?? {};
   if (node === undefined || taint === undefined) return undefined;
   const text = `${taint.key}${taint.value ? `=${taint.value}` : ''}:${taint.effect}`;
   const why = `${nameOf(node)} has the taint ${text}.`;
@@ -223,9 +228,14 @@ export function schedulingCause(pod: Pod, cluster: ClusterView): Cause | undefin
   const isLate = msSince(pod.metadata?.creationTimestamp, cluster) > answerMsMax;
   const why = 'No scheduler has answered for this pod.';
   if (schedulerName === 'default-scheduler')
-    return isLate ? bad('waits for the scheduler', why, 'Check that the scheduler runs.') : undefined;
-  return bad(`waits for the scheduler ${schedulerName}`, why, 'Install that scheduler, or remove schedulerName.', {
-    level: isLate ? 'bad' : 'wait',
-    field: 'spec.schedulerName',
-  });
+    return isLate ? bad('waits for the scheduler', why, guess('Check that the scheduler runs.')) : undefined;
+  return bad(
+    `waits for the scheduler ${schedulerName}`,
+    why,
+    guess('Install that scheduler, or remove schedulerName.'),
+    {
+      level: isLate ? 'bad' : 'wait',
+      field: 'spec.schedulerName',
+    },
+  );
 }

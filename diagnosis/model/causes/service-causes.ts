@@ -7,7 +7,7 @@ import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import { briefOf } from '../brief.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, lastEvent, warning } from './cause.ts';
+import { bad, guess, lastEvent, note, suspicion, unobserved, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause, listOf, missingCause, nameOf, namespaceOf, someOf, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -47,22 +47,47 @@ export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: 
       return selector.matches(spec?.template?.metadata?.labels);
     });
 
+/** Operators and programs set such labels on running pods, so at times no pod has the wanted value. */
+const roleLabel = /role|active|standby|leader|primary|master/i;
+
+/** True if a Service is often without pods on purpose. */
+function mayBeEmpty(service: Service, cluster: ClusterView): boolean {
+  const { selector = {}, clusterIP } = service.spec ?? {};
+  // monitoring selects the control plane like this, which need not run as pods
+  if (clusterIP === 'None' && namespaceOf(service) === 'kube-system') return true;
+  if (service.metadata?.ownerReferences?.length) return true;
+  const others = Object.entries(selector).filter(([key]) => !roleLabel.test(key));
+  const hasRole = others.length > 0 && others.length < Object.keys(selector).length;
+  return hasRole && cluster.pods(namespaceOf(service), matcherOfSet(Object.fromEntries(others))).length > 0;
+}
+
+const idleId = 'idle';
+const emptyId = 'empty';
+
 function emptyCause(service: Service, selector: LabelMatcher, cluster: ClusterView): Cause | undefined {
-  const [workload] = workloadsOf(selector, namespaceOf(service), cluster);
+  const workloads = workloadsOf(selector, namespaceOf(service), cluster);
+  const isIdle = ({ spec, status }: AnyObject): boolean =>
+    (spec?.['replicas'] ?? status?.['desiredNumberScheduled']) === 0;
+  const workload = workloads.find((each) => !isIdle(each)) ?? workloads[0];
   if (workload === undefined) {
-    return bad(
+    const cause = bad(
       'has no endpoints: its selector matches no pod',
       nearMiss(selector, namespaceOf(service), cluster),
-      "Correct the selector, or the labels in the pods' template.",
-      { field: 'spec.selector' },
+      guess("Correct the selector, or the labels in the pods' template."),
+      { id: emptyId, field: 'spec.selector' },
     );
+    const isSure = workloadKinds.every((kind) => cluster.knows(kind, namespaceOf(service)));
+    return isSure && !mayBeEmpty(service, cluster) ? cause : unobserved(cause);
   }
   if (workload.kind?.endsWith('Job')) return undefined;
   const name = `the ${workload.kind} ${nameOf(workload)}`;
-  if (workload.spec?.['replicas'] === 0)
-    return warning(`has no endpoints: ${name} is scaled to 0`, 'Connections to it fail.', `Scale ${name} up.`, {
-      explains: uidOf(workload),
-    });
+  if (isIdle(workload)) {
+    const [state, advice] =
+      workload.kind === 'DaemonSet'
+        ? ['selects no node', `Look at ${name}.`]
+        : ['is scaled to 0', `Scale ${name} up to use it.`];
+    return note(`has no endpoints: ${name} ${state}`, 'It takes no connections.', advice, { id: idleId });
+  }
   return warning(`has no endpoints: ${name} has no pods`, 'Connections to it fail.', `Look at ${name}.`, {
     follows: [uidOf(workload)],
   });
@@ -108,23 +133,23 @@ function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster:
     'no port';
   if (targetPort !== undefined) {
     const isNamed = typeof targetPort === 'string';
-    // charts often list a port for a feature that is off
-    const level = stranger === undefined ? 'good' : isNamed ? 'bad' : 'wait';
     const what = isNamed
       ? `sends to the port "${targetPort}", which its pods do not have`
       : `sends to port ${targetPort}/${protocol}, which its pods do not declare`;
-    return bad(
+    const cause = bad(
       what,
       `The pods declare ${declaredBy(pods)}.`,
       "Correct targetPort and protocol, or declare the port in the pods' container.",
-      { level, field: `spec.ports.${wrong}` },
+      { field: `spec.ports.${wrong}` },
     );
+    // a program may listen on a port that it does not declare, and charts often list a port for a feature that is off
+    return isNamed && stranger !== undefined ? cause : unobserved(cause);
   }
   // pods without a named port get no traffic
   if (stranger === undefined || !ports.some((each) => targetIn(stranger, each))) return undefined;
-  return warning(
+  return suspicion(
     `also selects the pods of ${cluster.rootOf(stranger).name}, which lack its port`,
-    `They declare ${declaredBy([stranger])}, so some connections fail.`,
+    `They declare ${declaredBy([stranger])}, so some connections may fail.`,
     'Add a label to the selector that only the right pods have.',
     { field: 'spec.selector' },
   );
@@ -160,11 +185,11 @@ function manualCause(service: Service, cluster: ClusterView): Cause | undefined 
     listOf<EndpointSlice>(cluster, sliceKind, namespaceOf(service)).some(isOwn)
   )
     return undefined;
-  return warning(
+  return suspicion(
     'has no endpoints: it has no selector',
     'No EndpointSlice lists addresses for it either.',
     'Add a selector, or create an EndpointSlice for it.',
-    { field: 'spec' },
+    { id: emptyId, field: 'spec' },
   );
 }
 
@@ -178,7 +203,7 @@ function balancerCause(service: Service, cluster: ClusterView): Cause | undefine
   const advice = loadBalancerClass
     ? 'Install the controller of that class, or create the Service without loadBalancerClass.'
     : "Check the cluster's load balancer controller, or use the type NodePort.";
-  return warning('has no external address', why, advice, {
+  return warning('has no external address', why, guess(advice), {
     level: lastEvent(cluster.events(service), 'SyncLoadBalancerFailed') ? 'bad' : 'wait',
     field: 'spec.type',
   });
@@ -204,6 +229,8 @@ export interface Backend {
   /** a number or a name; undefined: any */
   readonly port: number | string | undefined;
   readonly field: string;
+  /** true if requests arrive even while the Service is scaled to 0 on purpose, as those of the API server do */
+  readonly isAlwaysCalled?: boolean;
 }
 
 /** Returns why requests to a port of a Service fail. `effect` is such as `cannot route`. */
@@ -222,9 +249,12 @@ export function backendCause(effect: string, backend: Backend, cluster: ClusterV
     );
   }
   const cause = serviceCause(service, cluster);
-  if (cause === undefined || cause.level === 'good' || cause.field === 'spec.type') return undefined;
+  if (cause === undefined || cause.field === 'spec.type') return undefined;
+  const isUnserved = backend.isAlwaysCalled === true && [idleId, emptyId].includes(cause.id);
+  if (cause.level === 'good' && !isUnserved) return undefined;
   return {
     ...cause,
+    ...(cause.level === 'good' && { level: 'bad', why: 'The API server has no address to call.' }),
     what: `${effect}: the Service ${name} ${cause.what}`,
     field,
     follows: [uidOf(service)],

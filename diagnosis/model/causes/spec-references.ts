@@ -51,7 +51,7 @@ export const settingsOf = ({ command = [], args = [], env = [] }: Container): st
 
 /** Returns the Services that a text names as `db.shop.svc`. */
 export const servicesIn = (text: string): Reference[] =>
-  [...text.matchAll(/(?<![\w)}-])([a-z][a-z\d-]{0,62})\.([a-z\d-]{1,63})\.svc\b/g)].map(
+  [...text.matchAll(/(?<![\w)}-])([a-z][a-z\d-]{0,62})\.([a-z\d-]{1,63})\.svc\b(?!\.clusterset)/g)].map(
     ([, name = '', namespace = '']) => ({
       kind: 'Service',
       namespace,

@@ -2,7 +2,7 @@ import { everything } from '../../../api/meta/labels.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
-import { bad, causeByRules, lastEvent, warning } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import {
   firstCause,
@@ -12,6 +12,7 @@ import {
   msSince,
   nameOf,
   namespaceOf,
+  rechecked,
   someOf,
   uidOf,
 } from './cluster-view.ts';
@@ -41,8 +42,10 @@ const volumeText = ({ metadata, spec, status }: PersistentVolume): string =>
 function unmatchedCause({ spec }: PersistentVolumeClaim, volumes: readonly PersistentVolume[]): Cause {
   const wanted = `${spec?.resources?.requests?.['storage']}, ${spec?.accessModes?.join(' ')}, class "${spec?.storageClassName ?? ''}"`;
   const found = volumes.length === 0 ? 'No volume is free.' : `There is ${someOf(volumes.map(volumeText))}.`;
-  const advice = volumes.some(({ status }) => status?.phase === 'Released')
-    ? 'A Released volume is free again when you remove its spec.claimRef. Or create another volume.'
+  const isReusable = (volume: PersistentVolume): boolean =>
+    volume.status?.phase === 'Released' && (volume.spec?.storageClassName ?? '') === (spec?.storageClassName ?? '');
+  const advice = volumes.some(isReusable)
+    ? 'A Released volume is free again, with its old data, when you remove its spec.claimRef. Or create another volume.'
     : "Make the claim's size, access mode, class and selector fit a volume, or name a StorageClass that creates volumes.";
   return bad(`${effect}: no PersistentVolume suits it`, `It asks for ${wanted}. ${found}`, advice, { field: 'spec' });
 }
@@ -88,7 +91,11 @@ function pendingCause(claim: PersistentVolumeClaim, cluster: ClusterView): Cause
   return bad(
     `${effect}: it waits for the provisioner ${provisioner}`,
     `The StorageClass ${storageClassName} names this provisioner, which has not answered.`,
-    'Check that the provisioner is installed and runs, or use another StorageClass.',
+    guess(
+      cluster.get('csidrivers.storage.k8s.io', '', provisioner) === undefined
+        ? 'Install or start the provisioner, or use another StorageClass.'
+        : 'Its CSIDriver is installed, so read the log of its controller.',
+    ),
     { level, field: 'spec.storageClassName' },
   );
 }
@@ -118,7 +125,7 @@ export function claimCause(claim: PersistentVolumeClaim, cluster: ClusterView): 
   return warning(
     'has not grown to the size that it requests',
     resize.message,
-    "Check that the volume's driver can expand volumes.",
+    guess("Check that the volume's driver can expand volumes."),
     { field: 'spec.resources' },
   );
 }
@@ -201,5 +208,9 @@ export function mountCause(pod: Pod, cluster: ClusterView): Cause | undefined {
       event.message,
       'Check the source of the volume that the message names.',
     );
-  return { ...cause, field: index >= 0 ? `spec.volumes.${index}` : 'spec.volumes' };
+  return rechecked(
+    { ...cause, field: index >= 0 ? `spec.volumes.${index}` : 'spec.volumes' },
+    namespaceOf(pod),
+    cluster,
+  );
 }

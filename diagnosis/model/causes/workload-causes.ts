@@ -3,9 +3,9 @@ import type { Node, PodSpec, Service } from '../../../api/types/core-v1.ts';
 import { briefOf } from '../brief.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, lastEvent, note, warning } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, note, unobserved, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
-import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
+import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, rechecked, uidOf } from './cluster-view.ts';
 import type { ClusterView, Reference, WithMetadata } from './cluster-view.ts';
 import { selectionCause, taintCause } from './scheduling-causes.ts';
 import { podSizeCause } from './size-causes.ts';
@@ -43,7 +43,7 @@ const refusalRules: readonly Rule[] = [
   [
     /failed calling webhook "([^"]+)"/,
     'the admission webhook $1 does not answer',
-    "Repair the webhook's Service and pods, or delete its configuration.",
+    guess("Repair the webhook's server or its certificate, as the message says, or delete its configuration."),
   ],
   [
     /admission webhook "([^"]+)" denied/,
@@ -102,7 +102,9 @@ export function refusalCause(object: AnyObject, cluster: ClusterView, template =
     message === undefined
       ? undefined
       : causeByRules(refusalRules, `cannot create ${object.kind === 'CronJob' ? 'Jobs' : 'pods'}: `, message);
-  return cause && { ...cause, field: cause.field && `${template}.${cause.field}` };
+  return (
+    cause && rechecked({ ...cause, field: cause.field && `${template}.${cause.field}` }, namespaceOf(object), cluster)
+  );
 }
 
 /** Returns what the next pods of a template will lack, although the present ones may run. */
@@ -122,26 +124,25 @@ export function templateCause(
   const missing = firstCause([account, ...requiredBy(spec, namespace)], (each) =>
     missingCause('cannot start its next pod', each, cluster),
   );
-  if (missing !== undefined) return { ...missing, level: 'wait', field: `${path}.${missing.field}`, follows: [] };
-  const slip = podSizeCause(spec) ?? podSubPathCause(spec, namespace, cluster);
-  if (slip !== undefined) return { ...slip, field: `${path}.${slip.field}`, follows: [] };
+  const slip = missing ?? podSizeCause(spec) ?? podSubPathCause(spec, namespace, cluster);
+  if (slip !== undefined) return unobserved({ ...slip, field: `${path}.${slip.field}` });
   const callee = firstCause(containersIn(spec), ([container, field]) =>
     firstCause(servicesIn(settingsOf(container)), (each) =>
       missingCause('names an address that does not resolve', { ...each, field: `${path}.${field}` }, cluster),
     ),
   );
-  return callee && { ...callee, level: 'good' };
+  return callee && unobserved(callee);
 }
 
 function deploymentCause(deployment: Deployment): Cause | undefined {
   const { spec, status } = deployment;
   if (spec?.paused === true) {
-    const level = (status?.updatedReplicas ?? 0) < (spec.replicas ?? 1) ? 'wait' : 'good';
+    const explainsState = (status?.readyReplicas ?? 0) >= (spec.replicas ?? 1);
     return note(
       'is paused',
       'Changes of its template are not rolled out.',
-      `Run \`kubectl rollout resume deployment/${nameOf(deployment)}\`.`,
-      { level, field: 'spec.paused' },
+      `Run \`kubectl rollout resume -n ${namespaceOf(deployment)} deployment/${nameOf(deployment)}\`.`,
+      { level: explainsState ? 'good' : 'wait', explainsState, field: 'spec.paused', follows: [] },
     );
   }
   const progress = conditionOf(deployment as AnyObject, 'Progressing');
@@ -158,7 +159,7 @@ function statefulSetCause(set: StatefulSet, cluster: ClusterView): Cause | undef
   const { serviceName: name = '', updateStrategy, replicas = 1 } = set.spec ?? {};
   const [namespace, field] = [namespaceOf(set), 'spec.serviceName'];
   const missing = missingCause('gives its pods no DNS names', { kind: 'Service', namespace, name, field }, cluster);
-  if (missing !== undefined) return { ...missing, level: 'wait', follows: [] };
+  if (missing !== undefined) return unobserved(missing);
   const partition = updateStrategy?.rollingUpdate?.partition ?? 0;
   const isHeld = updateStrategy?.type === 'OnDelete' || partition > 0;
   if (isHeld && (set.status?.updatedReplicas ?? 0) < replicas) {
@@ -173,7 +174,7 @@ function statefulSetCause(set: StatefulSet, cluster: ClusterView): Cause | undef
   return note(
     `has the Service ${name}, which is not headless`,
     'Pods get DNS names of their own from a headless Service.',
-    'Create the Service with clusterIP: None.',
+    guess('Create the Service with clusterIP: None.'),
     { field },
   );
 }
@@ -184,12 +185,12 @@ function daemonSetCause(set: DaemonSet, cluster: ClusterView): Cause | undefined
   const pod = { metadata: { uid: uidOf(set) }, spec: set.spec?.template.spec };
   const cause = nodes.length === 0 ? undefined : (selectionCause(pod, nodes) ?? taintCause(pod, nodes));
   return (
-    cause && {
+    cause &&
+    unobserved({
       ...cause,
-      level: 'wait',
       what: cause.what.replace('cannot start', 'has no pods'),
       field: cause.field && `spec.template.${cause.field}`,
-    }
+    })
   );
 }
 
@@ -214,7 +215,7 @@ export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | 
     return bad(
       'replaces its pods again and again, because they fail',
       replaced.message,
-      'Their node refuses or evicts them. `kubectl events --types Warning` says why.',
+      guess('Their node refuses or evicts them. `kubectl events --types Warning` says why.'),
     );
   }
   // a Deployment speaks for its ReplicaSets
@@ -222,7 +223,9 @@ export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | 
   if (object.spec?.['replicas'] === 0)
     return note('is scaled to 0', 'It runs no pods.', 'Raise spec.replicas to start it.', { field: 'spec.replicas' });
   const { minReadySeconds = 0 } = (object as Deployment).spec ?? {};
-  if (!isWell && minReadySeconds > 0 && (object.status?.['readyReplicas'] ?? object.status?.['numberReady'])) {
+  const { readyReplicas, numberReady, availableReplicas, numberAvailable } = object.status ?? {};
+  const isWaiting = Number(readyReplicas ?? numberReady ?? 0) > Number(availableReplicas ?? numberAvailable ?? 0);
+  if (!isWell && minReadySeconds > 0 && isWaiting) {
     return warning(
       `counts a pod as available only after ${minReadySeconds} s`,
       'Its pods have not been ready for so long.',
@@ -231,6 +234,6 @@ export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | 
     );
   }
   const own = ownCause(object, cluster);
-  if (own !== undefined && own.level !== 'good') return own;
+  if (own !== undefined && (own.level !== 'good' || own.explainsState === true)) return own;
   return templateCause(object, (object as Deployment).spec?.template.spec, 'spec.template', cluster) ?? own;
 }

@@ -1,6 +1,12 @@
+import { matcherOfSet } from '../../../api/meta/labels.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
+import { briefOf } from '../brief.ts';
+import { guess } from '../causes/cause.ts';
 import { kindIds, listOf, nameOf, namespaceOf, someOf } from '../causes/cluster-view.ts';
+import { blocksDns } from '../causes/network-policies.ts';
+import { containersIn } from '../causes/spec-references.ts';
+import type { AnyObject } from '../object.ts';
 import { says, variablesOf, wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
@@ -28,6 +34,56 @@ function unresolvedHosts(suspect: Suspect): string[] {
   ];
 }
 
+/** Returns the Service that a host name or an address stands for, also if it names a pod of a headless Service. */
+function serviceAt(host: string, { pod, cluster }: Suspect): Service | undefined {
+  const own = namespaceOf(pod);
+  const labels = host.replace(/\.svc(\..*)?$/, '').split('.');
+  const named = (name = '', namespace = own): Service | undefined => cluster.get(kindIds.Service, namespace, name);
+  if (/^[\d.]+$/.test(host))
+    return listOf<Service>(cluster, kindIds.Service).find(({ spec }) => spec?.clusterIP === host);
+  const direct = labels.length <= 2 ? named(labels[0], labels[1]) : undefined;
+  const parent = labels.length <= 3 ? named(labels[1], labels[2]) : undefined;
+  return direct ?? (parent?.spec?.clusterIP === 'None' ? parent : undefined);
+}
+
+/** Undefined if that is not known. */
+function hasReadyPod(service: Service, { cluster }: Suspect): boolean | undefined {
+  const { selector = {}, publishNotReadyAddresses } = service.spec ?? {};
+  if (Object.keys(selector).length === 0 || !cluster.knows('pods', namespaceOf(service))) return undefined;
+  return cluster
+    .pods(namespaceOf(service), matcherOfSet(selector))
+    .some((pod) => publishNotReadyAddresses === true || briefOf(pod as AnyObject).level === 'good');
+}
+
+/** Returns advice for a name that does not resolve, although `hostMistakes` has found nothing wrong with it. */
+export function unresolvedAdvice(suspect: Suspect): string {
+  const { pod, cluster } = suspect;
+  const [host = ''] = unresolvedHosts(suspect);
+  const service = serviceAt(host, suspect);
+  const exists = service === undefined ? '' : ` The Service ${nameOf(service)} exists.`;
+  if (blocksDns(pod, cluster)) return `Allow UDP port 53, which the NetworkPolicies of the pod block.${exists}`;
+  if (service === undefined)
+    return `Correct the name${host && ` ${host}`}, or check the nameserver that should know it.`;
+  const { dnsPolicy = 'ClusterFirst', hostNetwork = false } = pod.spec ?? {};
+  if (/^(Default|None)$/.test(dnsPolicy) || (hostNetwork && dnsPolicy === 'ClusterFirst'))
+    return `Set dnsPolicy to ClusterFirst${hostNetwork ? 'WithHostNet' : ''}, so that the pod asks the cluster's nameserver.${exists}`;
+  if (service.spec?.clusterIP === 'None' && hasReadyPod(service, suspect) === false)
+    return `Look at the pods of the headless Service ${nameOf(service)}. It exists, but has no address while no pod is ready.`;
+  if (service.spec?.externalName) return `Correct the externalName ${service.spec.externalName}.${exists}`;
+  return `The name was not known yet at that time, or the cluster's nameserver does not answer.${exists}`;
+}
+
+/** Returns advice for a refused connection, with the state of the Service that the log names. */
+export function refusedAdvice(suspect: Suspect, line: string): string {
+  const hosts = [...line.matchAll(/(?<![\w.-])([\w.-]+)(?::| port )\d+\b/g)].map(([, host = '']) => host);
+  const [service] = hosts.flatMap((host) => serviceAt(host, suspect) ?? []);
+  const isReady = service && hasReadyPod(service, suspect);
+  if (service === undefined || isReady === undefined) return 'The server does not run yet, or listens on another port.';
+  return isReady
+    ? `The pods of the Service ${nameOf(service)} do not listen on its targetPort, or started later. They are ready now.`
+    : `Look at the Service ${nameOf(service)} first. It has no ready pod.`;
+}
+
 /** Returns the names of Services that do not resolve, because they are misspelt or of another namespace. */
 export function hostMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
@@ -38,7 +94,8 @@ export function hostMistakes(suspect: Suspect): Mistake[] {
     const here = all.filter((link) => link.namespace === namespace).map((link) => link.name);
     const elsewhere = all.find((link) => link.name === name);
     const isOutside = host.includes('.') && here.length === 0 && !host.includes('.svc');
-    if (rest !== 'svc' || isOutside || here.includes(name) || name === 'localhost') return [];
+    if (rest !== 'svc' || isOutside || name === 'localhost' || !cluster.knows(kindIds.Service, namespace)) return [];
+    if (serviceAt(host, suspect) !== undefined) return [];
     const holder = holderOf(suspect, (value) => value.split(/[^\w.-]/).includes(host));
     const why = `The host ${host}${holder ? ` (in the variable ${holder.name})` : ''} does not resolve: the namespace ${namespace} has no Service ${name}.`;
     const similar = closest(name, here);
@@ -47,7 +104,7 @@ export function hostMistakes(suspect: Suspect): Mistake[] {
       : similar
         ? `Did you mean ${similar}?`
         : `Create the Service, or correct the name.${here.length > 0 ? ` The namespace has ${someOf(here)}.` : ''}`;
-    return { why, advice, field: holder?.field };
+    return { why, advice: says(suspect, host) ? advice : guess(advice), field: holder?.field };
   });
 }
 
@@ -64,12 +121,17 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
     const service = services.find((each) => portsOf(each).includes(port));
     const hasSidecar =
       (pod.spec?.containers.length ?? 0) > 1 || pod.spec?.initContainers?.some((each) => each.restartPolicy);
-    if (hasSidecar && service === undefined) return [];
+    const isOwnPort = containersIn(pod.spec).some(([{ ports = [] }]) =>
+      ports.some(({ containerPort }) => containerPort === port),
+    );
+    if (isOwnPort || (hasSidecar && service === undefined)) return [];
     const holder = holderOf(suspect, (value) => loopback.test(value));
     return [
       {
         why: `The program connects to localhost${holder ? ` (in the variable ${holder.name})` : ''}, which is its own pod, and nothing answers there.`,
-        advice: `To reach another pod, use the name of its Service${service ? `: ${nameOf(service)}:${port}` : ''}.`,
+        advice: guess(
+          `To reach another pod, use the name of its Service${service ? `: ${nameOf(service)}:${port}` : ''}.`,
+        ),
         field: holder?.field,
       },
     ];
@@ -89,9 +151,10 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
     // a headless or external Service does not translate ports
     if (!service?.spec?.clusterIP || service.spec.clusterIP === 'None' || portsOf(service).includes(Number(port)))
       return [];
+    const advice = 'Use a port of the Service.';
     return {
       why: `The program connects to port ${port} of the Service ${nameOf(service)}, which has only ${portsOf(service).join(', ')}.`,
-      advice: "Use the Service's port, not its targetPort.",
+      advice: says(suspect, port) ? advice : guess(advice),
       field: holderOf(suspect, (value) => value.includes(port))?.field,
     };
   });

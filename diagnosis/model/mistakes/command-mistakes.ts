@@ -1,3 +1,4 @@
+import { guess } from '../causes/cause.ts';
 import { says, variablesOf, wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
@@ -17,7 +18,11 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   const pasted = words.find((word) => /^[–—“‘]\S/.test(word));
   if (pasted !== undefined)
     return [
-      { why: `${pasted} begins with a typographic dash or quote.`, advice: 'Type it again, with - or ".', field },
+      {
+        why: `${pasted} begins with a typographic dash or quote.`,
+        advice: guess('Type it again, with - or ".'),
+        field,
+      },
     ];
   if (/\s/.test(program) && says(suspect, /executable file.*not found|no such file/i) && container.command?.length) {
     const advice = `Make each argument an item of its own, or use ${withShell}.`;
@@ -28,7 +33,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   if (shell.test(program)) {
     if (/^-\w*c$/.test(flag) && /^[\w./-]+$/.test(script) && next !== undefined) {
       const why = `The shell runs only the item after ${flag}, which is "${script}", without the later ones.`;
-      return [{ why, advice: `Put the whole line into one item: ${withShell}.`, field }];
+      return [{ why, advice: guess(`Put the whole line into one item: ${withShell}.`), field }];
     }
     if (!/^[^-].*\s/.test(flag) || !says(suspect, /can(no|')t open|no such file/i)) return [];
     return [
@@ -43,7 +48,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   const operator = words.find((word) => /^(\|\|?|&&|2?>>?|2>&1|<)$/.test(word));
   if (operator === undefined || words.some((word) => shell.test(word))) return [];
   const why = `No shell reads the command, so the program gets ${operator} as an argument.`;
-  return [{ why, advice: `Use ${withShell}.`, field }];
+  return [{ why, advice: guess(`Use ${withShell}.`), field }];
 }
 
 /** Returns the references to variables that reach the program as they are written. */
@@ -64,20 +69,23 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
         const index = variables.findIndex((each) => each.name === name);
         const place = holder === '' ? 'the command' : `the variable ${holder}`;
         const isShown = says(suspect, text);
+        // the program may fail for another reason, unless its log shows the reference
+        const advised = (advice: string): string => (isShown ? advice : guess(advice));
         if (name === holder && index === at) {
           const why = `The variable ${name} refers to itself, but ${text} does not get the value that the image has.`;
-          return { why, advice: 'Write the whole value.', field };
+          return { why, advice: advised('Write the whole value.'), field };
         }
         if (own === undefined) {
           const isPlain = holder !== '' || (!hasShell && !/\s/.test(value));
           // the log may quote a script, which reads its own variables
           if (!isPlain || !(isShown || index >= 0)) return [];
-          const advice = `Write $(${name}), and define ${name} ${holder ? 'above it ' : ''}in env.`;
+          const define = index >= 0 && index < at ? '' : `, and define ${name} ${holder ? 'above it ' : ''}in env`;
+          const advice = advised(`Write $(${name})${define}.`);
           return { why: `${text} in ${place} is not replaced, because no shell reads it.`, advice, field };
         }
         if (index >= at) {
           const why = `${text} in ${place} is not replaced, because ${name} is not defined before it.`;
-          return { why, advice: `Move ${name} above ${holder} in env.`, field };
+          return { why, advice: advised(`Move ${name} above ${holder} in env.`), field };
         }
         if (index >= 0 || !(isShown || (name === name.toUpperCase() && says(suspect, `${name}: `)))) return [];
         const why = `${text} in ${place} is not replaced, because the pod defines no variable ${name}.`;
@@ -102,5 +110,5 @@ export function endMistakes({ pod, container, path }: Suspect): Mistake[] {
   const isDetached = /[^&]&$|--daemon(ize)?\b|\bservice \S+ start$/.test(line) || /(^|[ /])nginx$/.test(line);
   if (!isDetached) return [];
   const why = 'The command starts the program in the background, and the container ends with the command.';
-  return [{ why, advice: 'Run the program in the foreground.', field }];
+  return [{ why, advice: guess('Run the program in the foreground.'), field }];
 }

@@ -1,4 +1,5 @@
 import { closest } from '../../../base/text/suggest.ts';
+import { guess } from '../causes/cause.ts';
 import { containersIn } from '../causes/spec-references.ts';
 import { subPathCause } from '../causes/sub-path-causes.ts';
 import { mountedFilesOf, mountsOf, originOf, says, wordsOf } from './suspect.ts';
@@ -34,19 +35,13 @@ export function scriptMistakes(suspect: Suspect): Mistake[] {
 }
 
 export const subPathMistakes = (suspect: Suspect): Mistake[] =>
-  mountsOf(suspect)
-    .flatMap(
-      ({ mount, files, title, field }) =>
-        (files &&
-          subPathCause(
-            mount,
-            title,
-            files.map(({ name }) => name),
-            field,
-          )) ??
-        [],
-    )
-    .map(({ why, advice, field }) => ({ why, advice, field }));
+  mountsOf(suspect).flatMap(({ mount, files, title, field }) => {
+    const names = files?.map(({ name }) => name);
+    const cause = names && subPathCause(mount, title, names, field);
+    if (cause === undefined) return [];
+    const isShown = says(suspect, mount.mountPath) || says(suspect, /is a directory|EISDIR|not a directory/i);
+    return { why: cause.why, advice: isShown ? cause.advice : guess(cause.advice), field: cause.field };
+  });
 
 /** Returns the absolute paths in the lines that say that something is absent. */
 function absentPaths({ lines, container }: Suspect): string[] {
@@ -81,7 +76,9 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
       volume?.persistentVolumeClaim &&
       suspect.lines.some((line) => /permission denied/i.test(line) && line.includes(mountPath))
     ) {
-      const advice = "Set the pod's securityContext.fsGroup, or runAsUser to the owner of the files.";
+      const group =
+        suspect.pod.spec?.securityContext?.fsGroup === undefined ? "the pod's securityContext.fsGroup, or " : '';
+      const advice = guess(`Set ${group}runAsUser to the owner of the files.`);
       return { why: `The user of the container may not use ${title} at ${mountPath}.`, advice, field };
     }
     const path = absent.find((each) => each.startsWith(`${mountPath}/`) && !isInInner(each, mountPath));
@@ -89,10 +86,16 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
     if (path === undefined || names?.includes(inside)) return [];
     const similar = names && closest(inside, names);
     if (similar)
-      return { why: `${path} does not exist: ${title} has ${similar}.`, advice: 'Correct the path or the key.', field };
+      return {
+        why: `${path} does not exist: ${title} has ${similar}.`,
+        advice: guess('Correct the path or the key.'),
+        field,
+      };
     return {
       why: `${path} is not in ${title}, which is mounted at ${mountPath} and hides the files that the image has there.`,
-      advice: 'Mount the volume in another folder, mount single files with subPath, or put the file into the volume.',
+      advice: guess(
+        'Mount the volume in another folder, mount single files with subPath, or put the file into the volume.',
+      ),
       field: `${field}.mountPath`,
     };
   });
@@ -103,17 +106,23 @@ export function placeMistakes(suspect: Suspect): Mistake[] {
   const files = mountedFilesOf(suspect);
   const absent = absentPaths(suspect).filter((path) => !files.some(({ name }) => name === path));
   const { spec } = suspect.pod;
-  const used = containersIn(spec).flatMap(([{ volumeMounts = [] }]) => volumeMounts.map(({ name }) => name));
+  const used = containersIn(spec).flatMap(([{ volumeMounts = [], volumeDevices = [] }]) =>
+    [...volumeMounts, ...volumeDevices].map(({ name }) => name),
+  );
   const unused = spec?.volumes?.find(({ name }) => !used.includes(name));
   return absent.flatMap((path) => {
     const file = files.find(({ name }) => baseOf(name) === baseOf(path));
     if (file === undefined) {
       if (unused === undefined) return [];
       const why = `${path} does not exist, and no container mounts the volume ${unused.name}.`;
-      return { why, advice: 'Add the volume to volumeMounts.', field: suspect.path };
+      return { why, advice: guess('Add the volume to volumeMounts.'), field: suspect.path };
     }
     const why = `The program looks for ${path}, but the file is mounted as ${file.name}.`;
-    return { why, advice: 'Correct mountPath, or the path that the program uses.', field: `${file.field}.mountPath` };
+    return {
+      why,
+      advice: guess('Correct mountPath, or the path that the program uses.'),
+      field: `${file.field}.mountPath`,
+    };
   });
 }
 
@@ -124,11 +133,13 @@ export const modeMistakes = (suspect: Suspect): Mistake[] =>
     const isDenied = suspect.lines.some((line) => /permission denied/i.test(line) && line.includes(mountPath));
     if (volume === undefined || type === undefined || !isDenied) return [];
     const mode = volume[type]?.defaultMode ?? 0o644;
+    if ((mode & 0o555) === 0o555) return [];
     const isDecimal = [400, 440, 444, 500].includes(mode);
     return {
       why: `The files of ${title} have the mode 0${mode.toString(8)}${isDecimal ? `, because ${mode} without a leading 0 is decimal` : ''}.`,
-      advice:
+      advice: guess(
         'Set defaultMode: 0755 for scripts, or 0444 for files that a user other than root reads. Nobody can write there.',
+      ),
       field: `spec.volumes.${suspect.pod.spec?.volumes?.indexOf(volume)}.${type}`,
     };
   });

@@ -1,11 +1,12 @@
 import t from 'tap';
 import type { KubeClient } from '../../../client/types.ts';
-import { ago, eventOf, nowMs, objectOf, recordOf } from '../../testing/problems-in.ts';
+import { ago, eventOf, nowMs, objectOf, ownedBy, recordOf } from '../../testing/problems-in.ts';
 import { diagnose } from '../../diagnosis.ts';
 import type { Finding } from '../../diagnosis.ts';
 import type { AnyObject } from '../object.ts';
 
 interface Case {
+  readonly metadata?: object;
   readonly container?: object;
   readonly spec?: object;
   readonly status?: object;
@@ -17,9 +18,17 @@ const ended = (exitCode: number, more = {}) => ({ lastState: { terminated: { exi
 const running = { ready: true, restartCount: 0, state: { running: {} }, lastState: {} };
 
 /** Diagnoses a pod that crashes, unless `status` says otherwise. */
-async function findingsOf({ container, spec, status, log = '', objects = [] }: Case): Promise<readonly Finding[]> {
+async function findingsOf({
+  metadata,
+  container,
+  spec,
+  status,
+  log = '',
+  objects = [],
+}: Case): Promise<readonly Finding[]> {
   const crashing = { name: 'app', restartCount: 4, state: { waiting: { reason: 'CrashLoopBackOff' } }, ...ended(1) };
   const pod = objectOf('v1/Pod', 'web', {
+    metadata,
     spec: { containers: [{ name: 'app', ...container }], ...spec },
     status: { phase: 'Running', startTime: ago(600), containerStatuses: [{ ...crashing, ...status }] },
   });
@@ -28,7 +37,8 @@ async function findingsOf({ container, spec, status, log = '', objects = [] }: C
     return path.includes('/log?') ? log : (found ?? Promise.reject(new Error('forbidden')));
   };
   const reading = { record: recordOf([pod, ...objects]), knows: () => true, unread: [] };
-  return (await diagnose({ request } as unknown as KubeClient, reading, { namespace: '' }, nowMs)).problems;
+  const { problems, notes } = await diagnose({ request } as unknown as KubeClient, reading, { namespace: '' }, nowMs);
+  return [...problems, ...notes];
 }
 
 const mounted = (data: object, mount: object, command?: string[]): Case => ({
@@ -71,7 +81,7 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/Windows line endings/, { log: "/start.sh: line 2: $'\\r': command not found" }],
   [/lacks the interpreter/, { ...script('#!/bin/bash\n'), log: noFile }],
   [/does not begin with #!/, { ...script('ls\n'), log: 'exec /s/run.sh: exec format error' }],
-  [/empty folder.*Set subPath to config\.yaml/, config({ mountPath: '/c/config.yml', subPath: 'config.yml' })],
+  [/empty folder.*guess: set subPath to config\.yaml/, config({ mountPath: '/c/config.yml', subPath: 'config.yml' })],
   [
     /add subPath: config\.yaml/,
     { ...config({ mountPath: '/c/config.yaml' }), log: 'Error: EISDIR: illegal operation' },
@@ -92,26 +102,28 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/Add -c/, { ...command('sh', 'echo hi'), log: "sh: can't open 'echo hi'" }],
   [/holds the program and its arguments/, { ...command('node a.js'), ...refused('executable file not found') }],
   [/is one item/, { ...command('web', '--port 80'), log: 'flag provided but not defined: -port 80' }],
-  [/Write \$\(PORT\)/, env({ PORT: 80 }, ['--port=$PORT'])],
+  [/guess: write \$\(PORT\)/, env({ PORT: 80 }, ['--port=$PORT'])],
   [/PATH refers to itself/, env({ PATH: '/opt:$PATH' })],
-  [/Write \$\(T\)/, env({ T: 1 }, ['$T'])],
+  [/guess: write \$\(T\)/, env({ T: 1 }, ['$T'])],
   [/Move the options to args/, { ...command('--port=80'), ...refused('executable file not found') }],
   [/typographic dash/, command('web', '–port')],
   [/listens on port 3000, but the probe asks port 8080/, probed('Server listening on port 3000')],
   [/listens on 127\.0\.0\.1, which/, probed(' * Running on http://127.0.0.1:8080')],
-  [/refused Check that the program listens/, probed('started at 12:30:45\nlistening on :8080')],
+  [/refused A guess: check that the program listens/, probed('started at 12:30:45\nlistening on :8080')],
   [/the mode 0644.*0755/, { ...script('#!/bin/sh\n'), ...refused('exec: "/s/run.sh": permission denied') }],
   [/no container mounts the volume v/, { ...config({}), container: {}, log: 'open /c/a: no such file or directory' }],
+  [/variable BIG has 129 KiB/, { ...env({ BIG: 'ä'.repeat(65_536) }), log: 'exec /web: argument list too long' }],
+  [/variable BIG has 137 KiB/, { ...env({ BIG: 'x'.repeat(140_000) }), ...refused('argument list too long') }],
   [/cannot parse/, { log: 'yaml: line 3: did not find expected key' }],
   [/ended/, { ...secret('user=a\nhunter2\n'), log: 'hunter2: connection refused' }],
-  [/Move HOST above URL/, env({ URL: 'http://$(HOST)', HOST: 'db' })],
+  [/guess: move HOST above URL/, env({ URL: 'http://$(HOST)', HOST: 'db' })],
   [/defines no variable PROT/, { ...env({ PORT: 80 }, ['$(PROT)']), log: 'bad port $(PROT)' }],
   [/needs the variable DB_URL.*It sets DB_URI/, { ...env({ DB_URI: 'x' }), log: "KeyError: 'DB_URL'" }],
   [/needs the variable API_KEY/, { log: 'FATAL: environment variable API_KEY is not set' }],
   [/needs the variable TOKEN/, { log: 'Missing required env var: TOKEN' }],
   [/write db\.data/, { ...service('db', 'data'), log: 'Error: getaddrinfo ENOTFOUND db' }],
   [
-    /Did you mean postgres/,
+    /guess: did you mean postgres/,
     { ...service('postgres'), ...env({ DB_HOST: 'postgers' }), log: 'Name or service not known' },
   ],
   [/its own pod.*db:5432/, { ...service('db'), log: 'connect ECONNREFUSED 127.0.0.1:5432' }],
@@ -134,6 +146,80 @@ void t.test('diagnose names the mistake of a failing container', async (t) => {
   }
 });
 
+const db = (spec: object) =>
+  objectOf('v1/Service', 'db', {
+    spec: { clusterIP: '10.96.0.7', selector: { app: 'db' }, ports: [{ port: 5432 }], ...spec },
+  });
+const dbPod = objectOf('v1/Pod', 'db-0', {
+  metadata: { labels: { app: 'db' } },
+  spec: { containers: [{ name: 'app' }] },
+  status: { phase: 'Running', containerStatuses: [{ name: 'app', ...running }] },
+});
+const noEgress = objectOf('networking.k8s.io/v1/NetworkPolicy', 'fence', { spec: { policyTypes: ['Egress'] } });
+const rights = [
+  objectOf('rbac.authorization.k8s.io/v1/Role', 'read', {
+    rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['*'] }],
+  }),
+  objectOf('rbac.authorization.k8s.io/v1/RoleBinding', 'read', {
+    roleRef: { kind: 'Role', name: 'read' },
+    subjects: [{ kind: 'ServiceAccount', name: 'web' }],
+  }),
+];
+const forbidden = 'User "system:serviceaccount:shop:web" cannot list resource "pods" in API group ""';
+const noHost = 'lookup db: no such host';
+const noAnswer = 'dial tcp 10.96.0.7:5432: connection refused';
+
+void t.test('advice from a log fits what the API shows, and is called a guess', async (t) => {
+  const cases: readonly (readonly [RegExp, Case])[] = [
+    [/nameserver does not answer\. The Service db exists/, { log: noHost, objects: [db({})] }],
+    [/NetworkPolicies of the pod block/, { log: noHost, objects: [db({}), noEgress] }],
+    [/ClusterFirstWithHostNet/, { log: noHost, objects: [db({})], spec: { hostNetwork: true } }],
+    [
+      /no address while no pod is ready/,
+      { log: 'lookup db-0.db.shop.svc: no such host', objects: [db({ clusterIP: 'None' })] },
+    ],
+    [/correct the name example\.com,/, { log: 'lookup example.com: no such host' }],
+    [/It has no ready pod/, { log: noAnswer, objects: [db({})] }],
+    [/They are ready now/, { log: noAnswer, objects: [db({}), dbPod] }],
+    [
+      /does not run yet/,
+      { log: 'connect 127.0.0.1:80: connection refused', container: { ports: [{ containerPort: 80 }] } },
+    ],
+    [/grants this now/, { log: `${forbidden} in the namespace "shop"`, objects: rights }],
+    [/a RoleBinding in data/, { log: `${forbidden} in the namespace "data"`, objects: rights }],
+    [/a ClusterRoleBinding/, { log: `${forbidden} at the cluster scope`, objects: rights }],
+    [/at that path\.$/, { log: 'open /x: read-only file system' }],
+    [/no other container/, { log: 'bind: address already in use' }],
+    [/sets no command or args/, { log: 'unknown flag --fast' }],
+    [/the password\.$/, { log: 'WRONGPASS' }],
+  ];
+  for (const [wanted, each] of cases) {
+    const finding = (await findingsOf(each)).find(({ kind }) => kind === 'Pod');
+    t.match([finding?.advice, finding?.isGuess], [wanted, true]);
+  }
+});
+
+void t.test("the advice for a StatefulSet's pod depends on what its template has changed", async (t) => {
+  const adviceOf = async (args: string[], spec = {}, updateRevision = 'new'): Promise<string | undefined> => {
+    const set = objectOf('apps/v1/StatefulSet', 'web', {
+      spec: { template: { spec: { containers: [{ name: 'app', args }] } }, ...spec },
+      status: { updateRevision },
+    });
+    const metadata = { name: 'web-0', labels: { 'controller-revision-hash': 'old' }, ...ownedBy('StatefulSet', 'web') };
+    const [finding] = await findingsOf({
+      metadata,
+      container: { args: ['--fast'] },
+      log: 'unknown flag',
+      objects: [set],
+    });
+    return finding?.advice;
+  };
+  t.match(await adviceOf([]), /^The failing part .* delete the pod: `kubectl delete pod -n shop web-0`\.$/);
+  t.match(await adviceOf([], { updateStrategy: { rollingUpdate: { partition: 1 } } }), /lower the partition to 0 and/);
+  t.match(await adviceOf(['--fast']), /^A guess: correct args.* delete the pod/);
+  t.notMatch(await adviceOf(['--fast'], {}, 'old'), /delete/);
+});
+
 void t.test('diagnose blames no setting that is right', async (t) => {
   const cases: readonly Case[] = [
     script('#!/bin/sh\nexit 1\n'),
@@ -142,6 +228,8 @@ void t.test('diagnose blames no setting that is right', async (t) => {
     { ...config({ mountPath: '/c/a', subPath: 'a' }), objects: [] },
     secret('-----BEGIN KEY-----\nabc\n-----END KEY-----\n'),
     secret('password'),
+    env({ BIG: 'x'.repeat(131_067) }),
+    { container: { envFrom: [{ secretRef: { name: 'unreadable' } }] }, log: 'TOKEN is not set' },
     { log: 'WARN LOG_LEVEL is not set' },
     secret('9f86d081884c7d659a2feaa0c55ad015'),
     command('sh', '-c', 'echo $HOME $(date) | wc'),
@@ -158,7 +246,7 @@ void t.test('diagnose blames no setting that is right', async (t) => {
   t.strictSame(await findingsOf({ ...secret('hunter2\n'), status: running }), []);
 });
 
-void t.test('diagnose warns of a wrong subPath of a workload that runs', async (t) => {
+void t.test('diagnose notes a wrong subPath of a workload that runs', async (t) => {
   for (const [subPath, wanted] of [
     ['config.yml', ['gets an empty folder at /c']],
     ['config.yaml', []],

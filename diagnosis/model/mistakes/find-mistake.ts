@@ -1,3 +1,4 @@
+import { isGuess } from '../causes/cause.ts';
 import { plainText } from '../log-colors.ts';
 import { connectionMistakes, hostMistakes } from './address-mistakes.ts';
 import { endMistakes, referenceMistakes, splitMistakes } from './command-mistakes.ts';
@@ -6,7 +7,7 @@ import { isStackFrame } from './log-excerpt.ts';
 import { logMistakes } from './log-mistakes.ts';
 import { portMistakes } from './port-mistakes.ts';
 import type { Mistake, Suspect } from './suspect.ts';
-import { absenceMistakes, linkMistakes, valueMistakes } from './variable-mistakes.ts';
+import { absenceMistakes, linkMistakes, sizeMistakes, valueMistakes } from './variable-mistakes.ts';
 
 /** Older lines are rarely about the failure. */
 const linesMax = 30;
@@ -14,6 +15,7 @@ const lineMax = 1000;
 
 /** The most certain first. */
 const checks = [
+  sizeMistakes,
   scriptMistakes,
   subPathMistakes,
   linkMistakes,
@@ -33,9 +35,11 @@ const checks = [
 export function findMistake(whole: Suspect, hasStarted: boolean): Mistake | undefined {
   const lines = whole.lines.filter((line) => !isStackFrame(line)).slice(-linesMax);
   const suspect = { ...whole, lines: lines.map((line) => plainText(line.slice(0, lineMax))) };
-  const [certain] = checks.flatMap((check) => check(suspect));
-  if (certain !== undefined || !hasStarted) return certain;
-  const [[value], [logged]] = [valueMistakes(suspect), logMistakes(suspect)];
+  const found = checks.flatMap((check) => check(suspect));
+  const best = found.find(({ advice }) => !isGuess(advice)) ?? found[0];
+  if (best !== undefined || !hasStarted) return best;
+  const [value] = valueMistakes(suspect);
+  const [logged] = logMistakes(suspect);
   if (value === undefined || logged === undefined) return value ?? logged;
-  return { ...value, why: `${value.why} ${logged.why}`, advice: `${value.advice} Otherwise: ${logged.advice}` };
+  return { ...value, why: `${logged.why} ${value.why}`, advice: `${value.advice} ${logged.advice}` };
 }

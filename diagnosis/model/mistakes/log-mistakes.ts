@@ -1,13 +1,57 @@
-import { causeByRules } from '../causes/cause.ts';
-import type { Rule } from '../causes/cause.ts';
-import { unresolved } from './address-mistakes.ts';
+import { guess } from '../causes/cause.ts';
+import { refusedAdvice, unresolved, unresolvedAdvice } from './address-mistakes.ts';
+import { grantAdvice } from './grant-advice.ts';
+import { wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
+
+/** Advice that depends on the pod or the cluster. Undefined if they show that the rule does not apply. */
+type Advise = (suspect: Suspect, line: string) => string | undefined;
+
+/** A pattern in a line of the log, its meaning, which may use the pattern's groups (`$1`), and the advice. */
+type Rule = readonly [pattern: RegExp, meaning: string, advice: string | Advise];
+
+const tokenAdvice: Advise = ({ container }) =>
+  container.volumeMounts?.some(({ mountPath }) => mountPath.includes('kubernetes.io/serviceaccount'))
+    ? undefined
+    : 'Set automountServiceAccountToken: true.';
+
+const bindAdvice: Advise = ({ container }, line) => {
+  if (/\.sock\b|\bunix\b/.test(line)) return undefined;
+  const isAdded = container.securityContext?.capabilities?.add?.includes('NET_BIND_SERVICE');
+  return `Use a port above 1023${isAdded ? '' : ', or add the capability NET_BIND_SERVICE'}.`;
+};
+
+const heapAdvice: Advise = ({ container }) =>
+  `Raise the size of its heap${container.resources?.limits?.['memory'] ? ", and the container's memory limit with it" : ''}.`;
+
+const loginAdvice: Advise = (_, line) =>
+  `Check the user and the password.${/for user/i.test(line) ? ' A database keeps the password of its first start in its volume.' : ''}`;
+
+const argumentAdvice: Advise = ({ container }) =>
+  wordsOf(container).length === 0
+    ? "Check the image's own command, because the pod sets no command or args."
+    : "Correct args. command replaces the image's ENTRYPOINT, and args its CMD.";
+
+const readOnlyAdvice: Advise = ({ container }, line) => {
+  const mount = container.volumeMounts?.find(({ readOnly, mountPath }) => readOnly && line.includes(`${mountPath}/`));
+  if (mount !== undefined) return `Write elsewhere, or remove readOnly from the mount at ${mount.mountPath}.`;
+  const isSet = container.securityContext?.readOnlyRootFilesystem === true;
+  return `Mount an emptyDir at that path${isSet ? ', or remove readOnlyRootFilesystem' : ''}.`;
+};
+
+const takenAdvice: Advise = ({ pod: { spec } }) => {
+  if (spec?.hostNetwork === true) return "Use another port. With hostNetwork, the pod shares the node's ports.";
+  const isAlone = spec?.containers.length === 1 && !spec.initContainers?.some(({ restartPolicy }) => restartPolicy);
+  return isAlone
+    ? 'The program opens the port twice, because its pod has no other container.'
+    : 'Use another port. The containers of a pod share their ports.';
+};
 
 const rules: readonly Rule[] = [
   [
     /system:serviceaccount:[\w-]+:([\w.-]+)\\?" cannot (\w+) resource \\?"([\w/]+)/,
     'The ServiceAccount $1 may not $2 $3.',
-    'Grant that with a Role and a RoleBinding.',
+    grantAdvice,
   ],
   [
     / is forbidden: |403.{1,3}Forbidden.*\/apis?\/|Reason: Forbidden/,
@@ -17,23 +61,15 @@ const rules: readonly Rule[] = [
   [
     /(no such file|ENOENT|can't open).*serviceaccount\/|serviceaccount\/.*no such file/i,
     'The pod has no token of its ServiceAccount.',
-    'Set automountServiceAccountToken: true.',
+    tokenAdvice,
   ],
-  [
-    /(listen|bind).*(permission denied|EACCES)/i,
-    'The user of the container may not listen on its port.',
-    'Use a port above 1023, or add the capability NET_BIND_SERVICE.',
-  ],
+  [/(listen|bind).*(permission denied|EACCES)/i, 'The user of the container may not listen on its port.', bindAdvice],
   [
     /EADDRNOTAVAIL|(cannot|can't) assign requested address/i,
     'The program listens on an address that the pod does not have.',
     'Listen on 0.0.0.0.',
   ],
-  [
-    /heap out of memory|OutOfMemoryError|cannot allocate memory/i,
-    'The program has run out of memory.',
-    "Raise the size of its heap, and the container's memory limit with it.",
-  ],
+  [/heap out of memory|OutOfMemoryError|cannot allocate memory/i, 'The program has run out of memory.', heapAdvice],
   [
     /lost\+found/,
     'The program wants an empty folder, but the volume has lost+found.',
@@ -42,28 +78,20 @@ const rules: readonly Rule[] = [
   [
     /authentication failed|access denied for user|WRONGPASS|NOAUTH|invalid (password|credentials)/i,
     'A server refuses the login of the program.',
-    'Check the user and the password. A database keeps the password of its first start in its volume.',
+    loginAdvice,
   ],
   [
     /(unknown|unrecognized|invalid|illegal|bad) (flag|option|argument)|flag provided but not defined/i,
     'The program does not know one of its arguments.',
-    "Correct args. command replaces the image's ENTRYPOINT, and args its CMD.",
+    argumentAdvice,
   ],
   [
     /cannot find (module|package)|No module named|ClassNotFoundException|error (while )?loading shared librar/i,
     'The image lacks a module or library of the program.',
     'Correct the command or workingDir, or add it to the image.',
   ],
-  [
-    /read-only file system/i,
-    'The program writes to a read-only file system.',
-    'Mount an emptyDir at that path, or remove readOnlyRootFilesystem or readOnly.',
-  ],
-  [
-    /address (already )?in use|EADDRINUSE/i,
-    'The port is taken.',
-    "The containers of a pod share their ports, and with hostNetwork also the node's.",
-  ],
+  [/read-only file system/i, 'The program writes to a read-only file system.', readOnlyAdvice],
+  [/address (already )?in use|EADDRINUSE/i, 'The port is taken.', takenAdvice],
   [
     /exec format error/i,
     'The program is for another kind of processor, or is a script without #!.',
@@ -75,16 +103,8 @@ const rules: readonly Rule[] = [
     'Check runAsUser, fsGroup, capabilities and the modes of files.',
   ],
   [/no space left/i, 'A volume is full.', 'Enlarge it, or write less.'],
-  [
-    unresolved,
-    'A host name does not resolve.',
-    'Check that the Service exists. One in another namespace is NAME.NAMESPACE.',
-  ],
-  [
-    /connection refused|ECONNREFUSED/i,
-    'A server refuses the connection.',
-    'Check its port, and that its Service has ready pods.',
-  ],
+  [unresolved, 'A host name does not resolve.', unresolvedAdvice],
+  [/connection refused|ECONNREFUSED/i, 'A server refuses the connection.', refusedAdvice],
   [
     /x509|certificate verify failed/i,
     'The program does not trust a certificate.',
@@ -115,13 +135,18 @@ const rules: readonly Rule[] = [
   [
     /no such file or directory|ENOENT/i,
     'A file is missing.',
-    'Check the path and the volume mounts. A mount hides the files that the image has there.',
+    'Correct the path, or add the file to the image or to a volume.',
   ],
 ];
 
-/** Returns the common failures that the log names, the last one first. */
-export const logMistakes = ({ lines }: Suspect): Mistake[] =>
-  lines.toReversed().flatMap((line) => {
-    const cause = causeByRules(rules, '', line);
-    return cause === undefined ? [] : { why: `From the log: ${cause.what}`, advice: cause.advice };
-  });
+/** Returns the common failures that the log names, the last one first. A program may survive each of them, so the advice is a guess. */
+export const logMistakes = (suspect: Suspect): Mistake[] =>
+  suspect.lines.toReversed().flatMap((line) =>
+    rules.flatMap(([pattern, meaning, advise]) => {
+      const groups = pattern.exec(line);
+      if (groups === null) return [];
+      const advice = typeof advise === 'string' ? advise : advise(suspect, line);
+      const filled = meaning.replaceAll(/\$(\d)/g, (_, n: string) => groups[Number(n)] ?? '');
+      return advice === undefined ? [] : { why: `From the log: ${filled}`, advice: guess(advice) };
+    }),
+  );

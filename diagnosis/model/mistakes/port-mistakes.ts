@@ -1,3 +1,4 @@
+import { guess } from '../causes/cause.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
 const announcement =
@@ -19,7 +20,7 @@ export function portMistakes({ pod, container, path, lines, cluster }: Suspect):
   const field = `${path}.${kind}Probe`;
   if (hosts.length === 0) {
     const why = `The log says that the program listens on port ${places[0].port}, but the probe asks port ${port}.`;
-    return [{ why, advice: 'Use the same port in both.', field }];
+    return [{ why, advice: guess('Use the same port in both.'), field }];
   }
   if (!hosts.every((host) => host === '127.0.0.1' || host === 'localhost')) return [];
   const why = `The log says that the program listens on ${hosts[0]}, which only its own pod reaches.`;

@@ -1,5 +1,6 @@
 import type { Service } from '../../../api/types/core-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
+import { guess } from '../causes/cause.ts';
 import { kindIds, namespaceOf } from '../causes/cluster-view.ts';
 import { mountedFilesOf, originOf, says, variablesOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
@@ -39,19 +40,40 @@ export function absenceMistakes(suspect: Suspect): Mistake[] {
   const names = suspect.lines
     .filter((line) => !/warn|default|skip/i.test(line))
     .flatMap((line) => absences.flatMap((pattern) => pattern.exec(line)?.[1] ?? []));
+  const hasUnreadSource = (suspect.container.envFrom ?? []).some(({ configMapRef, secretRef }) => {
+    const { name, optional } = secretRef ?? configMapRef ?? {};
+    return optional !== true && !suspect.sources.some((source) => source.name === name);
+  });
   return names.reverse().flatMap((name): Mistake | [] => {
     const set = variables.find((each) => each.name === name);
     if (set?.value === '')
       return { why: `The variable ${name}${originOf(set)} is empty.`, advice: 'Give it a value.', field: set.field };
-    if (set !== undefined) return [];
+    if (set !== undefined || hasUnreadSource) return [];
     const similar = closest(
       name,
       variables.map((each) => each.name),
     );
     return {
       why: `The program needs the variable ${name}, which the pod does not set.${similar ? ` It sets ${similar}.` : ''}`,
-      advice: similar ? `Rename ${similar}, or add ${name} to env.` : `Add ${name} to env.`,
+      advice: similar ? guess(`Rename ${similar}, or add ${name} to env.`) : `Add ${name} to env.`,
       field: variables.find((each) => each.name === similar)?.field ?? `${suspect.path}.env`,
+    };
+  });
+}
+
+/** Linux refuses to start a program if one `NAME=value`, with its final zero byte, is longer than this. */
+const variableBytesMax = 131_072;
+
+/** Returns the variables that are too large for any program. */
+export function sizeMistakes(suspect: Suspect): Mistake[] {
+  if (suspect.lines.length > 0 && !says(suspect, /argument list too long|E2BIG/i)) return [];
+  return variablesOf(suspect).flatMap((setting): Mistake | [] => {
+    const bytes = new TextEncoder().encode(`${setting.name}=${setting.value ?? ''}`).length + 1;
+    if (bytes <= variableBytesMax) return [];
+    return {
+      why: `The variable ${setting.name}${originOf(setting)} has ${Math.ceil(bytes / 1024)} KiB, and Linux starts no program with one above 128 KiB.`,
+      advice: 'Mount the value as a file, and remove the variable.',
+      field: setting.field,
     };
   });
 }
@@ -72,7 +94,7 @@ export function valueMistakes(suspect: Suspect): Mistake[] {
     const isSecret = from?.source.kind === 'Secret';
     const subject = `The ${isVariable ? 'variable' : 'file'} ${name}${originOf(setting)}`;
     if (isSecret && isEncodedText(value.trim()) && !/b(ase)?64/i.test(name + from.key)) {
-      const advice = 'Encode a value in data only once. stringData and --from-literal take the plain value.';
+      const advice = guess('Encode a value in data only once. stringData and --from-literal take the plain value.');
       return { why: `${subject} seems to be encoded with base64 twice.`, advice, field };
     }
     if (!isVariable) return [];
@@ -84,12 +106,12 @@ export function valueMistakes(suspect: Suspect): Mistake[] {
       const end = value.includes('\r') ? 'a Windows line ending' : 'a newline';
       return {
         why: `${subject} ends with ${end}, which the program gets as part of the value.`,
-        advice: `${fix}, and restart the pods.`,
+        advice: guess(`${fix}, and restart the pods.`),
         field,
       };
     }
     if (from === undefined || !/^("[^"\n]*"|'[^'\n]*'|\S+ +| +\S+)$/.test(value)) return [];
-    const advice = 'Remove them, and restart the pods. --from-env-file keeps them.';
+    const advice = guess('Remove them, and restart the pods. --from-env-file keeps them.');
     return {
       why: `${subject} has quotes or spaces around it, which the program gets as part of the value.`,
       advice,

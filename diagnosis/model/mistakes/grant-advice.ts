@@ -1,0 +1,43 @@
+import type { Role, RoleBinding } from '../../../api/types/rbac-v1.ts';
+import { kindIds, listOf, nameOf, namespaceOf } from '../causes/cluster-view.ts';
+import type { Suspect } from './suspect.ts';
+
+const refusal =
+  /system:serviceaccount:([\w-]+):([\w.-]+)" cannot (\w+) resource "([\w/]+)"(?: in API group "([\w.-]*)")?(?: in the namespace "([\w-]+)")?/;
+
+const has = (list: readonly string[] | undefined, wanted: string): boolean =>
+  list?.some((each) => each === wanted || each === '*') ?? false;
+
+/** Returns advice for a line in which the API server refuses a ServiceAccount. It looks at the bindings that exist now. */
+export function grantAdvice({ cluster }: Suspect, line: string): string | undefined {
+  const [, home, account, verb = '', resource = '', group = '', namespace] =
+    refusal.exec(line.replaceAll('\\"', '"')) ?? [];
+  const grants = (binding: RoleBinding): boolean => {
+    const own = namespaceOf(binding);
+    const { kind, name } = binding.roleRef;
+    const isBound = binding.subjects?.some(
+      (each) => each.kind === 'ServiceAccount' && each.name === account && (each.namespace ?? own) === home,
+    );
+    if (isBound !== true) return false;
+    const role =
+      kind === 'Role' ? cluster.get<Role>(kindIds.Role, own, name) : cluster.get<Role>(kindIds.ClusterRole, '', name);
+    return (role?.rules ?? []).some(
+      (rule) =>
+        has(rule.verbs, verb) &&
+        has(rule.resources, resource) &&
+        has(rule.apiGroups, group) &&
+        !rule.resourceNames?.length,
+    );
+  };
+  const granting = [
+    ...listOf<RoleBinding>(cluster, 'clusterrolebindings.rbac.authorization.k8s.io'),
+    ...(namespace === undefined
+      ? []
+      : listOf<RoleBinding>(cluster, 'rolebindings.rbac.authorization.k8s.io', namespace)),
+  ].find(grants);
+  if (granting !== undefined)
+    return `Wait for the next start, because the binding ${nameOf(granting)} grants this now.`;
+  return line.includes('at the cluster scope')
+    ? 'Grant that with a ClusterRole and a ClusterRoleBinding. A RoleBinding covers only one namespace.'
+    : `Grant that with a Role and a RoleBinding${namespace === undefined ? '' : ` in ${namespace}`}.`;
+}
