@@ -58,8 +58,51 @@ void t.test('a measurement tells when the generator never waits', async (t) => {
   const limitOf = async (work: () => Promise<unknown>): Promise<boolean> => {
     const open = () => ({ call: numbered(work), close() {} });
     const subject = { usage: () => Promise.resolve({}) };
-    return (await measure({ name: 'calls', inFlight: 1, open }, subject, { durationMs: 200 })).isGeneratorLimit;
+    const [outcome] = await measure({ name: 'calls', inFlight: 1, open }, [subject], { durationMs: 200, rounds: 1 });
+    return outcome!.rounds[0]!.isGeneratorLimit;
   };
   t.equal(await limitOf(() => new Promise<void>((resolve) => systemClock.soon(resolve))), true);
   t.equal(await limitOf(() => sleep(400)), false);
+});
+
+/** A server that answers after `delayMs`, and refuses its calls from number `refusesAt` on. */
+const server = (delayMs: number, refusesAt = Infinity) => ({
+  delayMs,
+  refusesAt,
+  calls: 0,
+  usage: () => Promise.resolve({}),
+});
+const calling = {
+  name: 'calls',
+  inFlight: 1,
+  open: (subject: ReturnType<typeof server>) => ({
+    call: numbered(() =>
+      subject.calls++ < subject.refusesAt ? sleep(subject.delayMs) : Promise.reject(new Error('refused')),
+    ),
+    close() {},
+  }),
+};
+
+void t.test(
+  'all subjects are timed at the rate that the slowest sustains, and a refusal ends the calls to one',
+  async (t) => {
+    const refusing = server(1, 2);
+    const subjects = [server(1), server(20), refusing];
+    const [fast, slow, refused] = await measure({ ...calling, rate: 100 }, subjects, { durationMs: 40, rounds: 2 });
+    const rate = rateFor(100, Math.min(...[...fast!.rounds, ...slow!.rounds].map(({ perSecond }) => perSecond)));
+    t.ok(rate < 100);
+    t.strictSame(
+      [...fast!.rounds, ...slow!.rounds].map(({ latencyAtPerSecond }) => latencyAtPerSecond),
+      [rate, rate, rate, rate],
+    );
+    t.strictSame([refused?.error, refusing.calls], ['refused', 3]);
+  },
+);
+
+void t.test('a cold workload makes as many calls as its name says, however short the duration is', async (t) => {
+  const [outcome] = await measure({ ...calling, isCold: true, callsMax: 20 }, [server(2)], {
+    durationMs: 1,
+    rounds: 1,
+  });
+  t.equal(outcome?.rounds[0]?.latencyCalls, 20);
 });

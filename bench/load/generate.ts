@@ -9,7 +9,7 @@
 import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { Worker } from 'node:worker_threads';
-import { systemClock } from '../../base/clock.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { Latencies } from './latencies.ts';
 
 export type Done = (error?: Error) => void;
@@ -41,6 +41,7 @@ export interface Generated {
 const inFlightMax = 4096;
 const silenceSecondsMax = 60;
 const tickMsMin = 0.25;
+const drainMsMax = 1000;
 
 /** Timers of Node.js fire up to a millisecond late, which would double the latency of a get. A thread can sleep more precisely. */
 const tickerProgram = `
@@ -62,6 +63,11 @@ async function startTicker(periodMs: number): Promise<{ ticker: Worker; beginMs:
   // begin with a later tick, because the first message may have waited
   const firstMs = machineMs + offsetMs;
   return { ticker, beginMs: firstMs + Math.ceil((systemClock.monotonicMs() - firstMs) / periodMs) * periodMs };
+}
+
+async function untilDrained(inFlight: () => number): Promise<void> {
+  const deadlineMs = systemClock.monotonicMs() + drainMsMax;
+  while (inFlight() > 0 && systemClock.monotonicMs() < deadlineMs) await sleep(10);
 }
 
 /** Makes calls until a limit is reached, and waits for their answers. Rejects with the first failure, or when the signal aborts. */
@@ -115,6 +121,10 @@ export async function generate(call: Call, pace: Pace, limits: Limits): Promise<
   try {
     const seconds = ((await finished) - beginMs) / 1000;
     return { calls, seconds, latencies, busyShare: performance.eventLoopUtilization(busyBefore).utilization };
+  } catch (error) {
+    // a write that is still under way could arrive after the caller's clean-up
+    await untilDrained(() => started - ended);
+    throw error;
   } finally {
     stopWatching();
     await paced?.ticker.terminate();

@@ -1,5 +1,6 @@
+import { messageOf } from '../../base/message-of.ts';
 import { generate } from './generate.ts';
-import type { Call, Generated, Limits } from './generate.ts';
+import type { Call, Generated, Limits, Pace } from './generate.ts';
 
 /** The calls of a workload, ready to run. */
 export interface Session {
@@ -15,7 +16,7 @@ export interface Workload<Subject> {
   readonly rate?: number;
   /** the most calls of one phase, for calls that leave something behind */
   readonly callsMax?: number;
-  /** true if it measures the first `callsMax` calls after a start, without a warm-up */
+  /** true if it measures the first `callsMax` calls after a start, without a warm-up. It makes all of them, however long they take */
   readonly isCold?: true;
   /** the watch events of one call. Rates and CPU times are then those of events */
   readonly eventsPerCall?: number;
@@ -29,6 +30,14 @@ export interface Usage {
   readonly leaderThreads?: ReadonlyMap<number, number> | undefined;
 }
 
+/** A store or an API. */
+export interface Measurable {
+  usage(): Promise<Usage>;
+  /** Rejects if the next phase must not begin. */
+  checkRoom?(): Promise<void>;
+}
+
+/** The figures of one round. */
 export interface Measured {
   readonly perSecond: number;
   /** the fixed rate at which the latency was measured. Absent for cold calls, whose latency is that at full speed */
@@ -47,9 +56,20 @@ export interface Measured {
   readonly isGeneratorLimit: boolean;
 }
 
+/** The rounds of one workload on one subject. There are fewer than wanted after an error. */
+export interface Outcome {
+  readonly rounds: Measured[];
+  error?: string;
+}
+
+export interface Phases extends Pick<Limits, 'durationMs' | 'signal'> {
+  readonly rounds: number;
+}
+
+/** The number of phases in which a warm workload makes calls, at most. */
+export const phaseCount = (rounds: number): number => 1 + 2 * rounds;
+
 const warmUpShare = 0.75;
-/** A cold workload ends after so many durations, also if it has calls left. */
-const coldDurationsMax = 5;
 const busyShareMax = 0.9;
 /** Above this share of the highest rate, latency is mostly time in a queue. */
 const loadShareMax = 0.8;
@@ -81,33 +101,75 @@ function cpuOf(
   };
 }
 
-/** Warms the servers up, measures the highest rate with its CPU time, and then the latency at a fixed rate. */
-export async function measure<Subject extends { usage(): Promise<Usage> }>(
-  workload: Workload<Subject>,
-  subject: Subject,
-  { durationMs, signal }: Pick<Limits, 'durationMs' | 'signal'>,
+async function fastestPhase(
+  subject: Measurable,
+  run: () => Promise<Generated>,
+  eventsPerCall: number,
 ): Promise<Measured> {
+  const before = await subject.usage();
+  const ownBefore = process.cpuUsage();
+  const fastest = await run();
+  const { user, system } = process.cpuUsage(ownBefore);
+  const count = fastest.calls * eventsPerCall;
+  return {
+    perSecond: rounded(count / fastest.seconds),
+    ...cpuOf(before, await subject.usage(), count),
+    generatorCpuUs: rounded((user + system) / count),
+    isGeneratorLimit: fastest.busyShare > busyShareMax,
+    ...latencyOf(fastest),
+  };
+}
+
+interface Contender<Subject> {
+  readonly subject: Subject;
+  readonly outcome: Outcome;
+  session?: Session;
+}
+
+/**
+ * Warms the subjects up, measures their highest rates with the CPU time, and then their latencies at one fixed rate that all of them
+ * sustain. They take turns in each round, so that a change of the machine's load hits all alike. A subject gets no call after its first error.
+ */
+export async function measure<Subject extends Measurable>(
+  workload: Workload<Subject>,
+  subjects: readonly Subject[],
+  { durationMs, signal, rounds }: Phases,
+): Promise<Outcome[]> {
   const { inFlight, rate, callsMax, isCold = false, eventsPerCall = 1 } = workload;
-  const session = await workload.open(subject, signal);
-  const limits = (share: number): Limits => ({ durationMs: durationMs * share, callsMax, signal });
+  const all = subjects.map((subject): Contender<Subject> => ({ subject, outcome: { rounds: [] } }));
+  const working = (): Contender<Subject>[] => all.filter(({ outcome }) => outcome.error === undefined);
+  const inTurn = async (phase: (one: Contender<Subject>) => Promise<unknown>): Promise<void> => {
+    for (const one of working()) {
+      signal?.throwIfAborted();
+      try {
+        await one.subject.checkRoom?.();
+        await phase(one);
+      } catch (error) {
+        one.outcome.error = messageOf(error);
+      }
+    }
+    signal?.throwIfAborted();
+  };
+  const load = ({ session }: Contender<Subject>, pace: Pace, share = 1): Promise<Generated> =>
+    generate(session!.call, pace, { durationMs: isCold ? Infinity : durationMs * share, callsMax, signal });
   try {
-    if (!isCold) await generate(session.call, { inFlight }, limits(warmUpShare));
-    const before = await subject.usage();
-    const ownBefore = process.cpuUsage();
-    const fastest = await generate(session.call, { inFlight }, limits(isCold ? coldDurationsMax : 1));
-    const { user, system } = process.cpuUsage(ownBefore);
-    const count = fastest.calls * eventsPerCall;
-    const measured = {
-      perSecond: rounded(count / fastest.seconds),
-      ...cpuOf(before, await subject.usage(), count),
-      generatorCpuUs: rounded((user + system) / count),
-      isGeneratorLimit: fastest.busyShare > busyShareMax,
-    };
-    if (isCold || rate === undefined) return { ...measured, ...latencyOf(fastest) };
-    const perSecond = rateFor(rate, fastest.calls / fastest.seconds);
-    const steady = await generate(session.call, { perSecond }, limits(1));
-    return { ...measured, latencyAtPerSecond: perSecond, ...latencyOf(steady) };
+    await inTurn(async (one) => (one.session = await workload.open(one.subject, signal)));
+    if (!isCold) await inTurn((one) => load(one, { inFlight }, warmUpShare));
+    for (let round = 0; round < rounds; round++) {
+      await inTurn(async (one) => {
+        one.outcome.rounds.push(await fastestPhase(one.subject, () => load(one, { inFlight }), eventsPerCall));
+      });
+    }
+    const highest = working().flatMap(({ outcome }) => outcome.rounds.map((one) => one.perSecond / eventsPerCall));
+    const perSecond = rate === undefined ? undefined : rateFor(rate, Math.min(...highest));
+    for (let round = 0; perSecond !== undefined && round < rounds; round++) {
+      await inTurn(async (one) => {
+        const latency = latencyOf(await load(one, { perSecond }));
+        one.outcome.rounds[round] = { ...one.outcome.rounds[round]!, latencyAtPerSecond: perSecond, ...latency };
+      });
+    }
+    return all.map(({ outcome }) => outcome);
   } finally {
-    await session.close();
+    for (const { session } of all) await session?.close();
   }
 }

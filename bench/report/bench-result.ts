@@ -1,6 +1,7 @@
 import { cpus, totalmem } from 'node:os';
-import type { Measured } from '../load/measure.ts';
+
 import type { Failover } from '../workloads/kill-leader.ts';
+import type { Repeated } from './rounds.ts';
 
 /** The target of a measurement. */
 export interface Side {
@@ -13,7 +14,7 @@ export interface Side {
 }
 
 /** One workload on one side: its figures, or why there are none. */
-export interface Measurement extends Side, Partial<Measured> {
+export interface Measurement extends Side, Partial<Repeated> {
   readonly workload: string;
   readonly inFlight: number;
   readonly isCold: boolean;
@@ -31,6 +32,10 @@ export interface BenchResult {
   readonly measurements: readonly Measurement[];
   readonly failovers: readonly (Side & Failover)[];
   readonly notes: readonly string[];
+  /** those of the notes that put the figures in doubt, or need an action */
+  readonly warnings: readonly string[];
+  /** what could not be removed from somebody else's store or cluster */
+  readonly leftovers: readonly string[];
 }
 
 export const thisMachine = (): string =>

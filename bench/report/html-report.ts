@@ -2,44 +2,58 @@ import { grouped } from '../../base/grouped.ts';
 import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
 import type { BenchResult, Measurement } from './bench-result.ts';
 import { numberText, sideName, workloadName } from './bench-result.ts';
-import { apiName, failoverText, failoverTitle, notesOf, tablesOf } from './tables.ts';
+import type { Figure } from './rounds.ts';
+import {
+  apiName,
+  atFixedRate,
+  failoverText,
+  failoverTitle,
+  figureText,
+  notesOf,
+  tablesOf,
+  warningsOf,
+} from './tables.ts';
 
 const style = `
 svg{font:12px system-ui,sans-serif;fill:var(--ink);display:block}svg .dim{fill:var(--dim)}h3{margin-bottom:.3rem}
-.kuorum{fill:#3b82f6}.etcd{fill:#d97706}.kill{stroke:var(--bad)}th+th,td+td{text-align:right}`;
+.kuorum{fill:#3b82f6}.etcd{fill:#d97706}.kill{stroke:var(--bad)}.spread{stroke:var(--ink)}th+th,td+td{text-align:right}`;
 
-const [width, left, barWidthMax, rowHeight] = [900, 290, 400, 18];
+const [width, left, barWidthMax, rowHeight] = [900, 290, 360, 18];
 
 const svg = (label: string, height: number, parts: readonly string[]): string =>
   `<div class="picture"><svg role="img" aria-label="${escapeText(label)}" width="${width}" height="${height}">${parts.join('')}</svg></div>`;
 
 const colorOf = ({ target }: { readonly target: string }): string => (target === 'etcd' ? 'etcd' : 'kuorum');
 
-const charts: readonly (readonly [title: string, valueOf: (one: Measurement) => number | undefined])[] = [
-  ['Calls a second: more is better', ({ perSecond }) => perSecond],
-  ['p99 in milliseconds: less is better', ({ p99Ms }) => p99Ms],
-  ['CPU time of a call in microseconds: less is better', ({ cpuUs }) => cpuUs],
+const charts: readonly (readonly [title: string, figure: Figure])[] = [
+  ['Calls a second: more is better', 'perSecond'],
+  ['p99 in milliseconds: less is better', 'p99Ms'],
+  ['CPU time of a call in microseconds: less is better', 'cpuUs'],
 ];
 
-/** Draws a bar for each measurement. With several sides, each workload has a scale of its own. */
-function barChart(all: readonly Measurement[], [title, valueOf]: (typeof charts)[number]): string {
-  const shown = all.filter((one) => valueOf(one) !== undefined);
-  if (shown.length === 0) return '';
+/** Draws a bar for each measurement, and a line over its spread. With several sides, each workload has a scale of its own. */
+function barChart(all: readonly Measurement[], [title, figure]: (typeof charts)[number]): string {
   const hasSides = grouped(all, sideName).size > 1;
+  const shown = (hasSides && figure === 'p99Ms' ? atFixedRate(all) : all).filter((one) => one[figure] !== undefined);
+  if (shown.length === 0) return '';
+  const rangeOf = (one: Measurement) => one.spread?.[figure] ?? { min: one[figure]!, max: one[figure]! };
   const parts: string[] = [];
   let y = 8;
   for (const [name, group] of grouped(shown, workloadName)) {
-    const most = Math.max(...(hasSides ? group : shown).map((one) => valueOf(one)!));
+    const most = Math.max(...(hasSides ? group : shown).map((one) => rangeOf(one).max));
+    const lengthOf = (value: number): number => Math.max(1, Math.round((value / most || 0) * barWidthMax));
     parts.push(`<text x="${left - 8}" y="${y + 12}" text-anchor="end">${escapeText(name)}</text>`);
     for (const one of group) {
-      const length = Math.max(1, Math.round((valueOf(one)! / most || 0) * barWidthMax));
-      const rate =
-        title.startsWith('p99') && one.latencyAtPerSecond ? ` at ${numberText(one.latencyAtPerSecond)}/s` : '';
+      const length = lengthOf(one[figure]!);
+      const from = left + lengthOf(rangeOf(one).min);
+      const to = left + lengthOf(rangeOf(one).max);
+      const rate = figure === 'p99Ms' && one.latencyAtPerSecond ? ` at ${numberText(one.latencyAtPerSecond)}/s` : '';
       const side = ` <tspan class="dim">${hasSides ? escapeText(sideName(one)) : ''}${rate}</tspan>`;
       parts.push(
         `<rect class="${colorOf(one)}" x="${left}" y="${y + 2}" width="${length}" height="${rowHeight - 4}"/>`,
       );
-      parts.push(`<text x="${left + length + 6}" y="${y + 13}">${numberText(valueOf(one))}${side}</text>`);
+      parts.push(`<line class="spread" x1="${from}" x2="${to}" y1="${y + 9}" y2="${y + 9}"/>`);
+      parts.push(`<text x="${to + 6}" y="${y + 13}">${figureText(one, figure)}${side}</text>`);
       y += rowHeight;
     }
     y += 8;
@@ -71,6 +85,7 @@ export function htmlReport(result: BenchResult): string {
   const body = [
     '<h1>kuorum bench</h1>',
     `<p class="dim">${escapeText(`${result.startedAt}, ${result.machine}, kuorum ${result.version}: ${result.command}`)}</p>`,
+    ...warningsOf(result).map((warning) => `<p class="bad">${escapeText(warning)}</p>`),
     ...[...grouped(result.measurements, apiName)].flatMap(([api, all]) => [
       `<h2>${api}</h2>`,
       ...charts.map((chart) => barChart(all, chart)),

@@ -1,7 +1,9 @@
 /** The content of a report, which the terminal and the page show alike. */
 import { grouped } from '../../base/grouped.ts';
-import type { BenchResult, Measurement } from './bench-result.ts';
+import type { BenchResult, Measurement, Side } from './bench-result.ts';
 import { numberText, sideName, workloadName } from './bench-result.ts';
+import { isTie } from './rounds.ts';
+import type { Figure } from './rounds.ts';
 
 export interface Table {
   readonly title: string;
@@ -16,48 +18,68 @@ export const apiName = ({ api }: Pick<Measurement, 'api'>): string =>
 const titleOf = (one: Measurement): string =>
   `${apiName(one)}: ${sideName(one)}${one.hasTls === true ? ', mutual TLS' : ''}`;
 const rowName = (one: Measurement): string => `${one.isCold ? 'cold' : 'warm'}  ${workloadName(one)}`;
-const rateText = (one: Measurement | undefined): string =>
-  one?.error === undefined ? `${one?.isGeneratorLimit === true ? '≥ ' : ''}${numberText(one?.perSecond)}` : 'failed';
+
+/** Writes a median with half the range of its rounds: `15,000 ±4%`. */
+export function figureText(one: Measurement | undefined, figure: Figure): string {
+  if (one?.error !== undefined && figure === 'perSecond') return 'failed';
+  const value = one?.[figure];
+  const range = one?.spread?.[figure];
+  const mark = figure === 'perSecond' && one?.isGeneratorLimit === true ? '≥ ' : '';
+  const spread = value && range ? ` ±${Math.round((50 * (range.max - range.min)) / value)}%` : '';
+  return mark + numberText(value) + spread;
+}
 
 function figuresTable(title: string, measurements: readonly Measurement[]): Table {
   const rows = measurements.map((one) => [
     rowName(one),
-    rateText(one),
-    numberText(one.cpuUs),
-    numberText(one.p50Ms),
-    numberText(one.p99Ms),
+    ...(['perSecond', 'cpuUs', 'p50Ms', 'p99Ms'] as const).map((figure) => figureText(one, figure)),
     one.latencyAtPerSecond === undefined && one.p50Ms !== undefined ? 'max' : numberText(one.latencyAtPerSecond),
   ]);
   return { title, head: ['', 'calls/s', 'CPU µs', 'p50 ms', 'p99 ms', 'at calls/s'], rows };
 }
 
-/** Sets the rates of all sides beside each other, with a ratio after each etcd. */
-function comparisonTable(title: string, measurements: readonly Measurement[]): Table[] {
-  const sides = [...grouped(measurements, sideName)].map(([name, [side]]) => ({ name, ...side! }));
+const columnName = (side: Side): string => sideName(side).replace(/ replicas?$/, '');
+
+/** Names the best side of a row, or the sides that tie for it. */
+function verdictOf(row: readonly Measurement[], figure: Figure): string {
+  if (row.length < 2 || row.some((one) => one[figure] === undefined)) return '-';
+  const [best] = row.toSorted((a, b) => (a[figure]! - b[figure]!) * (figure === 'perSecond' ? -1 : 1));
+  const tied = row.filter((one) => isTie(best!, one, figure));
+  if (tied.length === 1) return columnName(best!);
+  return tied.length === row.length ? 'tie' : `tie: ${tied.map(columnName).join(' and ')}`;
+}
+
+function ratioText(ours: Measurement | undefined, theirs: Measurement | undefined, figure: Figure): string {
+  if (ours?.[figure] === undefined || theirs?.[figure] === undefined) return '-';
+  return isTie(ours, theirs, figure) ? 'tie' : (ours[figure] / theirs[figure]).toFixed(2);
+}
+
+/** Sets one figure of all sides beside each other, with a ratio after each etcd. */
+function comparisonTable(title: string, measurements: readonly Measurement[], figure: Figure): Table[] {
+  const sides = [...grouped(measurements, sideName).values()].map(([side]) => side!);
   if (sides.length < 2) return [];
   const rows = [...grouped(measurements, rowName)].map(([name, all]) => {
     const at = (target: string, replicas?: number): Measurement | undefined =>
       all.find((one) => one.target === target && one.replicas === replicas);
-    const cells = sides.flatMap(({ target, replicas }) => {
-      const ratio = (at('kuorum', replicas)?.perSecond ?? NaN) / (at(target, replicas)?.perSecond ?? NaN);
-      return [
-        rateText(at(target, replicas)),
-        ...(target === 'etcd' ? [Number.isFinite(ratio) ? ratio.toFixed(2) : '-'] : []),
-      ];
-    });
-    return [name, ...cells];
+    const cells = sides.flatMap(({ target, replicas }) => [
+      figureText(at(target, replicas), figure),
+      ...(target === 'etcd' ? [ratioText(at('kuorum', replicas), at(target, replicas), figure)] : []),
+    ]);
+    return [name, ...cells, verdictOf(all, figure)];
   });
-  const head = sides.flatMap(({ name, target }) => [
-    name.replace(/ replicas?$/, ''),
-    ...(target === 'etcd' ? ['ratio'] : []),
-  ]);
-  return [{ title: `${title}: calls/s by program and replicas`, head: ['', ...head], rows }];
+  const head = sides.flatMap((side) => [columnName(side), ...(side.target === 'etcd' ? ['ratio'] : [])]);
+  return [{ title: `${title} by program and replicas`, head: ['', ...head, 'best'], rows }];
 }
+
+/** Latencies at full speed are at different rates, so they cannot be compared. */
+export const atFixedRate = (all: readonly Measurement[]): Measurement[] =>
+  all.filter(({ latencyAtPerSecond }) => latencyAtPerSecond !== undefined);
 
 export const tablesOf = ({ measurements }: BenchResult): Table[] =>
   [...grouped(measurements, apiName)].flatMap(([api, all]) => [
     ...[...grouped(all, titleOf)].map(([title, some]) => figuresTable(title, some)),
-    ...comparisonTable(api, all),
+    ...comparisonTable(`${api}: calls/s`, all, 'perSecond'),
+    ...comparisonTable(`${api}: p99 ms at equal rates`, atFixedRate(all), 'p99Ms'),
   ]);
 
 export function failoverText(failover: BenchResult['failovers'][number]): string {
@@ -70,24 +92,33 @@ export function failoverText(failover: BenchResult['failovers'][number]): string
 export const failoverTitle = (failover: BenchResult['failovers'][number]): string =>
   `The leader is killed during ${numberText(failover.perSecond)} puts/s: ${sideName(failover)}`;
 
-/** Returns the sentences below the tables. */
-export function notesOf({ measurements, notes }: BenchResult): string[] {
+/** Returns the sentences above the tables. */
+export function warningsOf({ measurements, failovers, warnings }: BenchResult): string[] {
   const isLimited = measurements.some(({ isGeneratorLimit }) => isGeneratorLimit === true);
   const few = new Set(measurements.filter(({ latencyCalls = 100 }) => latencyCalls < 100).map(workloadName));
   return [
-    'CPU: of all servers for one call. p50, p99: from the intended start of each call, at the rate in the last column (max: the highest).',
-    ...(measurements.some(({ isCold }) => isCold)
-      ? ["cold: the first calls after a start, when Node.js has not yet compiled Kuorum's hot code."]
-      : []),
-    ...(isLimited
-      ? ['≥: the generator was the limit, because it was busy all the time. The servers may be faster.']
-      : []),
-    ...(few.size > 0
-      ? [`p99 is the slowest of fewer than 100 calls for: ${[...few].join('; ')}. A longer --duration gives more.`]
-      : []),
-    ...notes,
+    ...failovers.flatMap((one) =>
+      one.lost > 0 || one.outageMs === undefined
+        ? `Failed: the leader's kill (${sideName(one)}): ${failoverText(one)}`
+        : [],
+    ),
     ...measurements.flatMap((one) =>
       one.error === undefined ? [] : `Failed: ${workloadName(one)} (${sideName(one)}): ${one.error}`,
     ),
+    ...warnings,
+    ...(isLimited
+      ? ['≥: the generator was the limit, because it was busy all the time. The servers may be faster.']
+      : []),
+    ...(few.size > 0 ? [`p99 is the slowest of fewer than 100 calls for: ${[...few].join('; ')}.`] : []),
   ];
 }
+
+/** Returns the sentences below the tables. */
+export const notesOf = ({ measurements, notes, warnings }: BenchResult): string[] => [
+  'Figures are medians of the rounds; ± is half the range from the lowest to the highest. A difference within the two ranges is a tie.',
+  'CPU: of all servers for one call. p50, p99: from the intended start of each call, at the rate in the last column (max: the highest).',
+  ...(measurements.some(({ isCold }) => isCold)
+    ? ["cold: the first calls after a start, when Node.js has not yet compiled Kuorum's hot code."]
+    : []),
+  ...notes.filter((note) => !warnings.includes(note)),
+];

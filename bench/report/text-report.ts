@@ -1,5 +1,5 @@
 import type { BenchResult } from './bench-result.ts';
-import { failoverText, failoverTitle, notesOf, tablesOf } from './tables.ts';
+import { failoverText, failoverTitle, notesOf, tablesOf, warningsOf } from './tables.ts';
 import type { Table } from './tables.ts';
 
 function tableText({ title, head, rows }: Table): string {
@@ -20,7 +20,12 @@ function failoverPicture({ rates, perSecond, killedAtMs, bucketMs }: BenchResult
 
 export const textReport = (result: BenchResult): string =>
   [
+    warningsOf(result)
+      .map((warning) => `! ${warning}`)
+      .join('\n'),
     ...tablesOf(result).map(tableText),
     ...result.failovers.map((one) => [failoverTitle(one), failoverPicture(one), failoverText(one)].join('\n')),
     notesOf(result).join('\n'),
-  ].join('\n\n');
+  ]
+    .filter(Boolean)
+    .join('\n\n');

@@ -1,12 +1,11 @@
 import { messageOf } from '../../base/message-of.ts';
 import { measure } from '../load/measure.ts';
-import type { Usage, Workload } from '../load/measure.ts';
+import type { Measurable, Outcome, Phases, Workload } from '../load/measure.ts';
 import { numberText, sideName, workloadName } from '../report/bench-result.ts';
 import type { BenchResult, Measurement, Side } from '../report/bench-result.ts';
+import { summarize } from '../report/rounds.ts';
 
-export interface RunSettings {
-  /** the length of each phase */
-  readonly durationMs: number;
+export interface RunSettings extends Phases {
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
 }
@@ -16,6 +15,8 @@ export class BenchRun {
   readonly measurements: Measurement[] = [];
   readonly failovers: BenchResult['failovers'][number][] = [];
   readonly notes: string[] = [];
+  readonly warnings: string[] = [];
+  readonly leftovers: string[] = [];
   readonly settings: RunSettings;
   readonly #total: number;
 
@@ -25,29 +26,39 @@ export class BenchRun {
     this.#total = total;
   }
 
-  /** Tells the user that something in their cluster could not be removed. */
-  leave(what: string, error: unknown): void {
-    const note = `Not removed: ${what}: ${messageOf(error)}`;
-    this.notes.push(note);
-    this.settings.progress(note);
+  warn(warning: string): void {
+    this.notes.push(warning);
+    this.warnings.push(warning);
+    this.settings.progress(warning);
   }
 
-  /** Measures a workload. If a call fails, the result has its error, and the run continues. */
-  async measure<Subject extends { usage(): Promise<Usage> }>(
-    workload: Workload<Subject>,
+  /** Tells the user that something in their cluster could not be removed. */
+  leave(what: string, error: unknown): void {
+    this.leftovers.push(what);
+    this.warn(`Not removed: ${what}: ${messageOf(error)}`);
+  }
+
+  add({ name, inFlight, isCold }: Workload<never>, side: Side, { rounds, error }: Outcome): void {
+    const figures = error === undefined ? summarize(rounds) : { error };
+    const measurement: Measurement = { ...side, workload: name, inFlight, isCold: isCold === true, ...figures };
+    const number = String(this.measurements.push(measurement)).padStart(String(this.#total).length);
+    const text = error === undefined ? `${numberText(measurement.perSecond)}/s` : `failed: ${error}`;
+    this.settings.progress(`[${number}/${this.#total}] ${sideName(side)}: ${workloadName(measurement)}: ${text}`);
+  }
+
+  /** Measures a store or cluster that somebody else runs. The first refusal or failure ends its load. */
+  async measureForeign<Subject extends Measurable>(
+    workloads: readonly Workload<Subject>[],
     subject: Subject,
     side: Side,
   ): Promise<void> {
-    const { signal, progress } = this.settings;
-    signal.throwIfAborted();
-    const outcome = await measure(workload, subject, this.settings).catch((error: unknown) => ({
-      error: messageOf(error),
-    }));
-    signal.throwIfAborted();
-    const { name, inFlight, isCold = false } = workload;
-    const measurement = { ...side, workload: name, inFlight, isCold, ...outcome };
-    const number = String(this.measurements.push(measurement)).padStart(String(this.#total).length);
-    const text = 'error' in outcome ? `failed: ${outcome.error}` : `${numberText(outcome.perSecond)}/s`;
-    progress(`[${number}/${this.#total}] ${sideName(side)}: ${workloadName(measurement)}: ${text}`);
+    for (const workload of workloads) {
+      const [outcome] = await measure(workload, [subject], this.settings);
+      this.add(workload, side, outcome!);
+      if (outcome!.error === undefined) continue;
+      if (workload !== workloads.at(-1))
+        this.warn(`The load on ${side.target} stopped at its first failure, so the later rows are missing.`);
+      return;
+    }
   }
 }

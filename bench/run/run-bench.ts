@@ -6,16 +6,18 @@ import { version } from '../../base/version.ts';
 import type { ClientConfig } from '../../client/types.ts';
 import { thisMachine } from '../report/bench-result.ts';
 import type { BenchResult } from '../report/bench-result.ts';
-import { withTemporaryCluster } from '../targets/api-target.ts';
+
 import type { StoreAccess } from '../targets/store-client.ts';
 import { apiWorkloads } from '../workloads/api-workloads.ts';
 import { storeWorkloads, warmGenerator } from '../workloads/store-workloads.ts';
 import { BenchRun } from './bench-run.ts';
 import type { RunSettings } from './bench-run.ts';
-import { measureApi } from './measure-api.ts';
-import { measureForeignStore, measureOwnStores } from './measure-stores.ts';
+import { prepareForeignCluster } from './foreign-cluster.ts';
+import { prepareForeignStore } from './foreign-store.ts';
+import { measureOwnClusters } from './measure-clusters.ts';
+import { measureOwnStores } from './measure-stores.ts';
 
-export interface BenchOptions extends RunSettings {
+export interface BenchOptions extends Omit<RunSettings, 'rounds'> {
   /** for the report */
   readonly command: string;
   /** the sizes of temporary stores, and of temporary clusters */
@@ -31,19 +33,30 @@ export interface BenchOptions extends RunSettings {
 }
 
 const tmpfsMagic = 0x01021994;
+const rounds = 3;
+/** A shorter warm-up ends before Node.js has compiled the hot code. */
+const warmMsMin = 1000;
 
 /** Returns the first line of `PROGRAM --version`. */
 export const versionOf = (program: string): string =>
   execFileSync(program, ['--version'], { encoding: 'utf8', stdio: 'pipe', timeout: 60_000 }).split('\n')[0]!;
 
-/** Returns what a reader must know about this run's machine and programs. */
-function circumstances({ storeSizes, clusterSizes, etcd }: BenchOptions): string[] {
-  const isInMemory = storeSizes.length + clusterSizes.length > 0 && statfsSync(tmpdir()).type === tmpfsMagic;
-  return [
+const notesOf = ({ clusterSizes, etcd }: BenchOptions): string[] =>
+  [
     etcd !== undefined && `${versionOf(etcd)} (${etcd})`,
     clusterSizes.length > 0 && 'The pods of a temporary cluster are simulated: no process starts.',
-    isInMemory && `${tmpdir()} is in memory, so writes wait for no disk. Set TMPDIR to a folder on a disk.`,
   ].filter((note) => note !== false);
+
+/** Returns what puts the figures in doubt before the run begins. */
+function warningsOf({ storeSizes, clusterSizes, durationMs }: BenchOptions): string[] {
+  const isInMemory = storeSizes.length + clusterSizes.length > 0 && statfsSync(tmpdir()).type === tmpfsMagic;
+  const [load = 0] = loadavg();
+  return [
+    isInMemory && `${tmpdir()} is in memory, so writes wait for no disk. Set TMPDIR to a folder on a disk.`,
+    load > availableParallelism() / 2 &&
+      `The machine is busy at the start (load ${load.toFixed(1)}), which lowers the figures and lengthens the run.`,
+    durationMs < warmMsMin && 'With a --duration below 1s, the servers may not be warm yet in the warm rows.',
+  ].filter((warning) => warning !== false);
 }
 
 // only servers that have just started are cold
@@ -51,46 +64,47 @@ const warmStore = storeWorkloads.filter(({ isCold }) => !isCold);
 const warmApi = apiWorkloads.filter(({ isCold }) => !isCold);
 
 async function measureAll(run: BenchRun, options: BenchOptions): Promise<void> {
-  const { storeSizes, clusterSizes, etcd, store, cluster, image, progress } = options;
-  if (storeSizes.length > 0) await warmGenerator();
-  for (const replicas of storeSizes) {
-    const killsLeader = options.killsLeader && replicas > 1;
-    await measureOwnStores(run, { replicas, hasTls: true, etcd, killsLeader }, storeWorkloads);
+  const { storeSizes, clusterSizes, etcd, killsLeader, store, cluster, image } = options;
+  // a refusal comes before any load
+  const measureStore = store && (await prepareForeignStore(run, store, warmStore));
+  const measureCluster = cluster && (await prepareForeignCluster(run, cluster, image, warmApi));
+  await measureStore?.();
+  await measureCluster?.();
+  if (storeSizes.length > 0) {
+    await warmGenerator();
+    await measureOwnStores(run, { sizes: storeSizes, hasTls: true, etcd, killsLeader }, storeWorkloads);
   }
-  if (store !== undefined) await measureForeignStore(run, store, warmStore);
-  for (const replicas of clusterSizes) {
-    progress(
-      `starting a temporary cluster: ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}, simulated containers`,
-    );
-    await withTemporaryCluster(replicas, options.signal, (started) =>
-      measureApi(run, { ...started, image }, { api: 'kubernetes', target: 'kuorum', replicas }, apiWorkloads),
-    );
-  }
-  if (cluster !== undefined) {
-    const side = { api: 'kubernetes', target: cluster.servers[0]! } as const;
-    await measureApi(run, { config: cluster, image, usage: () => Promise.resolve({}) }, side, warmApi);
-  }
+  if (clusterSizes.length > 0) await measureOwnClusters(run, clusterSizes, image, apiWorkloads);
 }
 
 /** Runs all measurements of `kuorum bench`, or those until the signal aborts. It leaves no process, folder, key or object behind. */
 export async function runBench(options: BenchOptions): Promise<BenchResult> {
-  const { command, durationMs, storeSizes, clusterSizes, etcd, store, cluster, signal, progress } = options;
+  const { command, durationMs, storeSizes, clusterSizes, etcd, store, cluster, signal } = options;
   const own =
     storeSizes.length * (etcd === undefined ? 1 : 2) * storeWorkloads.length +
     clusterSizes.length * apiWorkloads.length;
-  const run = new BenchRun(options, own + (store ? warmStore.length : 0) + (cluster ? warmApi.length : 0));
-  const { measurements, failovers, notes } = run;
+  const run = new BenchRun(
+    { ...options, rounds },
+    own + (store ? warmStore.length : 0) + (cluster ? warmApi.length : 0),
+  );
+  const { measurements, failovers, notes, warnings, leftovers } = run;
   const startedAt = rfc3339(systemClock.nowMs());
-  const [load = 0] = loadavg();
-  const busy = `The machine is busy at the start (load ${load.toFixed(1)}), which lowers the figures and lengthens the run.`;
-  notes.push(...circumstances(options));
-  if (load > availableParallelism() / 2) {
-    notes.push(busy);
-    progress(busy);
-  }
+  notes.push(...notesOf(options));
+  for (const warning of warningsOf(options)) run.warn(warning);
   await measureAll(run, options).catch((error: unknown) => {
     if (!signal.aborted) throw error;
-    notes.push('The run was interrupted, so the later measurements are missing.');
+    run.warn('The run was interrupted, so the later measurements are missing.');
   });
-  return { command, version, startedAt, machine: thisMachine(), durationMs, measurements, failovers, notes };
+  return {
+    command,
+    version,
+    startedAt,
+    machine: thisMachine(),
+    durationMs,
+    measurements,
+    failovers,
+    notes,
+    warnings,
+    leftovers,
+  };
 }

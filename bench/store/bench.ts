@@ -86,7 +86,7 @@ function figuresOf(one: Measurement): Figures {
 
 async function compareWorkloads(): Promise<Measurement[]> {
   const total = rounds * withTls!.length * 2 * workloads.length;
-  const run = new BenchRun({ durationMs, signal: abort.signal, progress: console.log }, total);
+  const run = new BenchRun({ durationMs, rounds: 1, signal: abort.signal, progress: console.log }, total);
   await warmGenerator();
   for (let round = 1, tookMs = 0; round <= rounds; round++) {
     const startedMs = systemClock.monotonicMs();
@@ -94,7 +94,7 @@ async function compareWorkloads(): Promise<Measurement[]> {
       console.log(`no time for round ${round}`);
       break;
     }
-    for (const hasTls of withTls!) await measureOwnStores(run, { replicas, hasTls, etcd }, workloads);
+    for (const hasTls of withTls!) await measureOwnStores(run, { sizes: [replicas], hasTls, etcd }, workloads);
     tookMs = systemClock.monotonicMs() - startedMs;
   }
   return run.measurements;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sharedContext } from '../../base/crypto/client-pem.ts';
-import { systemClock } from '../../base/clock.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ServerConnection } from '../../client/http/server-connection.ts';
 import { identityHeaders } from '../../client/identity-headers.ts';
@@ -11,27 +11,47 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import type { ClientConfig } from '../../client/types.ts';
 import { Cluster, onReservedPorts, withChoices } from '../../cluster/cluster.ts';
 import { componentsOf, layoutOf, parseClusterConfig } from '../../cluster/files.ts';
-import type { Usage } from '../load/measure.ts';
+import type { Measurable, Usage } from '../load/measure.ts';
 import { cpuSeconds } from '../load/process-usage.ts';
 
 /** A Kubernetes cluster as the workloads see it. */
-export interface ApiTarget {
+export interface ApiTarget extends Measurable {
   readonly config: ClientConfig;
   /** all objects go there */
   readonly namespace: string;
   /** for pods */
   readonly image: string;
-  usage(): Promise<Usage>;
+  readonly throttle: Throttle;
 }
 
-/** One connection to an API server. Unlike a KubeClient, it neither parses answers nor repeats requests. */
+/** What a server has asked for with 429. All connections to it share this. */
+export interface Throttle {
+  /** no request starts before this time of the monotonic clock */
+  untilMs: number;
+  /** the answers with 429 */
+  count: number;
+}
+
+/** A server that asks for a longer pause, or for more pauses for one request, has refused it. */
+const pauseSecondsMax = 30;
+const pausesMax = 10;
+
+interface Refusal {
+  readonly statusCode: number;
+  readonly pauseSeconds: number;
+  readonly message: string;
+}
+
+/** One connection to an API server. Unlike a KubeClient, it does not parse answers, and repeats a request only after a 429. */
 export class ApiCaller {
   readonly #config: ClientConfig;
   readonly #server: ServerConnection;
   readonly #identity: ReturnType<typeof identityHeaders>;
+  readonly #throttle: Throttle;
   readonly #closing = new AbortController();
 
-  constructor(config: ClientConfig) {
+  constructor({ config, throttle }: Pick<ApiTarget, 'config' | 'throttle'>) {
+    this.#throttle = throttle;
     this.#config = config;
     this.#server = new ServerConnection(config.servers[0]!, config, sharedContext(config), systemClock);
     this.#identity = identityHeaders(config, systemClock);
@@ -40,18 +60,34 @@ export class ApiCaller {
 
   /** Sends a GET, or with a body a POST, and reads the whole answer. Rejects with the server's message if it refuses. */
   async send(path: string, body?: string): Promise<void> {
+    const throttle = this.#throttle;
+    for (let pauses = 0; ; pauses++) {
+      while (throttle.untilMs > systemClock.monotonicMs())
+        await sleep(Math.ceil(throttle.untilMs - systemClock.monotonicMs()), systemClock, this.#closing.signal);
+      const refusal = await this.#sendOnce(path, body);
+      if (refusal === undefined) return;
+      const { statusCode, pauseSeconds, message } = refusal;
+      if (statusCode !== 429 || pauseSeconds > pauseSecondsMax || pauses === pausesMax)
+        throw new Error(`${statusCode} ${message}`);
+      throttle.count++;
+      throttle.untilMs = Math.max(throttle.untilMs, systemClock.monotonicMs() + pauseSeconds * 1000);
+    }
+  }
+
+  async #sendOnce(path: string, body: string | undefined): Promise<Refusal | undefined> {
     const headers = { ...this.#identity(), accept: 'application/json', 'user-agent': 'kuorum-bench' };
     const { credentials } = this.#config;
     if (credentials !== undefined) Object.assign(headers, { authorization: `Bearer ${await credentials.token()}` });
     if (body !== undefined) Object.assign(headers, { 'content-type': 'application/json' });
     const method = body === undefined ? 'GET' : 'POST';
     const request = { method, path: this.#server.basePath + path, headers, body, signal: this.#closing.signal };
-    const { statusCode, body: parts } = await this.#server.send(request, false);
+    const { statusCode, headers: answered, body: parts } = await this.#server.send(request, false);
     let refusal = '';
     for await (const part of parts) if (statusCode >= 300) refusal ||= Buffer.from(part).toString();
-    if (statusCode < 300) return;
+    if (statusCode < 300) return undefined;
     const message = /"message": ?"((?:[^"\\]|\\.)*)"/.exec(refusal)?.[1]?.replaceAll('\\"', '"');
-    throw new Error(`${statusCode} ${message ?? refusal.trim().slice(0, 200)}`);
+    const pauseSeconds = Math.max(1, Number(answered['retry-after']) || 1);
+    return { statusCode, pauseSeconds, message: message ?? refusal.trim().slice(0, 200) };
   }
 
   close(): Promise<void> {

@@ -3,7 +3,7 @@ import { get as getHttps } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { sharedContext } from '../../base/crypto/client-pem.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
-import type { Usage } from '../load/measure.ts';
+import type { Measurable, Usage } from '../load/measure.ts';
 import { cpuSeconds, threadSeconds } from '../load/process-usage.ts';
 import { StoreClient } from './store-client.ts';
 import type { StoreAccess } from './store-client.ts';
@@ -12,13 +12,12 @@ import type { StoreProcesses } from './store-processes.ts';
 const metricsTimeoutMs = 2000;
 
 /** A store as the workloads see it. */
-export interface StoreTarget {
+export interface StoreTarget extends Measurable {
   /** the connections go to these members in turn */
   readonly urls: readonly string[];
   readonly access: StoreAccess;
   /** all keys begin with it, and it ends with `/` */
   readonly prefix: string;
-  usage(): Promise<Usage>;
 }
 
 /** Returns the keys that begin with a prefix that ends with `/`. */
@@ -49,17 +48,18 @@ export async function targetOf(group: StoreProcesses): Promise<StoreTarget> {
   return { urls: [clientUrl], access: group.access, prefix: '/kuorum-bench/', usage: () => Promise.resolve(usage()) };
 }
 
-/** Returns the CPU seconds from a member's /metrics; NaN if it does not tell them. */
-function reportedSeconds(url: string, { tls = {}, trustsAnybody }: StoreAccess): Promise<number> {
-  return new Promise<string>((resolve, reject) => {
+/** Reads a member's /metrics. The result gives a metric's value, or NaN if the member does not tell it. */
+export async function metricsOf(
+  url: string,
+  { tls = {}, trustsAnybody }: StoreAccess,
+): Promise<(name: string) => number> {
+  const metrics = await new Promise<string>((resolve, reject) => {
     const secure = { secureContext: sharedContext(tls)(), rejectUnauthorized: trustsAnybody !== true };
     const options = { ...secure, agent: false, signal: timeoutSignal(metricsTimeoutMs) };
     const get = url.startsWith('https:') ? getHttps : getHttp;
     get(new URL('/metrics', url), options, (answer) => resolve(text(answer))).on('error', reject);
-  }).then(
-    (metrics) => Number(/^process_cpu_seconds_total (\S+)/m.exec(metrics)?.[1]),
-    () => NaN,
-  );
+  }).catch(() => '');
+  return (name) => Number(new RegExp(`^${name} (\\S+)`, 'm').exec(metrics)?.[1]);
 }
 
 /** A store that somebody else runs. Its CPU time is that of the named members. */
@@ -68,8 +68,8 @@ export const foreignTarget = (urls: readonly string[], access: StoreAccess, pref
   access,
   prefix,
   async usage() {
-    const each = await Promise.all([...new Set(urls)].map((url) => reportedSeconds(url, access)));
-    const all = each.reduce((sum, seconds) => sum + seconds, 0);
+    const each = await Promise.all([...new Set(urls)].map((url) => metricsOf(url, access)));
+    const all = each.reduce((sum, metric) => sum + metric('process_cpu_seconds_total'), 0);
     return Number.isNaN(all) ? {} : { all };
   },
 });

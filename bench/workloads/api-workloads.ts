@@ -11,6 +11,9 @@ export type ApiWorkload = Workload<ApiTarget>;
 
 const connections = 6;
 const listed = 500;
+const phaseCreatesMax = 5000;
+/** The pods of all phases fit on one node. */
+const phasePodsMax = 12;
 const podTimeoutMs = 45_000;
 
 const configMapsPath = ({ namespace }: ApiTarget): string => `/api/v1/namespaces/${namespace}/configmaps`;
@@ -24,10 +27,10 @@ const configMap = (name: string): string =>
 
 /** Opens connections, and lets `request` use them in turn. */
 async function session(
-  { config }: ApiTarget,
+  target: ApiTarget,
   request: (caller: ApiCaller, number: number) => Promise<void>,
 ): Promise<Session> {
-  const callers = Array.from({ length: connections }, () => new ApiCaller(config));
+  const callers = Array.from({ length: connections }, () => new ApiCaller(target));
   await Promise.allSettled(callers.map((caller) => caller.send('/version')));
   return {
     call: numbered((number) => request(callers[number % connections]!, number)),
@@ -117,12 +120,17 @@ async function podStarts({ config, namespace, image }: ApiTarget): Promise<Sessi
   };
 }
 
-/** The three phases of pod starts create at most 90 pods, which fit on one node. */
+/** The most objects that the warm workloads create in so many phases each. */
+export const objectsMax = (phases: number): Record<'configmaps' | 'pods', number> => ({
+  configmaps: phases * phaseCreatesMax + listed + 1,
+  pods: phases * phasePodsMax,
+});
+
 export const apiWorkloads: readonly ApiWorkload[] = [
   { name: 'first 500 creates', isCold: true, callsMax: 500, inFlight: 16, open: creates('first') },
-  { name: 'creates', callsMax: 10_000, inFlight: 64, rate: 200, open: creates('made') },
+  { name: 'creates', callsMax: phaseCreatesMax, inFlight: 64, rate: 200, open: creates('made') },
   { name: 'gets', inFlight: 64, rate: 1000, open: reads('got', 1, '/got-0') },
   // a list is sorted by name, so it has these objects
   { name: 'lists of 500 objects', inFlight: 16, rate: 50, open: reads('all', listed, `?limit=${listed}`) },
-  { name: 'pod starts', callsMax: 30, inFlight: 10, rate: 10, open: podStarts },
+  { name: 'pod starts', callsMax: phasePodsMax, inFlight: 10, rate: 10, open: podStarts },
 ];

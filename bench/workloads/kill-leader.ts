@@ -39,7 +39,7 @@ async function storedAt(client: StoreClient): Promise<Set<string>> {
 
 /**
  * Puts new keys at a fixed rate through the followers, kills the leader, and then looks for each acknowledged key in each member.
- * `highestRate` is that of puts through the leader.
+ * `highestRate` is that of puts through the leader, in the slowest of the compared stores.
  */
 export async function killLeader(
   group: StoreProcesses,

@@ -141,12 +141,12 @@ export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefi
   if (key !== undefined) {
     const why =
       valuesOf(key).length === 0 ? `No node has ${key} at all.` : `Nodes have ${key}=${someOf(valuesOf(key))}.`;
-    return bad(
-      `${effect}no node has the label ${key}=${value}`,
-      why,
-      `Correct the nodeSelector, or run \`kubectl label node NAME ${key}=${value}\`.`,
-      { field: 'spec.nodeSelector' },
-    );
+    // the kubelet sets these labels, and they describe the machine
+    const isFixed = /^(beta\.)?kubernetes\.io\/(os|arch|hostname)$/.test(key);
+    const cure = isFixed ? 'add such a node' : `run \`kubectl label node NAME ${key}=${value}\``;
+    return bad(`${effect}no node has the label ${key}=${value}`, why, `Correct the nodeSelector, or ${cure}.`, {
+      field: 'spec.nodeSelector',
+    });
   }
   const terms = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
   const wanted = terms?.map(({ matchExpressions = [] }) =>

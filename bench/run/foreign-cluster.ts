@@ -1,0 +1,126 @@
+/** Measures a cluster that somebody else runs, in a new namespace. The run must leave no object there. */
+import { parseQuantity, unitsOf } from '../../api/meta/quantity.ts';
+import type { SelfSubjectAccessReview } from '../../api/types/authorization-v1.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { timeoutSignal } from '../../base/time/timeout.ts';
+import { UserError } from '../../base/user-error.ts';
+import { isForbidden, isNotFound } from '../../client/api-errors.ts';
+import { configMaps, namespaces, pods, resourcePath, resourceQuotas } from '../../client/resources.ts';
+import type { ClientConfig, KubeClient } from '../../client/types.ts';
+import { phaseCount } from '../load/measure.ts';
+import { numberText } from '../report/bench-result.ts';
+import { objectsMax } from '../workloads/api-workloads.ts';
+import type { ApiWorkload } from '../workloads/api-workloads.ts';
+import type { BenchRun } from './bench-run.ts';
+import { createNamespace, newNamespaceName, warnOfThrottling, withClient } from './measure-clusters.ts';
+
+const deletionMsMax = 180_000;
+/** After a signal, the cluster finishes the deletion without us. */
+const interruptedMsMax = 5000;
+const pollMs = 250;
+const reviewPath = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
+
+const neededVerbs = {
+  namespaces: ['create', 'get', 'delete'],
+  configmaps: ['create', 'get', 'list'],
+  pods: ['create', 'watch'],
+};
+
+/** Returns the requests of a run that the user may not make, such as `delete namespaces`. */
+async function missingRights(client: KubeClient, namespace: string, signal: AbortSignal): Promise<string[]> {
+  const missing: string[] = [];
+  for (const [resource, verbs] of Object.entries(neededVerbs)) {
+    for (const verb of verbs) {
+      // the API server sees a request for a namespace as one inside it, except for its creation
+      const place = resource !== 'namespaces' ? { namespace } : verb === 'create' ? {} : { namespace, name: namespace };
+      const spec = { resourceAttributes: { verb, resource, ...place } };
+      const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec };
+      const { status } = await client.request<SelfSubjectAccessReview>('POST', reviewPath, review, signal);
+      if (status?.allowed !== true) missing.push(`${verb} ${resource}`);
+    }
+  }
+  return missing;
+}
+
+/** Rejects if admission would keep the namespace, or a quota that a controller has put there is too small. Neither shows before it exists. */
+async function checkNamespace(client: KubeClient, namespace: string, rounds: number): Promise<void> {
+  await client.request('DELETE', `${resourcePath(namespaces, '', namespace)}?dryRun=All`);
+  const { items } = await client
+    .resource(resourceQuotas)
+    .list({ namespace })
+    .catch((error: unknown) => (isForbidden(error) ? { items: [] } : Promise.reject(error as Error)));
+  for (const [resource, needed] of Object.entries(objectsMax(phaseCount(rounds)))) {
+    for (const { metadata, spec } of items.filter((quota) => !quota.spec?.scopes && !quota.spec?.scopeSelector)) {
+      const hard = spec?.hard?.[resource] ?? spec?.hard?.[`count/${resource}`];
+      if (hard !== undefined && unitsOf(parseQuantity(hard)) < needed)
+        throw new Error(
+          `its ResourceQuota ${metadata?.name} allows ${hard} ${resource}, and the run needs ${numberText(needed)}`,
+        );
+    }
+  }
+}
+
+async function deleteNamespace(client: KubeClient, name: string, signal: AbortSignal): Promise<void> {
+  const beginMs = systemClock.monotonicMs();
+  const waitMs = (): number => (signal.aborted ? interruptedMsMax : deletionMsMax);
+  const resource = client.resource(namespaces);
+  // this empties the namespace even if its deletion is refused, or its controller does not run
+  const empty = (): Promise<unknown> =>
+    Promise.allSettled(
+      [pods, configMaps].map((ref) =>
+        client.request('DELETE', resourcePath(ref, name), undefined, timeoutSignal(waitMs())),
+      ),
+    );
+  await resource.delete(name).finally(empty);
+  const isThere = (): Promise<boolean> =>
+    resource.get(name).then(
+      () => true,
+      (error: unknown) => !isNotFound(error),
+    );
+  while (await isThere()) {
+    if (systemClock.monotonicMs() - beginMs > waitMs())
+      throw new Error(`it is still terminating after ${waitMs() / 1000} s`);
+    await sleep(pollMs);
+  }
+}
+
+/** Asks for the user's rights without writing. Returns a function that measures the cluster. */
+export async function prepareForeignCluster(
+  run: BenchRun,
+  config: ClientConfig,
+  image: string,
+  workloads: readonly ApiWorkload[],
+): Promise<() => Promise<void>> {
+  const { signal, progress, rounds } = run.settings;
+  const namespace = newNamespaceName();
+  const side = { api: 'kubernetes', target: config.servers[0]! } as const;
+  const missing = await withClient(config, (client) => missingRights(client, namespace, signal)).catch(
+    (error: unknown) => {
+      throw new UserError(`cannot ask ${side.target} for your rights: ${messageOf(error)}`, 1, { cause: error });
+    },
+  );
+  if (missing.length > 0)
+    throw new UserError(`nothing was written to ${side.target}: you may not ${missing.join(', ')}`);
+  const target = { config, namespace, image, throttle: { untilMs: 0, count: 0 }, usage: () => Promise.resolve({}) };
+  return () =>
+    withClient(config, async (client) => {
+      await createNamespace(client, namespace);
+      progress(`writing in the namespace ${namespace}`);
+      try {
+        const error = await checkNamespace(client, namespace, rounds).then(() => undefined, messageOf);
+        if (error === undefined) await run.measureForeign(workloads, target, side);
+        else
+          run.add(workloads[0]!, side, {
+            rounds: [],
+            error: `no load was sent to the namespace ${namespace}: ${error}`,
+          });
+        warnOfThrottling(run, target, side);
+      } finally {
+        progress(`deleting the namespace ${namespace}`);
+        await deleteNamespace(client, namespace, signal).catch((error: unknown) =>
+          run.leave(`the namespace ${namespace}`, error),
+        );
+      }
+    });
+}

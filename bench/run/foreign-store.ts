@@ -1,0 +1,128 @@
+/** Measures a store that somebody else runs. The run must leave it able to take writes, and without our keys. */
+import { messageOf } from '../../base/message-of.ts';
+import { nameSuffix } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
+import { phaseCount } from '../load/measure.ts';
+import { numberText } from '../report/bench-result.ts';
+import type { StoreAccess } from '../targets/store-client.ts';
+import { connect, foreignTarget, keysBelow, metricsOf } from '../targets/store-target.ts';
+import type { StoreTarget } from '../targets/store-target.ts';
+import type { StoreWorkload } from '../workloads/store-workloads.ts';
+import type { BenchRun } from './bench-run.ts';
+
+/** A revision of one of our keys takes less than this in etcd's file. */
+const writeBytes = 512;
+/** The workloads prepare about 3,000 keys, and the deletion adds a small revision for each key. */
+const fixedWrites = 5000;
+const phaseWritesMin = 200;
+/** Revisions stay until a compaction, so the run writes no more than this, however large the quota is. */
+const writtenBytesMax = 512 * 2 ** 20;
+const deletionsMax = 5;
+
+interface Room {
+  readonly usedBytes: number;
+  /** Infinity if the store has none */
+  readonly quotaBytes: number;
+}
+
+const mibText = (bytes: number): string => `${numberText(bytes / 2 ** 20)} MiB`;
+
+async function call<Response>(target: StoreTarget, method: string, message: object): Promise<Response> {
+  const [client] = await connect(target, 1);
+  return client!.call<Response>(method, message).finally(() => client!.close());
+}
+
+/** Rejects if the member has an alarm, or does not tell its room. */
+async function roomOf(target: StoreTarget, url: string): Promise<Room> {
+  // some versions of etcd answer this only for root, and only newer ones name their quota
+  const status = await call<StatusResponse>({ ...target, urls: [url] }, 'Maintenance/Status', {}).catch(
+    () => undefined,
+  );
+  const alarm = status?.errors.find((error) => error.includes('alarm'));
+  if (alarm !== undefined) throw new Error(`it has an alarm: ${alarm.trim()}`);
+  if (status?.dbSizeQuota) return { usedBytes: status.dbSize, quotaBytes: status.dbSizeQuota };
+  const metric = await metricsOf(url, target.access);
+  const usedBytes = status?.dbSize ?? metric('etcd_mvcc_db_total_size_in_bytes');
+  const quotaBytes = metric('etcd_server_quota_backend_bytes');
+  if (Number.isNaN(usedBytes + quotaBytes))
+    throw new Error('neither its status nor its /metrics tell its size and quota. Name a member, not a proxy');
+  return { usedBytes, quotaBytes: quotaBytes > 0 ? quotaBytes : Infinity };
+}
+
+/** Returns how many writes fit in each of `phases` phases, so that they take at most half of the free room. Throws if too few fit. */
+export function writesPerPhase({ usedBytes, quotaBytes }: Room, phases: number): number {
+  const bytes = Math.min(writtenBytesMax, (quotaBytes - usedBytes) / 2);
+  const writes = Math.floor((bytes / writeBytes - fixedWrites) / phases);
+  if (writes >= phaseWritesMin) return writes;
+  const needed = 2 * writeBytes * (fixedWrites + phases * phaseWritesMin);
+  throw new Error(
+    `it uses ${mibText(usedBytes)} of its quota of ${mibText(quotaBytes)}, and the run needs ${mibText(needed)} free. ` +
+      'Compact and defragment it, or raise --quota-backend-bytes',
+  );
+}
+
+/** Repeats the deletion until it finds nothing, because a put that was under way may arrive after it. */
+async function deleteKeys(target: StoreTarget): Promise<void> {
+  for (let i = 0; i < deletionsMax; i++) {
+    const { deleted } = await call<{ deleted: number }>(target, 'KV/DeleteRange', keysBelow(target.prefix));
+    if (deleted === 0) return;
+  }
+  throw new Error('keys keep arriving');
+}
+
+/** Tries each member's rights and room without writing. Returns a function that measures the store below a new prefix, and deletes the keys. */
+export async function prepareForeignStore(
+  run: BenchRun,
+  { urls, access }: { readonly urls: readonly string[]; readonly access: StoreAccess },
+  workloads: readonly StoreWorkload[],
+): Promise<() => Promise<void>> {
+  const target = foreignTarget(urls, access, `/kuorum-bench/${nameSuffix(8)}/`);
+  const phases = workloads.filter(({ callsMax }) => callsMax !== undefined).length * phaseCount(run.settings.rounds);
+  const members: { url: string; writes: number; usedBytesMax: number }[] = [];
+  for (const url of urls) {
+    const refuse = (what: string, error: unknown): never => {
+      throw new UserError(`${what} ${url}: ${messageOf(error)}`, 1, { cause: error });
+    };
+    const member = { ...target, urls: [url] };
+    await deleteKeys(member).catch((error: unknown) => refuse('cannot write below /kuorum-bench/ at', error));
+    await call(member, 'KV/Range', keysBelow(target.prefix)).catch((error: unknown) =>
+      refuse('cannot read below /kuorum-bench/ at', error),
+    );
+    try {
+      const room = await roomOf(target, url);
+      const usedBytesMax = room.usedBytes + (room.quotaBytes - room.usedBytes) * 0.75;
+      members.push({ url, writes: writesPerPhase(room, phases), usedBytesMax });
+    } catch (error) {
+      refuse('nothing was written to', error);
+    }
+  }
+  const writes = Math.min(...members.map((member) => member.writes));
+  const limited = workloads.map((one) => ({ ...one, callsMax: one.callsMax && Math.min(one.callsMax, writes) }));
+  // other clients write too
+  const checkRoom = async (): Promise<void> => {
+    for (const { url, usedBytesMax } of members) {
+      const { usedBytes, quotaBytes } = await roomOf(target, url);
+      if (usedBytes > usedBytesMax)
+        throw new Error(`${url} has grown to ${mibText(usedBytes)}, near its quota of ${mibText(quotaBytes)}`);
+    }
+  };
+  return async () => {
+    const { durationMs, progress } = run.settings;
+    const side = { api: 'etcd', target: urls.join(',') } as const;
+    progress(`writing below ${target.prefix}`);
+    try {
+      await run.measureForeign(limited, { ...target, checkRoom }, side);
+      const puts = run.measurements.find((one) => one.target === side.target);
+      if (((puts?.perSecond ?? 0) * durationMs) / 1000 > writes)
+        run.warn(
+          `To spare the store's quota, a phase ended after ${numberText(writes)} writes, sooner than --duration.`,
+        );
+    } finally {
+      await deleteKeys(target).then(
+        () => progress(`deleted the keys below ${target.prefix}`),
+        (error: unknown) => run.leave(`the keys below ${target.prefix}`, error),
+      );
+    }
+  };
+}

@@ -1,0 +1,114 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import t from 'tap';
+import type { Test } from 'tap';
+import { systemClock } from '../../base/clock.ts';
+import { eventually } from '../../client/testing/eventually.ts';
+import { ApiCaller } from '../targets/api-target.ts';
+import { apiWorkloads } from '../workloads/api-workloads.ts';
+import { BenchRun } from './bench-run.ts';
+import { prepareForeignCluster } from './foreign-cluster.ts';
+import { writesPerPhase } from './foreign-store.ts';
+
+type Answer = readonly [code: number, body?: object, headers?: Record<string, string>];
+
+/** Starts an API server that allows everything, unless `answer` says otherwise. Requests read like `POST configmaps`. */
+async function startApi(t: Test, answer: (request: string, body: string) => Answer | undefined) {
+  const requests: string[] = [];
+  const server = createServer((incoming, response) => {
+    void text(incoming).then(
+      (body) => {
+        const request = `${incoming.method} ${incoming.url
+          ?.replace(/\/kuorum-bench-\w+/, '')
+          .split('/')
+          .at(-1)}`;
+        requests.push(request);
+        const usual: Answer =
+          request === 'GET namespaces' ? [404] : [200, { items: [], metadata: {}, status: { allowed: true } }];
+        const [code, object = {}, headers] = answer(request, body) ?? usual;
+        response.writeHead(code, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(object));
+      },
+      () => {},
+    );
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => void server.close().closeAllConnections());
+  const config = { servers: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] };
+  const run = new BenchRun({ durationMs: 100, rounds: 3, signal: new AbortController().signal, progress() {} }, 4);
+  const measure = async (): Promise<void> =>
+    (await prepareForeignCluster(run, config, 'pause', apiWorkloads.slice(1)))();
+  return { config, requests, run, measure };
+}
+
+const refusal: Answer = [403, { kind: 'Status', message: 'no' }];
+
+void t.test('a user who may not delete namespaces writes nothing', async (t) => {
+  const api = await startApi(t, (_, body) =>
+    body.includes('"delete"') ? [201, { status: { allowed: false } }] : undefined,
+  );
+  await t.rejects(api.measure(), { message: /you may not delete namespaces$/ });
+  t.strictSame([...new Set(api.requests)], ['POST selfsubjectaccessreviews']);
+});
+
+void t.test('a small quota or a protected namespace gets no load', async (t) => {
+  const quota: Answer = [
+    200,
+    { metadata: {}, items: [{ metadata: { name: 'q' }, spec: { hard: { 'count/configmaps': '1k' } } }] },
+  ];
+  const small = await startApi(t, (request) => (request.startsWith('GET resourcequotas') ? quota : undefined));
+  const kept = await startApi(t, (request) => (request.startsWith('DELETE namespaces') ? refusal : undefined));
+  for (const { measure, requests } of [small, kept]) {
+    await measure();
+    t.equal(requests.includes('POST configmaps'), false);
+  }
+  t.match(small.run.measurements[0]?.error, /ResourceQuota q allows 1k configmaps/);
+  t.strictSame([small.run.leftovers.length, kept.run.leftovers.length], [0, 1]);
+});
+
+void t.test('the first refusal ends the load, and the namespace is deleted', async (t) => {
+  const { measure, requests, run } = await startApi(t, (request) =>
+    request === 'POST configmaps' ? refusal : undefined,
+  );
+  await measure();
+  t.strictSame(
+    run.measurements.map(({ error }) => error),
+    ['403 no'],
+  );
+  t.equal(requests.filter((request) => request === 'POST configmaps').length, 64, 'only the calls that were in flight');
+  t.equal(requests.includes('DELETE namespaces'), true);
+});
+
+void t.test('after a 429 all connections pause as asked, and a very long pause is a refusal', async (t) => {
+  const times: number[] = [];
+  const { config } = await startApi(t, (request) => {
+    if (request === 'GET closed') return [429, { message: 'later' }, { 'retry-after': '600' }];
+    return times.push(systemClock.monotonicMs()) === 1 ? [429, {}, { 'retry-after': '1' }] : undefined;
+  });
+  const throttle = { untilMs: 0, count: 0 };
+  const first = new ApiCaller({ config, throttle });
+  const second = new ApiCaller({ config, throttle });
+  t.teardown(() => Promise.all([first.close(), second.close()]));
+  const repeated = first.send('/a');
+  await eventually('the 429 arrives', () => throttle.count === 1);
+  await Promise.all([repeated, second.send('/b')]);
+  t.strictSame(
+    times.map((ms) => ms - times[0]! >= 1000),
+    [false, true, true],
+  );
+  await t.rejects(first.send('/closed'), { message: '429 later' });
+});
+
+void t.test("the writes take at most half of a store's free room, or the run is refused", (t) => {
+  const mib = 2 ** 20;
+  for (const quota of [12, 64, 2048, Infinity]) {
+    const writes = writesPerPhase({ usedBytes: mib, quotaBytes: quota * mib }, 28);
+    t.ok(writes >= 200 && writes * 28 * 512 <= Math.min(512, (quota - 1) / 2) * mib, `${quota} MiB`);
+  }
+  for (const used of [2040, 2048, 3000])
+    t.throws(() => writesPerPhase({ usedBytes: used * mib, quotaBytes: 2048 * mib }, 28), {
+      message: /needs 10\.4 MiB free/,
+    });
+  t.end();
+});

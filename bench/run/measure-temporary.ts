@@ -1,0 +1,62 @@
+import { measure } from '../load/measure.ts';
+import type { Measurable, Outcome, Workload } from '../load/measure.ts';
+import type { Side } from '../report/bench-result.ts';
+import type { BenchRun } from './bench-run.ts';
+
+/** Stores or clusters that the run starts itself, and compares. `Started` is one that runs. */
+export interface Temporaries<Started, Subject> {
+  readonly sides: readonly Side[];
+  /** Starts a side, runs `use` on it, and removes it. */
+  withStarted(side: Side, use: (started: Started) => Promise<void>): Promise<void>;
+  subjectOf(started: Started): Promise<Subject>;
+  /** runs after the workloads, while all sides still run */
+  finish?(all: readonly Started[]): Promise<void>;
+}
+
+/**
+ * Measures the workloads on all sides in turn. The sides run at the same time, so that they get the same rates under the same conditions.
+ * Each round of a cold workload gets new processes, and those of the last one serve the warm workloads.
+ */
+export async function measureTemporary<Started, Subject extends Measurable>(
+  run: BenchRun,
+  temporaries: Temporaries<Started, Subject>,
+  workloads: readonly Workload<Subject>[],
+): Promise<void> {
+  const { sides } = temporaries;
+  const { settings } = run;
+  const measureWarm = async (all: readonly Started[]): Promise<void> => {
+    for (const workload of workloads.filter(({ isCold }) => !isCold)) {
+      const subjects = await Promise.all(all.map((started) => temporaries.subjectOf(started)));
+      const outcomes = await measure(workload, subjects, settings);
+      for (const [i, side] of sides.entries()) run.add(workload, side, outcomes[i]!);
+    }
+    await temporaries.finish?.(all);
+  };
+  const withAll = async (
+    afterStart: (started: Started, index: number) => Promise<void>,
+    use: (all: readonly Started[]) => Promise<void>,
+    all: readonly Started[] = [],
+  ): Promise<void> => {
+    const side = sides[all.length];
+    if (side === undefined) return use(all);
+    await temporaries.withStarted(side, async (started) => {
+      await afterStart(started, all.length);
+      await withAll(afterStart, use, [...all, started]);
+    });
+  };
+  const cold = workloads.filter(({ isCold }) => isCold);
+  if (cold.length === 0) return withAll(async () => {}, measureWarm);
+  for (const workload of cold) {
+    const outcomes = sides.map((): Outcome => ({ rounds: [] }));
+    const measureCold = async (started: Started, index: number): Promise<void> => {
+      const [one] = await measure(workload, [await temporaries.subjectOf(started)], { ...settings, rounds: 1 });
+      outcomes[index]!.rounds.push(...one!.rounds);
+      outcomes[index]!.error ??= one!.error;
+    };
+    for (let round = 1; round < settings.rounds; round++) await withAll(measureCold, async () => {});
+    await withAll(measureCold, async (all) => {
+      for (const [i, side] of sides.entries()) run.add(workload, side, outcomes[i]!);
+      if (workload === cold.at(-1)) await measureWarm(all);
+    });
+  }
+}
