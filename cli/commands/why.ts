@@ -107,11 +107,15 @@ function failureText(error: unknown, replicas: Scope['more'] = []): string {
   return `cannot read the cluster: ${message}${hints.join('')}`;
 }
 
-/** Names the unread kinds that hide common problems. `-o json` has all of them. */
-function gapsText({ unread }: Reading, { namespace }: Scope): string {
-  const kinds = unread
-    .map(({ kind }) => kind)
-    .filter((kind) => mainKinds.has(kind) || (kind === 'nodes' && namespace === ''));
+/** Names the unread kinds that hide common problems, and those that the server fails to list. `-o json` has all of them. */
+function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
+  const matters = ({ kind, reason }: Reading['unread'][number]): boolean => {
+    if (mainKinds.has(kind)) return true;
+    // a group version is unread if its APIService is down, which is a problem of its own
+    if (uid !== undefined || kind.includes('/')) return false;
+    return kind === 'nodes' ? namespace === '' : !/forbidden/i.test(reason);
+  };
+  const kinds = unread.filter(matters).map(({ kind }) => kind);
   return kinds.length === 0 ? '' : ` Could not check ${someOf(kinds.map((kind) => kind.replace(/\..*/, '')))}.`;
 }
 
