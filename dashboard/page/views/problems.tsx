@@ -37,7 +37,7 @@ export function ProblemsView() {
       {list && <ProblemEntries problems={list.problems.filter(isFault)} />}
       {notes.length > 0 && (
         <>
-          <p class="quiet edge">Probably intended</p>
+          <p class="quiet edge">Probably intended, or only a guess</p>
           <ProblemEntries problems={notes} />
         </>
       )}
