@@ -17,7 +17,7 @@ import { createNamespace, newNamespaceName, warnOfThrottling, withClient } from 
 
 const deletionMsMax = 180_000;
 /** After a signal, the cluster finishes the deletion without us. */
-const interruptedMsMax = 5000;
+const interruptedMsMax = 10_000;
 const pollMs = 250;
 const reviewPath = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 
@@ -115,8 +115,8 @@ export async function prepareForeignCluster(
             rounds: [],
             error: `no load was sent to the namespace ${namespace}: ${error}`,
           });
-        warnOfThrottling(run, target, side);
       } finally {
+        warnOfThrottling(run, target, side);
         progress(`deleting the namespace ${namespace}`);
         await deleteNamespace(client, namespace, signal).catch((error: unknown) =>
           run.leave(`the namespace ${namespace}`, error),
