@@ -67,6 +67,7 @@ void t.test('noise alone seldom makes a winner, and a large difference always do
     Array.from({ length: 1000 }, () => isTie(noisy(1000), noisy(rate), 'perSecond')).filter((tie) => !tie).length;
   t.ok(winners(1000) < 50);
   t.equal(winners(3000), 1000);
+  t.equal(isTie(roundsOf([10]), roundsOf([20]), 'perSecond'), true, 'one round decides nothing');
   t.equal(
     isTie(roundsOf([10, 10, 10], true), roundsOf([20, 20, 20]), 'perSecond'),
     true,

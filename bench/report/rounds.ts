@@ -13,6 +13,7 @@ export type Figure = (typeof shown)[number];
 /** The medians of the rounds, and their spread. */
 export interface Repeated extends Measured {
   readonly rounds: number;
+  /** empty after a single round */
   readonly spread: Partial<Record<Figure, Range>>;
 }
 
@@ -28,7 +29,7 @@ export function summarize(rounds: readonly Measured[]): Repeated {
   );
   const ranges = shown.flatMap((field) => {
     const values = valuesOf(field);
-    return values.length === 0 ? [] : [[field, { min: Math.min(...values), max: Math.max(...values) }] as const];
+    return values.length < 2 ? [] : [[field, { min: Math.min(...values), max: Math.max(...values) }] as const];
   });
   return {
     ...rounds[0]!,

@@ -22,7 +22,7 @@ async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readon
   const chosen = sides.filter(({ replicas }) => replicas! > 1);
   const highest = chosen.map((side) => {
     const puts = run.measurements.find((one) => sideName(one) === sideName(side) && !one.isCold);
-    return puts?.spread?.perSecond?.min ?? Infinity;
+    return puts?.perSecond ?? Infinity;
   });
   for (const side of chosen) {
     run.settings.progress(`killing the leader under load: ${sideName(side)}`);

@@ -17,7 +17,7 @@ import { prepareForeignStore } from './foreign-store.ts';
 import { measureOwnClusters } from './measure-clusters.ts';
 import { measureOwnStores } from './measure-stores.ts';
 
-export interface BenchOptions extends Omit<RunSettings, 'rounds'> {
+export interface BenchOptions extends RunSettings {
   /** for the report */
   readonly command: string;
   /** the sizes of temporary stores, and of temporary clusters */
@@ -33,7 +33,6 @@ export interface BenchOptions extends Omit<RunSettings, 'rounds'> {
 }
 
 const tmpfsMagic = 0x01021994;
-const rounds = 3;
 /** A shorter warm-up ends before Node.js has compiled the hot code. */
 const warmMsMin = 1000;
 
@@ -48,13 +47,14 @@ const notesOf = ({ clusterSizes, etcd }: BenchOptions): string[] =>
   ].filter((note) => note !== false);
 
 /** Returns what puts the figures in doubt before the run begins. */
-function warningsOf({ storeSizes, clusterSizes, durationMs }: BenchOptions): string[] {
+function warningsOf({ storeSizes, clusterSizes, durationMs, rounds }: BenchOptions): string[] {
   const isInMemory = storeSizes.length + clusterSizes.length > 0 && statfsSync(tmpdir()).type === tmpfsMagic;
   const [load = 0] = loadavg();
   return [
     isInMemory && `${tmpdir()} is in memory, so writes wait for no disk. Set TMPDIR to a folder on a disk.`,
     load > availableParallelism() / 2 &&
       `The machine is busy at the start (load ${load.toFixed(1)}), which lowers the figures and lengthens the run.`,
+    rounds === 1 && 'Each row was measured once. Its spread is unknown, so every comparison counts as a tie.',
     durationMs < warmMsMin && 'With a --duration below 1s, the servers may not be warm yet in the warm rows.',
   ].filter((warning) => warning !== false);
 }

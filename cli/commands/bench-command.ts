@@ -20,6 +20,7 @@ export function registerBenchCommand(program: Command): void {
     .option('--against <etcd>', "also measure etcd in turn: `etcd`, or its program's path")
     .option('--kill-leader', "kill the store's leader under load; show the dip, and check that no write is lost")
     .option('--duration <time>', 'length of each phase of a measurement', '1s')
+    .option('--once', 'measure each row once, not three times: quicker, but without spread or winners')
     .option('--endpoints <urls>', 'measure this etcd or Kuorum store, below a new prefix that is deleted afterwards')
     .option('--cacert <file>', "CA certificate that signed the store's certificates")
     .option('--cert <file>', 'client certificate for the store')

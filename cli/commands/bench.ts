@@ -21,6 +21,7 @@ export interface BenchFlags extends StoreOptions {
   readonly against?: string;
   readonly killLeader?: boolean;
   readonly duration: string;
+  readonly once?: boolean;
   readonly insecureSkipTlsVerify?: boolean;
   readonly kubeconfig?: string;
   readonly context?: string;
@@ -30,6 +31,7 @@ export interface BenchFlags extends StoreOptions {
 }
 
 const [durationMsMin, durationMsMax] = [100, 60_000];
+const rounds = 3;
 const interrupted = 130;
 
 const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
@@ -104,6 +106,7 @@ export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' |
   return {
     command: commandOf(flags),
     durationMs,
+    rounds: flags.once === true ? 1 : rounds,
     storeSizes: only === 'api' ? [] : sizes,
     clusterSizes: only === 'store' ? [] : sizes,
     etcd: against === undefined ? undefined : etcdProgram(against),

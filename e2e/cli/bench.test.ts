@@ -22,7 +22,7 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 async function bench(t: Test, ...flags: string[]): Promise<{ result: BenchResult; folder: string }> {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-e2e-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const { command, args, env } = kuorumProgram(['bench', '--duration=100ms', '-o', 'json', ...flags]);
+  const { command, args, env } = kuorumProgram(['bench', '--once', '--duration=100ms', '-o', 'json', ...flags]);
   const options = { env: { ...env, TMPDIR: folder }, cwd: folder, timeoutMs: 600_000 };
   const { code, stdout, stderr } = await execute(command, args, options);
   t.equal(code, 0, 'it succeeds', { stderr });
@@ -53,7 +53,7 @@ void t.test('a temporary store loses nothing with its leader, and only the repor
 });
 
 void t.test('an interrupted run prints the measurements so far', async (t) => {
-  const { command, args, env } = kuorumProgram(['bench', '--duration=100ms', '--replicas=1', '-o', 'json']);
+  const { command, args, env } = kuorumProgram(['bench', '--once', '--duration=100ms', '--replicas=1', '-o', 'json']);
   const child = spawn(command, args, { env: { ...process.env, ...env } });
   child.stderr.on('data', (line: Buffer) => line.includes('[ 1/') && child.kill('SIGINT'));
   const [stdout, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
