@@ -160,9 +160,10 @@ export async function measure<Subject extends Measurable>(
         one.outcome.rounds.push(await fastestPhase(one.subject, () => load(one, { inFlight }), eventsPerCall));
       });
     }
+    if (rate === undefined) return all.map(({ outcome }) => outcome);
     const highest = working().flatMap(({ outcome }) => outcome.rounds.map((one) => one.perSecond / eventsPerCall));
-    const perSecond = rate === undefined ? undefined : rateFor(rate, Math.min(...highest));
-    for (let round = 0; perSecond !== undefined && round < rounds; round++) {
+    const perSecond = rateFor(rate, Math.min(...highest));
+    for (let round = 0; round < rounds; round++) {
       await inTurn(async (one) => {
         const latency = latencyOf(await load(one, { perSecond }));
         one.outcome.rounds[round] = { ...one.outcome.rounds[round]!, latencyAtPerSecond: perSecond, ...latency };

@@ -72,7 +72,11 @@ async function deleteNamespace(client: KubeClient, name: string, signal: AbortSi
         client.request('DELETE', resourcePath(ref, name), undefined, timeoutSignal(waitMs())),
       ),
     );
-  await resource.delete(name).finally(empty);
+  try {
+    await resource.delete(name);
+  } finally {
+    await empty();
+  }
   const isThere = (): Promise<boolean> =>
     resource.get(name).then(
       () => true,

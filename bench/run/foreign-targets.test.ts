@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
@@ -17,24 +18,19 @@ type Answer = readonly [code: number, body?: object, headers?: Record<string, st
 /** Starts an API server that allows everything, unless `answer` says otherwise. Requests read like `POST configmaps`. */
 async function startApi(t: Test, answer: (request: string, body: string) => Answer | undefined) {
   const requests: string[] = [];
-  const server = createServer((incoming, response) => {
-    void text(incoming).then(
-      (body) => {
-        const request = `${incoming.method} ${incoming.url
-          ?.replace(/\/kuorum-bench-\w+/, '')
-          .split('/')
-          .at(-1)}`;
-        requests.push(request);
-        const usual: Answer =
-          request === 'GET namespaces' ? [404] : [200, { items: [], metadata: {}, status: { allowed: true } }];
-        const [code, object = {}, headers] = answer(request, body) ?? usual;
-        response.writeHead(code, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(object));
-      },
-      () => {},
-    );
-  });
+  const respond = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const body = await text(incoming);
+    const path = (incoming.url ?? '').replace(/\/kuorum-bench-\w+/, '');
+    const request = `${incoming.method} ${path.split('/').at(-1)}`;
+    requests.push(request);
+    const usual: Answer =
+      request === 'GET namespaces' ? [404] : [200, { items: [], metadata: {}, status: { allowed: true } }];
+    const [code, object = {}, headers] = answer(request, body) ?? usual;
+    response.writeHead(code, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(object));
+  };
+  const server = createServer((incoming, response) => void respond(incoming, response).catch(() => response.destroy()));
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.teardown(() => void server.close().closeAllConnections());
+  t.teardown(() => server.close().closeAllConnections());
   const config = { servers: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] };
   const run = new BenchRun({ durationMs: 100, rounds: 3, signal: new AbortController().signal, progress() {} }, 4);
   const measure = async (): Promise<void> =>

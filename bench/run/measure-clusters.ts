@@ -16,7 +16,11 @@ export const newNamespaceName = (): string => `kuorum-bench-${nameSuffix(8)}`;
 
 export async function withClient<T>(config: ClientConfig, use: (client: KubeClient) => Promise<T>): Promise<T> {
   const client = createKubeClient({ ...config, userAgent: 'kuorum-bench' });
-  return use(client).finally(() => client.close());
+  try {
+    return await use(client);
+  } finally {
+    await client.close();
+  }
 }
 
 export async function createNamespace(client: KubeClient, name: string): Promise<void> {

@@ -43,7 +43,11 @@ export async function measureOwnStores(
   const withStarted = async (side: Side, use: (group: StoreProcesses) => Promise<void>): Promise<void> => {
     progress(`starting a temporary store: ${sideName(side)}${hasTls ? ', mutual TLS' : ''}`);
     const group = await StoreProcesses.start(side.target as Peer, side.replicas!, { etcd, hasTls, signal });
-    await use(group).finally(() => group.stop());
+    try {
+      await use(group);
+    } finally {
+      await group.stop();
+    }
   };
   const finish = (groups: readonly StoreProcesses[]): Promise<void> =>
     killsLeader ? killLeaders(run, sides, groups) : Promise.resolve();

@@ -83,10 +83,7 @@ export async function runBench(options: BenchOptions): Promise<BenchResult> {
   const own =
     storeSizes.length * (etcd === undefined ? 1 : 2) * storeWorkloads.length +
     clusterSizes.length * apiWorkloads.length;
-  const run = new BenchRun(
-    { ...options, rounds },
-    own + (store ? warmStore.length : 0) + (cluster ? warmApi.length : 0),
-  );
+  const run = new BenchRun(options, own + (store ? warmStore.length : 0) + (cluster ? warmApi.length : 0));
   const { measurements, failovers, notes, warnings, leftovers } = run;
   const startedAt = rfc3339(systemClock.nowMs());
   notes.push(...notesOf(options));
