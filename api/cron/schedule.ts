@@ -1,5 +1,5 @@
 /** Parses cron expressions: `minute hour day-of-month month day-of-week`, `@daily`, `@every 1h30m`. Errors have robfig/cron's texts. */
-import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
+import { goDurationMs } from '../../base/time/go-duration.ts';
 
 /** A parsed schedule in the zone's local time. */
 export interface CronSchedule {
@@ -100,7 +100,7 @@ function everyMsOf(text: string): number {
   const every = '@every ';
   if (!text.startsWith(every)) throw new ScheduleError(`unrecognized descriptor: ${text}`);
   const duration = text.slice(every.length);
-  const ms = duration === '0' ? 0 : goDurationMs(duration.replace(/^[+-]/, ''), anyDecimal);
+  const ms = goDurationMs(duration.replace(/^[+-]/, ''));
   if (ms === undefined) {
     const why = `time: invalid duration ${JSON.stringify(duration)}`;
     throw new ScheduleError(`failed to parse duration ${text}: ${why}`);

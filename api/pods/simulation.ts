@@ -1,3 +1,5 @@
+import { goDurationMs } from '../../base/time/go-duration.ts';
+
 /**
  * Annotations that tell how a simulated pod behaves, as `name=value` words:
  *
@@ -17,11 +19,9 @@ export function settingsIn(text: string): Record<string, string> {
 export const simulationOf = (annotations: Readonly<Record<string, string>>, container: string) =>
   settingsIn(annotations[`${simulateAnnotation}.${container}`] ?? annotations[simulateAnnotation] ?? '');
 
-const unitMs: Record<string, number> = { ms: 1, '': 1000, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-/** Reads `2s`, `300ms`, `1.5m`, a number of seconds, or `infinity`. Undefined for other texts. */
+/** Reads what `sleep` takes (seconds, `2d`, `infinity`), or a duration of Go. Undefined for other strings. */
 export function parseDurationMs(text: string): number | undefined {
   if (/^inf(inity)?$/i.test(text)) return Infinity;
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d|)$/.exec(text);
-  return match ? Number(match[1]) * (unitMs[match[2] ?? ''] ?? 1000) : undefined;
+  const [, amount, days] = /^(\d+(?:\.\d+)?)(d?)$/.exec(text) ?? [];
+  return amount === undefined ? goDurationMs(text) : Number(amount) * (days ? 86_400_000 : 1000);
 }

@@ -1,6 +1,6 @@
 /** Reads an AuthorizationConfiguration (apiserver.config.k8s.io): the authorizers in order. */
 import { fieldsOf, listOf, textOf } from '../../api/meta/configuration-fields.ts';
-import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
+import { goDurationMs } from '../../base/time/go-duration.ts';
 import type { WebhookTarget } from '../egress/webhook-client.ts';
 import { authorizationModes, type AuthorizationMode, type AuthorizerSetting } from './authorizers.ts';
 import { CelConditions } from '../authentication/cel-conditions.ts';
@@ -12,7 +12,7 @@ const webhookTimeoutMsMax = 30_000;
 function duration(value: unknown, path: string, fallback: string | undefined): number {
   const text = textOf(value) || fallback;
   if (text === undefined) throw new Error(`${path}: Required value`);
-  const ms = text === '0' ? 0 : goDurationMs(text, anyDecimal);
+  const ms = goDurationMs(text);
   if (ms === undefined || ms < 0) throw new Error(`${path}: Invalid value: "${text}": must be a duration`);
   return ms;
 }

@@ -10,8 +10,7 @@ const restingPeriodMs = 1000;
 /** The share of a CPU from which a process counts as busy. An idle replica uses less, even on a busy machine. */
 const busyFrom = 0.05;
 const delayBounds = [0.01, 0.025, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1, 2.5, 5, 10];
-/** prom-client has gauges of these names too. Ours replace them. */
-export const lagPrefix = 'nodejs_eventloop_lag';
+const lagPrefix = 'nodejs_eventloop_lag';
 
 /** The names of two histograms: the lateness, and the part of it that the event loop's own work causes. */
 export const delayNames = ['nodejs_eventloop_delay_seconds', 'nodejs_eventloop_own_delay_seconds'] as const;

@@ -1,8 +1,9 @@
 /** The metrics at /metrics, under kube-apiserver's names. */
-import { collectDefaultMetrics, Registry } from 'prom-client';
+import { systemClock } from '../../base/clock.ts';
 import { DurationHistogram, Histogram } from '../../base/metrics/duration-histogram.ts';
 import { histograms, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
-import { eventLoopMetrics, lagPrefix } from './event-loop-lag.ts';
+import { processMetrics } from '../../base/metrics/process-metrics.ts';
+import { eventLoopMetrics } from './event-loop-lag.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { RequestInfo } from '../request/request-info.ts';
@@ -61,25 +62,13 @@ interface RequestSeries {
   bytes?: Histogram;
 }
 
-const hourMs = 3_600_000;
-
-/** prom-client measures Node.js itself: its heap, garbage collection and handles. */
-function measureProcess(): () => Promise<string> {
-  const register = new Registry();
-  collectDefaultMetrics({ register, eventLoopMonitoringPrecision: hourMs });
-  for (const { name } of register.getMetricsAsArray())
-    if (name.startsWith(lagPrefix)) register.removeSingleMetric(name);
-  const eventLoop = eventLoopMetrics();
-  return async () => (await register.metrics()) + eventLoop();
-}
-
 /** All servers of a process share these metrics, which live as long as the process. */
-let processMetrics: (() => Promise<string>) | undefined;
+let ofEventLoop: (() => string) | undefined;
 
 /** Counts and times requests. The server takes it as an observer, and serves its routes. */
 export class ApiServerMetrics {
   readonly #options: MetricsOptions;
-  readonly #ofProcess = (processMetrics ??= measureProcess());
+  readonly #ofEventLoop = (ofEventLoop ??= eventLoopMetrics());
   readonly #others: (() => string)[] = [];
   readonly #series = new Map<string, RequestSeries>();
   readonly #inflight = { readOnly: 0, mutating: 0 };
@@ -121,9 +110,10 @@ export class ApiServerMetrics {
       {
         path: '/metrics',
         match: 'exact',
-        handle: async (ctx) => {
+        handle: (ctx) => {
           const texts = [
-            await this.#ofProcess(),
+            processMetrics(systemClock),
+            this.#ofEventLoop(),
             this.#requestsText(),
             this.#objectsText(),
             ...this.#others.map((text) => text()),

@@ -1,5 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
-import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
+import { goDurationMs } from '../../base/time/go-duration.ts';
 import { newBadRequest, newTimeout } from '../../api/meta/status.ts';
 import type { Stage } from './stage.ts';
 import { isLongRunning } from './long-running.ts';
@@ -13,7 +13,7 @@ const switchingProtocols = 101;
 function askedMs(query: URLSearchParams): number | undefined {
   const text = query.get('timeout');
   if (text === null || text === '') return undefined;
-  const ms = text === '0' ? 0 : goDurationMs(text, anyDecimal);
+  const ms = goDurationMs(text);
   if (ms === undefined) {
     throw newBadRequest(
       `invalid timeout specified in the request URL - time: invalid duration ${JSON.stringify(text)}`,

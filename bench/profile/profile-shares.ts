@@ -25,7 +25,7 @@ const rooms: readonly (readonly [name: string, path: RegExp])[] = [
   ['MVCC', /^store\/mvcc\//],
   ['LevelDB', /^(store\/backend|node_modules\/(level|classic-level|abstract-level))/],
   ['etcd services', /^store\//],
-  ['metrics, log', /^(base\/|node_modules\/(pino|prom-client|sonic-boom))/],
+  ['metrics, log', /^(base\/|node_modules\/(pino|sonic-boom))/],
 ];
 
 /** Returns the path of the source for a place in the bundle. */

@@ -5,7 +5,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { forgetGoneClusters, knownClusters, runningComponents } from '../../cluster/cluster.ts';
 import { hasLostProject, loadState, originOf } from '../../cluster/files.ts';
 import { ask, canAsk } from '../ask.ts';
-import { alignColumns } from '../status/status-text.ts';
+import { alignColumns } from '../../base/text/align-columns.ts';
 import { deleteCluster } from './reset.ts';
 
 interface Entry {

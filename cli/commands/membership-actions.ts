@@ -20,7 +20,7 @@ import {
 import { allReplicas, loadState, refuseOnMachines } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { printDryRun } from '../print-dry-run.ts';
-import { alignColumns } from '../status/status-text.ts';
+import { alignColumns } from '../../base/text/align-columns.ts';
 
 /** Finds a replica by `2` or `replica-2`. */
 function replicaNamed(layout: Layout, target: string): ReplicaPlace {

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { goDurationMs, wholeOrDecimal } from '../../base/time/go-duration.ts';
+import { goDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 import { goBoolean, goInteger } from './go-values.ts';
 
@@ -69,8 +69,7 @@ export class FlagValues {
 
 /** Returns the milliseconds of a duration in Go's format, such as `1h30m`. */
 export function readDuration(flag: string, text: string): number {
-  if (text === '0') return 0;
-  const ms = goDurationMs(text, wholeOrDecimal);
+  const ms = goDurationMs(text);
   if (ms === undefined) {
     throw new UserError(
       `invalid argument "${text}" for "--${flag}" flag: a duration such as 10s, 500ms or 1m30s is expected`,

@@ -8,7 +8,7 @@ import { pullsUnderWay } from '../../node/images/pull-progress.ts';
 import { nameOf as fullNameOf, parseReference } from '../../node/images/reference.ts';
 import { sizeText } from '../../node/images/size-text.ts';
 import { UserError } from '../../base/user-error.ts';
-import { alignColumns } from '../status/status-text.ts';
+import { alignColumns } from '../../base/text/align-columns.ts';
 import { counted } from '../../base/text/counted.ts';
 import { linkedClusters } from '../../cluster/files.ts';
 import { type ImageSource, openSource } from './image-source.ts';

@@ -1,3 +1,4 @@
+import { alignColumns } from '../../base/text/align-columns.ts';
 import { grouped } from '../../base/grouped.ts';
 import { healingText, nodeNotes } from '../../cluster/cluster.ts';
 import type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from '../../cluster/cluster.ts';
@@ -6,17 +7,6 @@ import { pullLine } from './image-text.ts';
 
 const mebibytes = (bytes: number): string => `${(bytes / 1048576).toFixed(bytes < 10_485_760 ? 1 : 0)} MiB`;
 const orDash = (value: string | number | null): string => (value === null || value === '' ? '-' : String(value));
-
-/** Aligns the columns with two spaces between them. */
-export function alignColumns(rows: readonly (readonly string[])[]): string[] {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)));
-  return rows.map((row) =>
-    row
-      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  );
-}
 
 const healthColors: Readonly<Record<string, (text: string) => string>> = {
   healthy: pc.green,

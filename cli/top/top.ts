@@ -6,6 +6,7 @@ import type { KubeClient, KubeObject } from '../../client/types.ts';
 import { usageHistory } from '../../client/usage/usage-history.ts';
 import { clusterOf } from '../choice/kube-access.ts';
 import type { KubeAccess } from '../choice/kube-access.ts';
+import { alignColumns } from '../../base/text/align-columns.ts';
 import { colors } from '../colors.ts';
 import { lastOf, sparkLine, usageRows } from './usage-rows.ts';
 import type { PresentUse, UsageRow } from './usage-rows.ts';
@@ -63,13 +64,8 @@ function table(rows: readonly UsageRow[], kind: string, flags: TopFlags): string
     memoryText(highest(memoryBytes)),
     cpuCores.length > 1 ? sparkLine(cpuCores, graphWidth) : '',
   ]);
-  const widths = head.map((_, column) => Math.max(...[head, ...lines].map((line) => (line[column] ?? '').length)));
-  const text = (line: readonly string[]): string =>
-    line
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('   ')
-      .trimEnd();
-  return [colors.bold(text(head)), ...lines.map(text)].join('\n');
+  const [title, ...body] = alignColumns([head, ...lines], 3);
+  return [colors.bold(title), ...body].join('\n');
 }
 
 /** Prints what nodes or pods use now, and what they used in the last hour or day. */

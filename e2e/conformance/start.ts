@@ -17,7 +17,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
-import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
+import { goDurationMs } from '../../base/time/go-duration.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { startCluster } from '../testing/local-cluster.ts';
 import { findPeer } from '../testing/peers.ts';
@@ -68,7 +68,7 @@ const date = new Date(systemClock.nowMs()).toISOString().slice(0, 10);
 const resultName = `${sets ? 'beyond-' : ''}conformance${process.getuid?.() === 0 ? '' : '-ordinary-user'}.json`;
 /** has each test, so that a run can resume; git ignores its folder */
 const out = flags.out ?? join(root, 'bench', 'runs', resultName);
-const timeoutMs = goDurationMs(flags.timeout, anyDecimal);
+const timeoutMs = goDurationMs(flags.timeout);
 const endMs = systemClock.monotonicMs() + (timeoutMs ?? 0);
 const secondsLeft = (): number => Math.ceil((endMs - systemClock.monotonicMs()) / 1000);
 const logs = mkdtempSync(join(tmpdir(), 'kuorum-conformance-'));

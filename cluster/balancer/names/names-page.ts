@@ -1,3 +1,4 @@
+import { escapeText } from '../../../base/text/html-page.ts';
 import { keyOf } from '../../../client/types.ts';
 import { webPortOf } from '../services/web-port.ts';
 import type { NamedObjects } from './name-route.ts';
@@ -11,15 +12,6 @@ export interface Page {
 }
 
 const linksMax = 200;
-
-const escapes: Readonly<Record<string, string>> = {
-  '&': '&amp;',
-  '<': '&lt;',
-  '>': '&gt;',
-  '"': '&quot;',
-  "'": '&#39;',
-};
-const escaped = (text: string): string => text.replace(/[&<>"']/g, (character) => escapes[character] ?? '');
 
 /** Returns `http://hello.default.localhost:6444/` for `default/hello`. */
 const urlOf = (key: string, port: number): string =>
@@ -45,10 +37,12 @@ const style =
   'body{font:16px/1.5 system-ui,sans-serif;max-width:42rem;margin:3rem auto;padding:0 1rem;color-scheme:light dark}h1{font-size:1.3rem}li{margin:.3rem 0}';
 
 function html({ title, text, links = [] }: Page): string {
-  const shown = links.slice(0, linksMax).map((link) => `<li><a href="${escaped(link)}">${escaped(link)}</a></li>`);
+  const shown = links
+    .slice(0, linksMax)
+    .map((link) => `<li><a href="${escapeText(link)}">${escapeText(link)}</a></li>`);
   const list = shown.length === 0 ? '' : `<ul>${shown.join('')}</ul>`;
-  const head = `<meta charset="utf-8"><title>${escaped(title)}</title><style>${style}</style>`;
-  return `<!doctype html><html lang="en">${head}<h1>${escaped(title)}</h1><p>${escaped(text)}</p>${list}</html>\n`;
+  const head = `<meta charset="utf-8"><title>${escapeText(title)}</title><style>${style}</style>`;
+  return `<!doctype html><html lang="en">${head}<h1>${escapeText(title)}</h1><p>${escapeText(text)}</p>${list}</html>\n`;
 }
 
 const plain = ({ title, text, links = [] }: Page): string =>

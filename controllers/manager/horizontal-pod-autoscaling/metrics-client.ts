@@ -4,7 +4,7 @@ import { millisOf, parseQuantity } from '../../../api/meta/quantity.ts';
 import { parseTime } from '../../../api/meta/time.ts';
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { MetricIdentifier, MetricSpec, ObjectMetricSource } from '../../../api/types/autoscaling-v2.ts';
-import { anyDecimal, goDurationMs } from '../../../base/time/go-duration.ts';
+import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { ApiError } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -41,7 +41,7 @@ export function sampleOf(pod: PodMetrics, resource: string, container: string | 
   const amounts = counted.flatMap(({ usage }) => usage[resource] ?? []);
   if (counted.length === 0 || amounts.length < counted.length) return undefined;
   const value = amounts.reduce((sum, amount) => sum + milliOf(amount), 0n);
-  return { value, atMs: msOf(pod.timestamp), windowMs: goDurationMs(pod.window, anyDecimal) ?? 0 };
+  return { value, atMs: msOf(pod.timestamp), windowMs: goDurationMs(pod.window) ?? 0 };
 }
 
 /** Words an error of a request as client-go does, if the server has sent no text of its own. */

@@ -1,4 +1,4 @@
-import { anyDecimal, goDurationMs } from '../../../base/time/go-duration.ts';
+import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { isObject } from '../../../api/meta/clone.ts';
 
 /** A wrong field of a KubeSchedulerConfiguration. */
@@ -57,7 +57,7 @@ export class Section {
   durationMs(name: string, fallbackMs: number): number {
     const value = this.text(name, undefined);
     if (value === undefined) return fallbackMs;
-    return (value === '0' ? 0 : goDurationMs(value, anyDecimal)) ?? this.fail(name, 'must be a duration such as 15s');
+    return goDurationMs(value) ?? this.fail(name, 'must be a duration such as 15s');
   }
   oneOf<T extends string>(name: string, values: readonly T[], fallback: T): T {
     const value = this.text(name, fallback);

@@ -1,3 +1,4 @@
+import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { readFile, readdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -40,12 +41,10 @@ const isTable = (value: unknown): value is Table =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 const listOf = (value: unknown): unknown[] => (value === undefined ? [] : Array.isArray(value) ? value : [value]);
 
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000 };
-
 function durationMs(text: string): number {
-  const [, amount, unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(text) ?? [];
-  if (amount === undefined) throw new Error(`dial_timeout must be like "5s", not "${text}"`);
-  return Number(amount) * (unitsMs[unit] ?? 1);
+  const ms = goDurationMs(text);
+  if (ms === undefined) throw new Error(`dial_timeout must be like "5s", not "${text}"`);
+  return ms;
 }
 
 function baseOf(server: string, hasOwnPath: boolean): URL {

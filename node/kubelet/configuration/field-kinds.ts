@@ -1,5 +1,5 @@
 import { QuantityError, parseQuantity, unitsOf } from '../../../api/meta/quantity.ts';
-import { goDurationText, anyDecimal, goDurationMs } from '../../../base/time/go-duration.ts';
+import { goDurationText, goDurationMs } from '../../../base/time/go-duration.ts';
 
 /** An unusable value in the file. The message names the field. */
 export class ConfigurationError extends Error {
@@ -76,7 +76,7 @@ export const objects = <T extends object>(): Field<readonly T[]> =>
   );
 
 export const goDurationOf = (name: string, value: unknown): number => {
-  const ms = isText(value) ? (value === '0' ? 0 : goDurationMs(value, anyDecimal)) : undefined;
+  const ms = isText(value) ? goDurationMs(value) : undefined;
   if (ms === undefined) throw wrong(name, value, 'a duration such as 10s or 1m30s');
   return ms;
 };

@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { errors, jwtVerify, SignJWT } from 'jose';
-import { anyDecimal, goDurationMs } from '../../../base/time/go-duration.ts';
+import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { AuthInfo } from '../../auth/types.ts';
@@ -32,7 +32,7 @@ export interface JwtOptions {
 
 /** A duration as Go writes it, `1h30m`, in milliseconds. */
 function durationMs(text: string): number {
-  const ms = goDurationMs(text, anyDecimal);
+  const ms = goDurationMs(text);
   if (ms === undefined) throw new Error(`--auth-token: ttl: "${text}" is no duration`);
   return ms;
 }

@@ -1,0 +1,12 @@
+/** Returns the rows of a table as lines, with `gap` spaces between the columns. */
+export function alignColumns(rows: readonly (readonly string[])[], gap = 2): string[] {
+  const widths = (rows[0] ?? []).map((_, column) =>
+    rows.reduce((most, row) => Math.max(most, row[column]?.length ?? 0), 0),
+  );
+  return rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join(' '.repeat(gap))
+      .trimEnd(),
+  );
+}
