@@ -1,14 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import type { ClientConfig } from './types.ts';
-
-/** The impersonated user. The connection's own user needs the permission to impersonate it. */
-export interface Impersonation {
-  readonly user?: string;
-  readonly uid?: string;
-  readonly groups?: readonly string[];
-  readonly extra?: Readonly<Record<string, readonly string[]>>;
-}
+import type { Impersonation } from './types.ts';
 
 type Headers = Record<string, string | string[]>;
 

@@ -1,8 +1,15 @@
 import type { ClientMetrics } from './client-metrics.ts';
 import type { CredentialSource } from './exec-credential.ts';
-import type { Impersonation } from './identity-headers.ts';
 import type { ClientPem } from '../base/crypto/client-pem.ts';
 import type { ListMeta, ObjectMeta, OwnerReference, Status } from '../api/types/meta-v1.ts';
+
+/** The impersonated user. The connection's own user needs the permission to impersonate it. */
+export interface Impersonation {
+  readonly user?: string;
+  readonly uid?: string;
+  readonly groups?: readonly string[];
+  readonly extra?: Readonly<Record<string, readonly string[]>>;
+}
 
 /** Any object of the API. */
 export interface KubeObject {

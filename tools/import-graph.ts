@@ -8,8 +8,8 @@ export interface Import {
   readonly specifier: string;
   /** the path of the imported file; undefined: a package */
   readonly target: string | undefined;
-  /** the imported file runs before this one: not for types, nor for `import()` */
-  readonly runs: boolean;
+  /** by `import()` */
+  readonly isLazy: boolean;
 }
 
 /** Integration tests and their tools may reach into the parts that they join. */
@@ -26,23 +26,11 @@ export function* sources(folder: string): Generator<string> {
 
 const importPattern = /^(?:import|export)\s([^'"]*?)['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)/gm;
 
-/** `type { A }` and `{ type A, type B }` leave nothing to run. */
-function isForTypes(clause: string): boolean {
-  if (/^type\s/.test(clause)) return true;
-  const names =
-    /^\{([^}]*)\}/
-      .exec(clause)?.[1]
-      ?.split(',')
-      .map((name) => name.trim()) ?? [];
-  const named = names.filter((name) => name !== '');
-  return named.length > 0 && named.every((name) => name.startsWith('type '));
-}
-
 export function importsOf(file: string, text = readFileSync(file, 'utf8')): Import[] {
-  return [...text.matchAll(importPattern)].map(([, clause, specifier = '', dynamic]) => {
+  return [...text.matchAll(importPattern)].map(([, , specifier = '', dynamic]) => {
     const path = dynamic ?? specifier;
     const target = /^\.\.?\//.test(path) ? normalize(join(dirname(file), path)) : undefined;
-    return { file, specifier: path, target, runs: clause !== undefined && !isForTypes(clause) };
+    return { file, specifier: path, target, isLazy: dynamic !== undefined };
   });
 }
 
@@ -80,10 +68,10 @@ function addArrow(graph: Map<string, Set<string>>, from: string, to: string): vo
   graph.set(from, (graph.get(from) ?? new Set()).add(to));
 }
 
-/** Circles of files that run at load time. Some of their imports are not there yet when the code needs them. */
+/** Circles of files, also of their types. */
 export function fileCircles(imports: readonly Import[]): string[][] {
   const graph = new Map<string, Set<string>>();
-  for (const { file, target, runs } of imports) if (runs && target !== undefined) addArrow(graph, file, target);
+  for (const { file, target, isLazy } of imports) if (!isLazy && target !== undefined) addArrow(graph, file, target);
   return circlesOf(graph);
 }
 

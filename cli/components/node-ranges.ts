@@ -1,6 +1,6 @@
 import { cidrFamily, parseCidr } from '../../api/meta/ip.ts';
 import { messageOf, UserError } from '../../base/user-error.ts';
-import type { NodeRanges } from '../../controllers/manager/node-ipam/controller.ts';
+import type { NodeRanges } from '../../controllers/manager/controller-context.ts';
 import { checkDivision } from '../../controllers/manager/node-ipam/range-pool.ts';
 import type { FlagValues } from '../flags/flags.ts';
 

@@ -1,13 +1,19 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
-import type { Backend } from './backend.ts';
 
 const connectTimeoutMs = 500;
 /** The longest hello. A TLS client sends only this message, usually a few hundred bytes, before it needs the server. */
 const helloBytesMax = 64 * 1024;
 /** The lengths of TLS 1.3 records with one or two window updates of HTTP/2, for which a client expects no answer. */
 const noticeBytes: ReadonlySet<number> = new Set([35, 48]);
+
+/** The part of a backend that its connections use. */
+interface Target {
+  readonly port: number;
+  failures: number;
+  readonly connections: Set<PassedConnection>;
+}
 
 /**
  * A client's connection, joined with one to an API server. Before the server's first answer, another
@@ -17,10 +23,10 @@ export class PassedConnection {
   readonly #client: Socket;
   readonly #host: string;
   readonly #onWaiting: () => void;
-  #backend: Backend | undefined;
+  #backend: Target | undefined;
   #upstream: Socket | undefined;
   /** API servers that have not been tried yet */
-  #untried: readonly Backend[] = [];
+  #untried: readonly Target[] = [];
   /** the client's hello; undefined if the server has answered, or if the data is no hello */
   #hello: Buffer[] | undefined = [];
   #helloBytes = 0;
@@ -46,7 +52,7 @@ export class PassedConnection {
   }
 
   /** Tries the backends one after another until one accepts the connection. */
-  passTo(order: readonly Backend[]): void {
+  passTo(order: readonly Target[]): void {
     this.#leave();
     const [backend, ...others] = order;
     this.#untried = others;
@@ -69,7 +75,7 @@ export class PassedConnection {
     upstream.destroy();
   }
 
-  #connect(backend: Backend): void {
+  #connect(backend: Target): void {
     const upstream = connect({ host: this.#host, port: backend.port, noDelay: true, allowHalfOpen: true });
     this.#backend = backend;
     this.#upstream = upstream;

@@ -8,7 +8,15 @@ import type { Random } from '../../base/random.ts';
 
 import { autoscalerDefaults } from './horizontal-pod-autoscaling/settings.ts';
 import type { AutoscalerSettings } from './horizontal-pod-autoscaling/settings.ts';
-import type { NodeRanges } from './node-ipam/controller.ts';
+
+/** Ranges for the pods of new nodes, one of each family. */
+export interface NodeRanges {
+  readonly clusterCidrs: readonly string[];
+  /** the prefix length of a node's range, for each of `clusterCidrs` */
+  readonly maskSizes: readonly number[];
+  /** no node gets addresses of Services */
+  readonly serviceCidrs: readonly string[];
+}
 
 /** Settings of the controllers. The defaults are kube-controller-manager's. */
 export interface ControllerSettings {

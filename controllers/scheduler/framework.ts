@@ -5,10 +5,14 @@ import type { Node, Pod } from '../../api/types/core-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
 import type { AffinityTerm } from './affinity-terms.ts';
 import type { ClusterDevices } from './devices/cluster-devices.ts';
-import type { StatedTerm } from './cache/pod-index.ts';
 import type { PodQuery, PodTraits } from './pod-query.ts';
 import type { StorageListers } from './pod-volumes.ts';
 import type { TopologyCounts } from './cache/topology-counts.ts';
+
+/** A term with the locations of the pods that have it. */
+export interface StatedTerm extends AffinityTerm {
+  readonly counts: TopologyCounts;
+}
 
 /** A pod with precomputed values for the plugins. */
 export interface PodInfo {

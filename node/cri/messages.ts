@@ -9,8 +9,8 @@ import type {
   PodSandboxConfig,
   PodSandboxFilter,
   PodSandboxStatus,
-  StringMap,
 } from './types.ts';
+import type { StringMap } from './metadata-types.ts';
 
 /** A runtime's record of a sandbox. Times are milliseconds since 1970. */
 export interface SandboxFacts {

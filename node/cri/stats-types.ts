@@ -1,4 +1,4 @@
-import type { ContainerMetadata, PodSandboxMetadata, StringMap } from './types.ts';
+import type { ContainerMetadata, PodSandboxMetadata, StringMap } from './metadata-types.ts';
 
 /** Absent if the runtime does not measure it. */
 export interface Measured {

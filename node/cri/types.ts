@@ -5,6 +5,7 @@ import type {
   PodSandboxMetrics,
   PodSandboxStats,
 } from './stats-types.ts';
+import type { StringMap, PodSandboxMetadata, ContainerMetadata } from './metadata-types.ts';
 
 export type { ContainerStats, FilesystemUsage, PodSandboxStats } from './stats-types.ts';
 
@@ -18,8 +19,6 @@ export const protocolNumber: Record<string, number> = { TCP: 0, UDP: 1, SCTP: 2 
 export const mountPropagation: Record<string, number> = { None: 0, HostToContainer: 1, Bidirectional: 2 };
 export const supplementalGroupsPolicy: Record<string, number> = { Merge: 0, Strict: 1 };
 export const securityProfileType: Record<string, number> = { RuntimeDefault: 0, Unconfined: 1, Localhost: 2 };
-
-export type StringMap = Record<string, string>;
 
 export interface VersionResponse {
   version: string;
@@ -86,12 +85,6 @@ export interface LinuxContainerResources {
   cpusetCpus?: string;
   cpusetMems?: string;
   unified?: StringMap;
-}
-export interface PodSandboxMetadata {
-  name: string;
-  uid: string;
-  namespace: string;
-  attempt: number;
 }
 export interface PortMapping {
   protocol: number;
@@ -184,10 +177,6 @@ export interface Device {
   hostPath: string;
   /** a combination of r, w and m (make) */
   permissions: string;
-}
-export interface ContainerMetadata {
-  name: string;
-  attempt: number;
 }
 export interface LinuxContainerSecurityContext {
   capabilities?: { addCapabilities?: string[]; dropCapabilities?: string[] };

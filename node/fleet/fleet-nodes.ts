@@ -9,7 +9,7 @@ import type { Informer, KubeClient } from '../../client/types.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import { leaseDurationSeconds, leaseNamespace } from '../kubelet/node/node-agent.ts';
 import { nodeObject, nodeStatus, nodeStatusPatch } from '../kubelet/node/node-object.ts';
-import type { NodeInput } from '../kubelet/node/node-object.ts';
+import type { NodeInput } from '../kubelet/node/node-input.ts';
 
 export interface FleetNodesOptions {
   readonly client: KubeClient;

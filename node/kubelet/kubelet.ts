@@ -19,7 +19,7 @@ import { missingImagesFor, simulatedPodsText } from './missing-images.ts';
 import type { MissingImages } from './missing-images.ts';
 import { NodeAgent } from './node/node-agent.ts';
 import { nodeObject } from './node/node-object.ts';
-import type { NodeInput } from './node/node-object.ts';
+import type { NodeInput } from './node/node-input.ts';
 import { PodActions } from './pods/pod-actions.ts';
 import { PodFiles } from './pod-files.ts';
 import { PodLifecycleEvents } from './pods/pod-lifecycle-events.ts';

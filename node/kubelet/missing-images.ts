@@ -9,7 +9,6 @@ import { atMost } from './at-most.ts';
 import { StartError, ensureImage, referencePattern } from './images/image-puller.ts';
 import type { KubeletOptions } from './kubelet-options.ts';
 import type { PodSources } from './sources/pod-sources.ts';
-import type { PodWorkers } from './pods/pod-workers.ts';
 import { runsToCompletion } from './plan/runs-to-completion.ts';
 
 export interface MissingImagesOptions {
@@ -93,7 +92,7 @@ export class MissingImages {
   }
 
   /** Restarts simulated pods as soon as they can run for real. */
-  start(workers: Pick<PodWorkers, 'simulated' | 'startAnew'>): void {
+  start(workers: { simulated(): Iterable<Pod>; startAnew(uid: string): void }): void {
     const look = async (): Promise<void> => {
       for (const pod of workers.simulated()) {
         if ((await this.reasonFor(pod)) === undefined) workers.startAnew(pod.metadata?.uid ?? '');

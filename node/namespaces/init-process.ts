@@ -6,8 +6,14 @@ import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { mountEnvironment, searchPath } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import type { Launched } from './launchers.ts';
 import { childOf } from './process-numbers.ts';
+
+export interface Launched {
+  /** a process that ends if the init process cannot start, or after it */
+  readonly watcher: number;
+  /** returns the init process when it exists */
+  readonly pid: () => number | undefined;
+}
 
 /** Returns a script that runs `program` with these arguments. */
 export const withArguments = (program: string, args: readonly string[]): string =>

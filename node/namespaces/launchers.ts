@@ -21,6 +21,7 @@ import { containerOfMachine } from './container-of-machine.ts';
 import type { MachineEntry } from './container-of-machine.ts';
 import { childOf } from './process-numbers.ts';
 import { mapIds, ownIds } from './subordinate-ids.ts';
+import type { Launched } from './init-process.ts';
 
 /** Starts `sh ./first.sh` in its folder as the init process of new namespaces. */
 export interface Launcher {
@@ -28,13 +29,6 @@ export interface Launcher {
   /** true if each of the machine's folders is a separate mount there */
   readonly mountsEach: boolean;
   launch(folder: string, logFile: string): Promise<Launched>;
-}
-
-export interface Launched {
-  /** a process that ends if the init process cannot start, or after it */
-  readonly watcher: number;
-  /** returns the init process when it exists */
-  readonly pid: () => number | undefined;
 }
 
 const pollMs = 5;

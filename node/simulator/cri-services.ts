@@ -20,7 +20,8 @@ import {
 import { criServiceMethods } from '../cri/service-methods.ts';
 import type { CriHandlers, Subscribe } from '../cri/service-methods.ts';
 import { normalizedReference } from './image-store.ts';
-import type { ContainerRecord, EmbeddedRuntime, RuntimeEvent } from './embedded-runtime.ts';
+import type { EmbeddedRuntime, RuntimeEvent } from './embedded-runtime.ts';
+import type { ContainerRecord } from './records.ts';
 import { unsupported } from './unsupported.ts';
 
 export const runtimeName = simulatedRuntimeName;

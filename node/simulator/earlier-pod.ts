@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { containerState, sandboxState } from '../cri/types.ts';
 import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
-import type { ContainerRecord, SandboxRecord } from './embedded-runtime.ts';
+import type { ContainerRecord, SandboxRecord } from './records.ts';
 import type { ImageStore } from './image-store.ts';
 
 /** A pod whose containers ran in a simulated runtime before, which no longer knows them. */

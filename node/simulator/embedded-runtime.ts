@@ -5,7 +5,6 @@ import { rfc3339 } from '../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
 import { addressesOf } from '../cri/messages.ts';
-import type { SandboxFacts } from '../cri/messages.ts';
 import { containerEventType, containerState, namespaceMode, sandboxState } from '../cri/types.ts';
 import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
 import { appendLog, criLogLine, loggedLines } from './container-log.ts';
@@ -24,27 +23,8 @@ import {
 } from './simulated-process.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import { StateFile } from './state-file.ts';
+import type { SandboxRecord, ContainerRecord } from './records.ts';
 
-/** The state file contains these records. Times are milliseconds since 1970. */
-export interface SandboxRecord extends SandboxFacts {
-  state: number;
-}
-export interface ContainerRecord {
-  readonly id: string;
-  readonly sandboxId: string;
-  readonly config: ContainerConfig;
-  readonly imageRef: string;
-  readonly imageId: string;
-  readonly createdAtMs: number;
-  state: number;
-  startedAtMs: number;
-  finishedAtMs: number;
-  exitCode: number;
-  /** when and how the process will end, if that is known */
-  ending?: { atMs: number; code: number };
-  /** the number of lines in the log */
-  linesLogged: number;
-}
 interface SavedState {
   readonly podCidr: string | undefined;
   readonly sandboxes: SandboxRecord[];

@@ -1,5 +1,4 @@
 import { addToGroup } from '../../base/grouped.ts';
-import type { Placed } from './by-revision.ts';
 import { describeEvents, describeOperation } from './describe.ts';
 import { eventsDifference } from './difference.ts';
 import { evaluate } from './evaluate.ts';
@@ -7,6 +6,14 @@ import type { Event, Key, LeaseName, Operation, TxnStep } from './history.ts';
 import type { LeaseTimes } from './lease-times.ts';
 import type { Findings } from './report.ts';
 import type { Timeline } from './timeline.ts';
+import type { Response } from './history.ts';
+
+/** An answered operation and its place in the order of revisions. */
+export interface Placed {
+  readonly operation: Operation;
+  readonly response: Response;
+  readonly writes: boolean;
+}
 
 /** The most unexplained revisions for which a report names the probable operation. */
 const explainedMax = 10;

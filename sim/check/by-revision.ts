@@ -18,13 +18,7 @@ import type { History, Operation, Response, Result } from './history.ts';
 import type { LeaseTimes } from './lease-times.ts';
 import type { Findings } from './report.ts';
 import type { Timeline } from './timeline.ts';
-
-/** An answered operation and its place in the order of revisions. */
-export interface Placed {
-  readonly operation: Operation;
-  readonly response: Response;
-  readonly writes: boolean;
-}
+import type { Placed } from './attribution.ts';
 
 /** The operation that made each revision. */
 export type Claims = ReadonlyMap<number, Operation | 'lease-end'>;

@@ -5,7 +5,7 @@ import type { OpenWatch } from './recorder.ts';
 import { RequestSource, defaultWeights } from './requests.ts';
 import { eventOf, watchMessage } from '../check/wire.ts';
 import type { WireEvent } from '../check/wire.ts';
-import type { WorkloadParts } from './workload.ts';
+import type { WorkloadParts } from './workload-parts.ts';
 
 interface WireWatchResponse {
   readonly header?: { readonly revision: number };

@@ -1,14 +1,13 @@
 import type { Random } from '../../base/random.ts';
 import type { Kv, LeaseGrantResult, Outcome, Request } from '../check/history.ts';
-import type { SimCallError, SimClient, SimMember, Simulator } from '../simulator/types.ts';
+import type { SimCallError, SimClient } from '../simulator/types.ts';
 import { RequestSource } from './requests.ts';
 import type { Drawn, Knowledge, Weights } from './requests.ts';
-import type { Recorder } from './recorder.ts';
 import { takeLock } from './take-lock.ts';
 import { isSorted } from './sorted.ts';
-import type { RunStats } from './stats.ts';
 import { isRefusal, methods, responseOf, stateErrorOf, wireRequest } from '../check/wire.ts';
 import type { WireAnswer } from '../check/wire.ts';
+import type { WorkloadParts } from './workload-parts.ts';
 
 export interface WorkloadOptions {
   /** the average time between two operations of a client */
@@ -16,14 +15,6 @@ export interface WorkloadOptions {
   readonly weights: Weights;
   /** the chance that a client waits only a short time for an answer */
   readonly shortTimeoutShare: number;
-}
-
-export interface WorkloadParts {
-  readonly sim: Simulator;
-  readonly recorder: Recorder;
-  readonly stats: RunStats;
-  /** the members that a client may try; removed ones are not among them */
-  readonly places: () => readonly SimMember[];
 }
 
 const callTimeoutMs = 10_000;

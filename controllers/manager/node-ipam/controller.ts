@@ -4,15 +4,7 @@ import type { Controller, ControllerContext } from '../controller-context.ts';
 import { idleController } from '../idle-controller.ts';
 import { reconciler } from '../reconciler.ts';
 import { RangePool } from './range-pool.ts';
-
-/** Ranges for the pods of new nodes, one of each family. */
-export interface NodeRanges {
-  readonly clusterCidrs: readonly string[];
-  /** the prefix length of a node's range, for each of `clusterCidrs` */
-  readonly maskSizes: readonly number[];
-  /** no node gets addresses of Services */
-  readonly serviceCidrs: readonly string[];
-}
+import type { NodeRanges } from '../controller-context.ts';
 
 /** Finds ranges for a node without any; undefined if there are none at the moment. */
 export type ChooseRanges = (node: Node) => Promise<readonly string[] | undefined>;

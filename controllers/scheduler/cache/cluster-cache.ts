@@ -12,7 +12,7 @@ import type { ClusterEvent, ClusterView, NodeInfo, PodInfo } from '../framework.
 import { NodePods } from './node-pods.ts';
 import { groupKeyOf } from './pod-groups.ts';
 import { PodIndex } from './pod-index.ts';
-import type { StatedTerm } from './pod-index.ts';
+import type { StatedTerm } from '../framework.ts';
 import { podInfoOf } from './pod-info.ts';
 import type { PodQuery } from '../pod-query.ts';
 import type { StorageListers } from '../pod-volumes.ts';

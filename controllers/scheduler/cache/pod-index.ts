@@ -4,6 +4,7 @@ import type { PodInfo } from '../framework.ts';
 import { QueryIndex, queryMatches } from '../pod-query.ts';
 import type { NamespaceLabels, PodQuery, PodTraits } from '../pod-query.ts';
 import { TopologyCounts } from './topology-counts.ts';
+import type { StatedTerm } from '../framework.ts';
 
 /** The limit of queries with current counts; the least recently used are dropped first. */
 const queriesMax = 2_000;
@@ -17,10 +18,6 @@ interface Likes {
 }
 interface CountedQuery {
   readonly query: PodQuery;
-  readonly counts: TopologyCounts;
-}
-/** A term with the locations of the pods that have it. */
-export interface StatedTerm extends AffinityTerm {
   readonly counts: TopologyCounts;
 }
 

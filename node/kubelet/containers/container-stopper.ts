@@ -3,7 +3,7 @@ import { elapsedMs } from '../../../base/clock.ts';
 import { atMost } from '../at-most.ts';
 import type { EventSink, StarterOptions } from './container-starter.ts';
 import { runHook } from './lifecycle-hooks.ts';
-import type { StopAction } from '../plan/plan.ts';
+import type { StopAction } from '../plan/actions.ts';
 import type { ProbeTarget } from '../probes/probe-runner.ts';
 
 /** extra time for StopContainer after the grace period */

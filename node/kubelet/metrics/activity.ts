@@ -2,7 +2,8 @@ import type { PodStatus } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { CriClient } from '../../cri/client.ts';
-import type { ProbeOutcome, ProbeRunner } from '../probes/probe-runner.ts';
+import type { ProbeRunner } from '../probes/probe-runner.ts';
+import type { ProbeOutcome } from '../probes/probe-outcome.ts';
 
 export interface OperationCounts {
   errors: number;

@@ -7,7 +7,7 @@ import { isAlreadyExists, isConflict, isNotFound, messageOf } from '../../../cli
 import { leases, nodes, resourcePath } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { cidrsOf, nodeAnnotations, nodeLabels, nodeObject, nodeStatus, nodeStatusPatch } from './node-object.ts';
-import type { NodeInput } from './node-object.ts';
+import type { NodeInput } from './node-input.ts';
 
 export interface NodeAgentOptions {
   readonly client: KubeClient;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { nodeNoteOf } from './node-notes.ts';
 import { nodeStatus } from './node-object.ts';
-import type { NodeInput } from './node-object.ts';
+import type { NodeInput } from './node-input.ts';
 
 const input = {
   name: 'n1',

@@ -1,5 +1,5 @@
 import type { Node, NodeCondition } from '../../../api/types/core-v1.ts';
-import type { NodeInput } from './node-object.ts';
+import type { NodeInput } from './node-input.ts';
 
 interface Note {
   readonly type: string;

@@ -3,7 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import { isRunning } from './observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
-import type { Action, Plan, StopAction } from './plan.ts';
+import type { Action, Plan, StopAction } from './actions.ts';
 import type { PodRecord } from './pod-record.ts';
 
 export interface EndInput {

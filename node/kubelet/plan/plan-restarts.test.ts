@@ -3,7 +3,7 @@ import type { ContainerRestartRule, Pod, PodSpec } from '../../../api/types/core
 import { containerState } from '../../cri/types.ts';
 import type { ObservedPod } from './observed-pod.ts';
 import { plan } from './plan.ts';
-import type { Plan } from './plan.ts';
+import type { Plan } from './actions.ts';
 import type { PodRecord } from './pod-record.ts';
 import { podStatus } from '../status/pod-status.ts';
 import { roundAnnotation } from './restart-round.ts';

@@ -1,5 +1,5 @@
 import { isSidecar, restartPolicyOf, restartsOnExit } from '../../../api/pods/restart-policy.ts';
-import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
+import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
 import { finishedMsOf, isExited, isRunning, newestOf, specHashAnnotation, usableSandbox } from './observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
@@ -10,51 +10,7 @@ import { resizeOf } from './resize.ts';
 import { backoffLeftMs } from './restart-backoff.ts';
 import { currentRound, newestOfRound, roundOf } from './restart-round.ts';
 import { specHash } from './spec-hash.ts';
-
-export interface StopAction {
-  readonly type: 'stop-container';
-  readonly id: string;
-  readonly name: string;
-  readonly graceMs: number;
-  readonly why: string;
-  /** true if a new container replaces it, regardless of the restart policy */
-  readonly replaced: boolean;
-  /** the ids of containers that must end first, within the grace period */
-  readonly after?: readonly string[];
-  /** true if its preStop hook is not called */
-  readonly withoutHook?: boolean;
-}
-
-export type Action =
-  | { readonly type: 'mount-volumes' }
-  /** removes all sandboxes of a pod that was simulated, and forgets its failures */
-  | { readonly type: 'start-anew' }
-  | { readonly type: 'create-sandbox'; readonly attempt: number }
-  | {
-      readonly type: 'start-container';
-      /** all kinds of containers; only ephemeral ones have a target */
-      readonly container: EphemeralContainer;
-      readonly attempt: number;
-      readonly sandboxId: string;
-      readonly round: number;
-      /** true if it has exited before, so that each delay is longer */
-      readonly backsOff: boolean;
-    }
-  | StopAction
-  | { readonly type: 'resize-container'; readonly id: string; readonly container: Container }
-  | { readonly type: 'remove-container'; readonly id: string }
-  | { readonly type: 'stop-sandbox'; readonly id: string }
-  | { readonly type: 'remove-sandbox'; readonly id: string };
-
-export interface Plan {
-  readonly actions: readonly Action[];
-  /** when to plan again without a change; Infinity for never */
-  readonly wakeAtMs: number;
-  /** true if the pod must end and has no running process */
-  readonly finished: boolean;
-  /** true if no container will run again, so that the pod must end with its sidecars */
-  readonly isOver?: boolean;
-}
+import type { Action, Plan } from './actions.ts';
 
 export interface PlanInput {
   readonly pod: Pod;

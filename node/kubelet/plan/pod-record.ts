@@ -1,8 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Pod, ResourceRequirements } from '../../../api/types/core-v1.ts';
 import { containersOf } from './mounted-volumes.ts';
-import type { ResizePending } from './resize.ts';
 import type { BackoffEntry } from './restart-backoff.ts';
+
+/** Why a resize waits: it never fits this node, there is no room now, or a container uses more memory than its new limit. */
+export interface ResizePending {
+  readonly reason: 'Deferred' | 'Infeasible' | 'Error';
+  readonly message: string;
+}
 
 export interface Waiting {
   /** a reason such as `ErrImagePull` */

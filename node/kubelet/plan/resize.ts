@@ -13,15 +13,10 @@ import type { CriClient } from '../../cri/client.ts';
 import { isRunning, newestOf } from './observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
 import type { PodRecord } from './pod-record.ts';
+import type { ResizePending } from './pod-record.ts';
 
 const resizable = ['cpu', 'memory'] as const;
 type Resizable = (typeof resizable)[number];
-
-/** Why a resize waits: it never fits this node, there is no room now, or a container uses more memory than its new limit. */
-export interface ResizePending {
-  readonly reason: 'Deferred' | 'Infeasible' | 'Error';
-  readonly message: string;
-}
 
 interface ResizeInput {
   readonly pod: Pod;

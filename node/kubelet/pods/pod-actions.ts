@@ -27,7 +27,7 @@ import type { LocalVolumes } from '../volumes/local-volumes.ts';
 import { containersOf, mountedVolumes } from '../plan/mounted-volumes.ts';
 import { newestOf } from '../plan/observed-pod.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';
-import type { Action, StopAction } from '../plan/plan.ts';
+import type { Action, StopAction } from '../plan/actions.ts';
 import { podIpsOf, reportedIps } from '../status/pod-ips.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 import { allocatedPod, noteResources } from '../plan/resize.ts';

@@ -17,7 +17,7 @@ import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts
 import { lookForImages } from '../images/arrived-images.ts';
 import { isExited, isRunning, observePod, readySandbox, withEndTimes } from '../plan/observed-pod.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';
-import type { Action, Plan } from '../plan/plan.ts';
+import type { Action, Plan } from '../plan/actions.ts';
 import { graceMsOf, plan } from '../plan/plan.ts';
 import { planEnd } from '../plan/plan-end.ts';
 import type { KubeletActivity } from '../metrics/activity.ts';
@@ -31,7 +31,7 @@ import type { StatusInput } from '../status/pod-status.ts';
 import { heldBy, othersAtTurnOf } from '../plan/resize-order.ts';
 import type { Holder } from '../plan/resize-order.ts';
 import { asksForResize, memoryInUse } from '../plan/resize.ts';
-import type { ResizePending } from '../plan/resize.ts';
+import type { ResizePending } from '../plan/pod-record.ts';
 import type { ProbeManager } from '../probes/probe-manager.ts';
 import { statusPatch } from '../status/status-patch.ts';
 

@@ -2,7 +2,7 @@ import { messageOf } from '../../../client/api-errors.ts';
 import { GrpcClient } from '../../../wire/grpc/frames/grpc-client.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { loadProto } from '../../../wire/proto/load.ts';
-import type { ProbeOutcome } from './probe-runner.ts';
+import type { ProbeOutcome } from './probe-outcome.ts';
 
 /** https://github.com/grpc/grpc/blob/master/doc/health-checking.md */
 const health = loadProto(`

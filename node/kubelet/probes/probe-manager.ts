@@ -2,7 +2,8 @@ import type { Container, Probe } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { ProbeResults } from '../plan/pod-record.ts';
-import type { ProbeOutcome, ProbeRunner, ProbeTarget } from './probe-runner.ts';
+import type { ProbeRunner, ProbeTarget } from './probe-runner.ts';
+import type { ProbeOutcome } from './probe-outcome.ts';
 import { afterProbe, initialProbeState, probeKinds, startupFailed } from './probe-state.ts';
 import type { ProbeKind, ProbeState } from './probe-state.ts';
 

@@ -12,7 +12,7 @@ import type { CriClient } from '../../cri/client.ts';
 import { runHook } from '../containers/lifecycle-hooks.ts';
 import { ProbeManager } from './probe-manager.ts';
 import { realProbeRunner } from './probe-runner.ts';
-import type { ProbeOutcome } from './probe-runner.ts';
+import type { ProbeOutcome } from './probe-outcome.ts';
 
 const cri = {} as CriClient;
 const target = { pod: {}, container: { name: 'c' }, containerId: 'id', podIp: '127.0.0.1' };

@@ -10,19 +10,13 @@ import { probeGrpc } from './grpc-probe.ts';
 import { UnknownPortError, getHttp, portOf } from './http-action.ts';
 import type { ProbeKind } from './probe-state.ts';
 import type { RuntimeConnection } from '../runtime/runtime-connection.ts';
+import type { ProbeOutcome } from './probe-outcome.ts';
 
 export interface ProbeTarget {
   readonly pod: Pod;
   readonly container: Container;
   readonly containerId: string;
   readonly podIp: string;
-}
-export interface ProbeOutcome {
-  readonly success: boolean;
-  /** the reason of a failure, or a warning despite success */
-  readonly output: string;
-  /** true if the probe could not run, so that it shows nothing about the container */
-  readonly isError?: boolean;
 }
 export type ProbeRunner = (probe: Probe, target: ProbeTarget, kind: ProbeKind) => Promise<ProbeOutcome>;
 

@@ -2,7 +2,8 @@ import { linkedAbort } from '../../../base/abort.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MessageQueue } from '../../../wire/grpc/frames/message-queue.ts';
 import type { CriClient } from '../../cri/client.ts';
-import type { ContainerEvent, CriMethodName, CriMethods, StringMap } from '../../cri/types.ts';
+import type { ContainerEvent, CriMethodName, CriMethods } from '../../cri/types.ts';
+import type { StringMap } from '../../cri/metadata-types.ts';
 import { asksForSimulation } from '../../simulator/simulated-process.ts';
 
 /** The simulator beside a runtime of real containers. */

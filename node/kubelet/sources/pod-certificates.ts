@@ -8,7 +8,12 @@ import { machineTimeMs, sleep, type Clock } from '../../../base/clock.ts';
 import { nodes, podCertificateRequests, serviceAccounts } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { MissingSourceError } from './missing-source.ts';
-import type { PodCredentials } from './pod-sources.ts';
+
+/** A pod's private key and the certificates for it, in PEM. */
+export interface PodCredentials {
+  readonly key: string;
+  readonly chain: string;
+}
 
 /** More than the pods of a node mount. */
 const certificatesMax = 1_024;

@@ -24,6 +24,8 @@ import { PodCertificates } from './pod-certificates.ts';
 import { TokenCache } from './token-cache.ts';
 import type { IssuedToken } from './token-cache.ts';
 import type { Informer, KubeClient } from '../../../client/types.ts';
+import type { PodCredentials } from './pod-certificates.ts';
+import type { TokenOptions } from './token-cache.ts';
 
 /** Reads the objects to which pods refer. */
 export interface PodSources {
@@ -39,17 +41,6 @@ export interface PodSources {
   trustBundles(query: { readonly name?: string; readonly signerName?: string }): Promise<ClusterTrustBundle[]>;
   /** returns the certificate for a source of a projected volume; throws MissingSourceError until a signer has issued it */
   certificate(pod: Pod, place: string, source: PodCertificateProjection): Promise<PodCredentials>;
-}
-
-/** A pod's private key and the certificates for it, in PEM. */
-export interface PodCredentials {
-  readonly key: string;
-  readonly chain: string;
-}
-export interface TokenOptions {
-  readonly audience?: string;
-  readonly expirationSeconds?: number;
-  readonly pod: { readonly name: string; readonly uid: string };
 }
 
 const firstListMsMax = 10_000;

@@ -1,6 +1,11 @@
 import { machineTimeMs } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
-import type { PodSources, TokenOptions } from './pod-sources.ts';
+
+export interface TokenOptions {
+  readonly audience?: string;
+  readonly expirationSeconds?: number;
+  readonly pod: { readonly name: string; readonly uid: string };
+}
 
 export interface IssuedToken {
   readonly token: string;
@@ -33,7 +38,7 @@ export class TokenCache {
     this.#clock = clock;
   }
 
-  readonly get: PodSources['token'] = async (namespace, account, options) => {
+  readonly get = async (namespace: string, account: string, options: TokenOptions): Promise<string | undefined> => {
     const key = JSON.stringify([namespace, account, options.pod.uid, options.audience, options.expirationSeconds]);
     const known = this.#kept.get(key);
     if (known !== undefined && !this.#isOld(known)) return known.token;

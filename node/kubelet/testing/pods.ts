@@ -3,7 +3,7 @@ import { containerState, sandboxState } from '../../cri/types.ts';
 import type { PodSandboxStatus } from '../../cri/types.ts';
 import { specHashAnnotation } from '../plan/observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
-import type { Action } from '../plan/plan.ts';
+import type { Action } from '../plan/actions.ts';
 import { newRecord } from '../plan/pod-record.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 import { specHash } from '../plan/spec-hash.ts';

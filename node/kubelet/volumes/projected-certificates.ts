@@ -6,7 +6,8 @@ import type { ClusterTrustBundle } from '../../../api/types/certificates-v1.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../../../api/types/core-v1.ts';
 import type { VolumeFile } from './atomic-files.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
-import type { PodCredentials, PodSources } from '../sources/pod-sources.ts';
+import type { PodSources } from '../sources/pod-sources.ts';
+import type { PodCredentials } from '../sources/pod-certificates.ts';
 
 /** Each certificate once, in an order that says nothing, so that no program relies on it. */
 export function trustAnchorsOf(bundles: readonly ClusterTrustBundle[]): string {

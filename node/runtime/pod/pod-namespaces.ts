@@ -6,8 +6,8 @@ import type { IdRange } from '../id-ranges.ts';
 import { runProgram } from '../run-program.ts';
 import { makeOwnedNamespaces } from './user-namespace.ts';
 import type { PodIds } from '../bundle/pod-ids.ts';
+import type { PodNamespace } from './user-namespace.ts';
 
-export type PodNamespace = 'network' | 'ipc';
 const flags: Readonly<Record<PodNamespace, string>> = { network: '--net', ipc: '--ipc' };
 
 /** Of statfs(2), for files that stand for namespaces. */

@@ -17,7 +17,7 @@ import { loadRecords, saveRecord } from '../record-file.ts';
 import type { HostPorts } from './host-ports.ts';
 import { podFilesIn, removeSharedMemory, writePodFiles } from './pod-files.ts';
 import { hasNamespaces, makeNamespaces, removeNamespaces } from './pod-namespaces.ts';
-import type { PodNamespace } from './pod-namespaces.ts';
+import type { PodNamespace } from './user-namespace.ts';
 import type { PodNetwork } from './pod-network.ts';
 import { hasIds, howToGetIds } from './pod-users.ts';
 import type { ExistingIds } from './pod-users.ts';

@@ -3,7 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PodIds } from '../bundle/pod-ids.ts';
 import { runProgram } from '../run-program.ts';
-import type { PodNamespace } from './pod-namespaces.ts';
+
+export type PodNamespace = 'network' | 'ipc';
 
 /** Makes the user namespace first. It owns the others then, so the pod's root can change them. */
 const script = readFileSync(new URL('./make-user-namespace.sh', import.meta.url), 'utf8');

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../core/types.ts';
-import type { LeadershipHost } from './leadership.ts';
+import type { LeadershipHost } from './leadership-host.ts';
 
 type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
 

@@ -1,29 +1,13 @@
-import type { Clock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/log.ts';
-import type { LogIndex, NodeId, RawNodeApi, Ready, Term, ConfState } from '../../core/types.ts';
+import type { NodeId, Ready, Term, ConfState } from '../../core/types.ts';
 import { ApplyWatch } from './apply-watch.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { LeaderHistory } from './leader-history.ts';
 import { RaftUnavailableError } from '../types.ts';
-import type { NodeStatus, RaftNodeOptions } from '../types.ts';
-import type { Wal } from '../wal/wal.ts';
+import type { NodeStatus } from '../types.ts';
+import type { LeadershipHost } from './leadership-host.ts';
 
 /** Steps of the core's early countdown per heartbeat. With 100 ms, the first member campaigns 5 ms after a connection closes. */
 const earlyStepsPerHeartbeat = 20;
-
-export interface LeadershipHost {
-  readonly id: NodeId;
-  readonly raw: RawNodeApi;
-  readonly wal: Pick<Wal, 'syncStats' | 'busyMs'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly options: Pick<RaftNodeOptions, 'heartbeatMs' | 'electionMs'>;
-  readonly applying: () => { readonly applied: LogIndex; readonly isHeldUp: boolean };
-  readonly isUp: (peer: NodeId) => boolean;
-  /** calls the core, and then runs a turn if that created work */
-  readonly enter: (action: () => void) => void;
-  readonly status: () => NodeStatus;
-}
 
 /**
  * The delay before the first campaign of a member that has reached a quorum and never heard of a leader; undefined

@@ -5,7 +5,7 @@ import type { AuthInfo } from '../../auth/types.ts';
 import type { LooseCommand } from '../machine/command.ts';
 import type { StoreState } from '../machine/store-state.ts';
 import type { AccessRule } from './access-rules.ts';
-import type { AuthEvent } from '../machine/apply-auth.ts';
+import type { AuthEvent } from '../machine/apply-context.ts';
 import type { Passwords } from './passwords.ts';
 import type { TokenProvider } from './token-provider.ts';
 

@@ -6,7 +6,7 @@ import { keyBytes } from '../../mvcc/key-name.ts';
 import { type LooseCommand, commandCodec, entryCodec } from './command.ts';
 import { toGrpcError } from './errors.ts';
 import { type MachineListener, type Outcome, StoreMachine } from './store-machine.ts';
-import type { AuthEvent } from './apply-auth.ts';
+import type { AuthEvent } from './apply-context.ts';
 import { authHash } from './auth-records.ts';
 
 const b = keyBytes;

@@ -1,18 +1,11 @@
 import { Access } from '../../auth/access.ts';
 import type { AuthStore } from '../../auth/auth-store.ts';
 import { AuthError } from '../../auth/types.ts';
-import type { ApplyContext } from './apply.ts';
+import type { ApplyContext } from './apply-context.ts';
 import type { SignedCommand } from './command.ts';
 import type { StoreState } from './store-state.ts';
 import type { AuthCommand, Authenticate } from './auth-command.ts';
-
-/** Changes of tokens, which each member keeps in memory. */
-export type AuthEvent =
-  | { readonly kind: 'records' }
-  | { readonly kind: 'token'; readonly user: string; readonly token: string }
-  /** the user was deleted or has another password */
-  | { readonly kind: 'forget'; readonly user: string }
-  | { readonly kind: 'disabled' };
+import type { AuthEvent } from './apply-context.ts';
 
 /** The result of an applied authentication. */
 export interface Authenticated {

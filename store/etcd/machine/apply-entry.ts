@@ -1,5 +1,5 @@
 import type { Entry } from '../../../raft/core/types.ts';
-import type { ApplyObserver } from './apply.ts';
+import type { ApplyObserver } from './apply-context.ts';
 import type { StoreState } from './store-state.ts';
 import type { StoreSink } from '../../mvcc/types.ts';
 import { fromConfChange, applyChange } from './member-change.ts';

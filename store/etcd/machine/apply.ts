@@ -1,28 +1,11 @@
 import type { AlarmRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts';
-import type { Lease } from '../../mvcc/types.ts';
-import { type AuthEvent, applyAuth, checkAccess } from './apply-auth.ts';
+import { applyAuth, checkAccess } from './apply-auth.ts';
 import { alarmKind, isRaised } from './alarms.ts';
 import type { Command, LeaseRevoke, Publish, SignedCommand } from './command.ts';
 import { etcdError } from './errors.ts';
 import { idToHex } from '../options/member-ids.ts';
 import type { StoreState } from './store-state.ts';
-
-/** Receives events of applied commands that the store does not record. */
-export interface ApplyObserver {
-  leaseStarted(lease: Lease): void;
-  leaseEnded(id: bigint): void;
-  alarmChanged(name: string, active: boolean): void;
-  memberChanged(id: string): void;
-  auth(event: AuthEvent): void;
-}
-
-export interface ApplyContext {
-  readonly state: StoreState;
-  readonly observer: ApplyObserver;
-  /** the term of the log entry */
-  readonly term: number;
-  readonly index: number;
-}
+import type { ApplyContext } from './apply-context.ts';
 
 const alarmAction = { get: 0, activate: 1, deactivate: 2 } as const;
 

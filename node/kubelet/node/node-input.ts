@@ -1,0 +1,37 @@
+import type { ContainerImage, Taint } from '../../../api/types/core-v1.ts';
+import type { Machine } from './machine.ts';
+
+export interface NodeInput {
+  readonly name: string;
+  /** one address for each family, the main one first */
+  readonly ips: readonly string[];
+  /** the kubelet's port, or 0 */
+  readonly port?: number;
+  readonly labels: Readonly<Record<string, string>>;
+  /** one range, or one for each family with a comma between them */
+  readonly podCidr: string | undefined;
+  readonly waitsForCloud?: boolean;
+  /** the taints with which the node registers */
+  readonly taints?: readonly Taint[];
+  /** the folder for persistent volumes */
+  readonly volumesFolder: string;
+  readonly volumesId?: string;
+  /** the unique names of the CSI volumes that are mounted, or about to be */
+  readonly volumesInUse?: readonly string[];
+  readonly capacity: Readonly<Record<string, string>>;
+  /** the resources that pods may request */
+  readonly allocatable: Readonly<Record<string, string>>;
+  /** the types of pressure conditions that are True */
+  readonly pressures: ReadonlySet<string>;
+  readonly machine: Machine;
+  /** the runtime's name and version, such as `containerd://1.6.20` */
+  readonly runtimeVersion: string;
+  readonly images: readonly ContainerImage[];
+  /** why pods cannot run now; undefined if they can */
+  readonly notReady: string | undefined;
+  /** why the node simulates pods without the user's wish */
+  readonly simulationNote?: string;
+  /** the features that real containers lack on this machine, one sentence for each */
+  readonly limitations?: readonly string[];
+  readonly nowMs: number;
+}

@@ -1,0 +1,24 @@
+import type { SandboxFacts } from '../cri/messages.ts';
+import type { ContainerConfig } from '../cri/types.ts';
+
+/** The state file contains these records. Times are milliseconds since 1970. */
+export interface SandboxRecord extends SandboxFacts {
+  state: number;
+}
+
+export interface ContainerRecord {
+  readonly id: string;
+  readonly sandboxId: string;
+  readonly config: ContainerConfig;
+  readonly imageRef: string;
+  readonly imageId: string;
+  readonly createdAtMs: number;
+  state: number;
+  startedAtMs: number;
+  finishedAtMs: number;
+  exitCode: number;
+  /** when and how the process will end, if that is known */
+  ending?: { atMs: number; code: number };
+  /** the number of lines in the log */
+  linesLogged: number;
+}

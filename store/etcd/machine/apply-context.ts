@@ -1,0 +1,27 @@
+import type { Lease } from '../../mvcc/types.ts';
+import type { StoreState } from './store-state.ts';
+
+/** Changes of tokens, which each member keeps in memory. */
+export type AuthEvent =
+  | { readonly kind: 'records' }
+  | { readonly kind: 'token'; readonly user: string; readonly token: string }
+  /** the user was deleted or has another password */
+  | { readonly kind: 'forget'; readonly user: string }
+  | { readonly kind: 'disabled' };
+
+/** Receives events of applied commands that the store does not record. */
+export interface ApplyObserver {
+  leaseStarted(lease: Lease): void;
+  leaseEnded(id: bigint): void;
+  alarmChanged(name: string, active: boolean): void;
+  memberChanged(id: string): void;
+  auth(event: AuthEvent): void;
+}
+
+export interface ApplyContext {
+  readonly state: StoreState;
+  readonly observer: ApplyObserver;
+  /** the term of the log entry */
+  readonly term: number;
+  readonly index: number;
+}
