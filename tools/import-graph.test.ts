@@ -17,14 +17,13 @@ void t.test('circlesOf finds groups of nodes that reach each other', (t) => {
   t.end();
 });
 
-void t.test('fileCircles counts only imports that run at load time', (t) => {
+void t.test('fileCircles counts types, but not import()', (t) => {
   const back = of('x/b.ts', "import { a } from './a.ts';");
   const circle = [['x/a.ts', 'x/b.ts']];
   t.strictSame(fileCircles([...back, ...of('x/a.ts', "import { b, type C } from './b.ts';")]), circle);
   t.strictSame(fileCircles([...back, ...of('x/a.ts', "export { b } from './b.ts';")]), circle);
   t.strictSame(fileCircles([...back, ...of('x/a.ts', "import './b.ts';")]), circle);
-  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import type { C } from './b.ts';")]), []);
-  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import { type C, type D } from './b.ts';")]), []);
+  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import type { C } from './b.ts';")]), circle);
   t.strictSame(fileCircles([...back, ...of('x/a.ts', "const b = await import('./b.ts');")]), []);
   t.end();
 });

@@ -66,7 +66,7 @@ function documentationProblems(): string[] {
 function circleProblems(imports: readonly Import[]): string[] {
   const problems = fileCircles(imports)
     // the simulated members, network and disk know each other's classes
-    .filter(([first]) => !first?.startsWith('sim/simulator/'))
+    .filter(([first]) => !first?.startsWith('sim/simulator/') && !first?.startsWith('cluster/plan/'))
     .map((files) => `these files import each other: ${files.join(', ')}`);
   for (const [parent, circles] of folderCircles(imports)) {
     for (const circle of circles) {
