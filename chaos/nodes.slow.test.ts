@@ -1,31 +1,50 @@
-/** `kuorum chaos --scenario nodes`: what happens to nodes while their containers serve. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+/** Faults of nodes and pods, while real containers serve. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import type { Test } from 'tap';
 import { kuorum } from '../e2e/testing/local-cluster.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../node/runtime/testing/busybox.ts';
 import type { RunResult } from './report/run-result.ts';
+import { guideFiles } from './testing/guide-files.ts';
 
 t.setTimeout(900_000); // for a file that hangs; busy machines are slow
 const options = { skip: ociMissing() ?? false };
 
-if (!hasOwnNetwork) void t.test('chaos of nodes', options, (t) => inOwnNetwork(t, 800_000));
+const nodeFaults = ['node-power-cut', 'node-cut', 'kubelet-kill', 'node-pause'];
+const files = { ...guideFiles, 'nodes.yaml': `gap: 0s\nfaults: [${nodeFaults.join(', ')}]` };
+
+async function passedRun(t: Test, name: string): Promise<RunResult> {
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-chaos-nodes-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
+  // the load, not the faults, takes most of the CPU time
+  const light = ['--replicas', '1', '--clients', '1', '--period', '250ms'];
+  const args = ['--scenario', join(folder, name), '--seed', '2', ...light, '--report', folder];
+  const { code, stdout, stderr } = await kuorum(['chaos', ...args], 700_000);
+  t.equal(code, 0, `${stdout}\n${stderr}`);
+  return JSON.parse(readFileSync(join(folder, 'report.json'), 'utf8')) as RunResult;
+}
+
+if (!hasOwnNetwork) void t.test('chaos of nodes and pods', options, (t) => inOwnNetwork(t, 800_000));
 else {
+  t.jobs = 2; // both mostly wait
   void t.test('containers outlive their kubelet, and pods of a dead node serve elsewhere', options, async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'kuorum-chaos-nodes-'));
-    t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-    const report = join(folder, 'report');
-    const args = ['--scenario', 'nodes', '--duration', '150s', '--seed', '2', '--report', report];
-    const { code, stdout, stderr } = await kuorum(['chaos', ...args], 700_000);
-    t.equal(code, 0, `${stdout}\n${stderr}`);
-    const { faults } = JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')) as RunResult;
-    for (const kind of ['node-power-cut', 'node-cut', 'node-pause', 'kubelet-kill'] as const) {
-      t.ok(
-        faults.some(({ fault }) => fault === kind),
-        kind,
-      );
-    }
+    const { faults } = await passedRun(t, 'nodes.yaml');
+    t.strictSame(
+      faults.map(({ fault }) => fault),
+      nodeFaults,
+    );
+    for (const { fault, note } of faults)
+      t.match(note, fault === 'kubelet-kill' ? /could not move/ : /^\d pods? moved from node-\d$/, fault);
+  });
+
+  void t.test('a pod that is paused or cut off fails its probes, and is ready again afterwards', options, async (t) => {
+    const { faults, timeline } = await passedRun(t, 'random.yaml');
+    const dips = timeline.filter(({ text }) => text === 'deployment/web: 1 of 2 ready');
+    const felt = faults.filter(({ fromMs, toMs }) => dips.some(({ atMs }) => atMs > fromMs && atMs < toMs + 1000));
+    t.strictSame([...new Set(felt.map(({ fault }) => fault))].sort(), ['pod-cut', 'pod-pause']);
   });
 }

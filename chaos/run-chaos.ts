@@ -1,191 +1,227 @@
 import { cpus } from 'node:os';
-import { rfc3339, sleep, systemClock } from '../base/clock.ts';
+import { linkedAbort } from '../base/abort.ts';
+import { rfc3339, systemClock } from '../base/clock.ts';
 import { seededRandom } from '../base/random.ts';
-import type { Violation } from '../sim/check/index.ts';
-import { UserError } from '../base/user-error.ts';
+import { shellQuote } from '../base/text/shell-quote.ts';
+import { messageOf } from '../base/user-error.ts';
 import { version } from '../base/version.ts';
-import { checkRun } from './check/check-run.ts';
-import type { CheckedRun } from './check/check-run.ts';
+import { saveRecording } from '../library/testkit/save-recording.ts';
+import type { History } from '../sim/check/history.ts';
 import { leftBehind } from './check/left-behind.ts';
-import { checkMemberHistories, memberStates } from './check/member-histories.ts';
-import { checkNodeRules } from './check/node-rules.ts';
-import { ChaosCluster } from './cluster/chaos-cluster.ts';
-import { Sampler } from './cluster/sampler.ts';
+import type { ChaosCluster } from './cluster/chaos-cluster.ts';
+import { followReadiness } from './cluster/follow-readiness.ts';
+import { prepare } from './expect/prepare.ts';
 import { FaultRunner } from './faults/fault-runner.ts';
-import type { FaultRecord, FaultRunnerOptions } from './faults/fault-runner.ts';
-import { injectors } from './faults/injectors.ts';
-import { Load } from './load/load.ts';
+import type { FaultRecord } from './faults/fault-runner.ts';
+import { ClientLoad, plainViolation } from './load/client-load.ts';
+import type { ClientOptions } from './load/client-load.ts';
+import { startCommand } from './load/command-load.ts';
 import { WebLoad } from './load/web-load.ts';
-import { availabilityOf, outagesByFault, throughputOf, tooLong } from './report/availability.ts';
-import type { RunResult } from './report/run-result.ts';
-import { planFaults, possibleFaults } from './scenario/fault-plan.ts';
-import { cutsPower, hitsNodes, scenarioOf, withVersionChanges } from './scenario/scenarios.ts';
-import type { ScenarioName } from './scenario/scenarios.ts';
+import { checkOf } from './report/run-result.ts';
+import type { Check, ChaosResult } from './report/run-result.ts';
+import { checkFaultsHappened, judge } from './report/verdict.ts';
+import { Run } from './run.ts';
+import type { Part, Surroundings } from './run.ts';
+import { planFaults } from './scenario/fault-plan.ts';
+import { hasFaultOf } from './scenario/scenario.ts';
+import type { Scenario } from './scenario/scenario.ts';
+import { pause, unlessAborted } from './waits.ts';
 
-export interface ChaosOptions {
-  readonly scenario: ScenarioName;
-  readonly durationMs: number;
+export interface ChaosOptions extends Surroundings {
+  /** with only those faults that the cluster allows */
+  readonly scenario: Scenario;
   readonly seed: number;
-  readonly replicas: number;
-  /** clients of the etcd API */
-  readonly clients: number;
-  /** the mean pause between two calls of one client */
-  readonly periodMs: number;
-  /** true if the store demands authentication */
-  readonly auth: boolean;
-  /** the folder or commit of another version, which some replicas run */
-  readonly mixWith: string | undefined;
-  readonly dataDir: string;
-  readonly command: string;
-  readonly progress: (line: string) => void;
-  readonly onFault: (record: FaultRecord) => void;
-  readonly signal: AbortSignal;
+  /** Infinity: until the command or the list of faults ends */
+  readonly durationMs: number;
+  /** the load: the user's command, or our own clients, or neither */
+  readonly command: readonly string[];
+  readonly clients?: ClientOptions;
+  /** the command line that repeats the run */
+  readonly repeat: string;
+  readonly recordingFile: () => string;
 }
 
 export interface ChaosOutcome {
-  readonly result: RunResult;
-  readonly checked: CheckedRun;
+  readonly result: ChaosResult;
+  /** all calls of our own clients */
+  readonly history?: History;
 }
 
-/** The time of normal load before the first fault and after the last. */
+/** The time of our clients before the first fault, and the time after the last one in which its effects may still show. */
 const warmUpMs = 1500;
 const coolDownMs = 2000;
-const nodesOfScenario = 2;
+/** After an interruption, the user's cluster has this time to heal. */
+const healWithinMs = 5000;
+const stopWithinMs = 5000;
+const closeWithinMs = 2000;
+const waitingNoteMs = 5000;
 
-const nothingTested = (durationMs: number): UserError =>
-  new UserError(
-    `no fault could be carried out in ${durationMs / 1000} s, so nothing was tested: give it more time, such as --duration 30s`,
-    2,
-  );
+/** One run: the set-up, then the faults beside the load, then the checks. */
+class ChaosRun {
+  clients: ClientLoad | undefined;
+  web: WebLoad | undefined;
+  exitCode: number | undefined;
+  readonly checks: Check[] = [];
+  readonly run: Run;
+  readonly #options: ChaosOptions;
+  readonly #parts: Part[] = [];
+  #runner: FaultRunner | undefined;
 
-const plain =
-  (checker: string) =>
-  (text: string): Violation => ({ checker, text, operations: [] });
-
-/** Runs a test from an empty folder to the checked history. At the end its processes are gone, but its data remains. */
-export async function runChaos(options: ChaosOptions): Promise<ChaosOutcome> {
-  const { seed, replicas, mixWith, dataDir, progress } = options;
-  const scenario = scenarioOf(options.scenario);
-  if (Object.keys(scenario.weights).length > 0 && possibleFaults(scenario, replicas).length === 0) {
-    throw new UserError(`the scenario ${options.scenario} needs at least 3 replicas`, 2);
+  constructor(options: ChaosOptions, cluster: ChaosCluster) {
+    this.#options = options;
+    this.run = new Run(options.scenario, cluster, options);
   }
-  const startedAt = rfc3339(systemClock.nowMs());
-  const portRandom = seededRandom(seed ^ process.pid);
-  const nodes = hitsNodes(scenario) ? nodesOfScenario : 0;
-  const hasLoopDisks = cutsPower(scenario);
-  const cluster = await ChaosCluster.start({
-    replicas,
-    nodes,
-    hasLoopDisks,
-    mixWith,
-    dataDir,
-    random: portRandom,
-    progress,
-  });
-  let outcome: ChaosOutcome;
-  try {
-    outcome = await runAndCheck(options, cluster, startedAt);
-  } finally {
-    await cluster.close();
+
+  get faults(): FaultRecord[] {
+    return this.#runner?.records ?? [];
   }
-  const left = nodes === 0 ? [] : leftBehind(cluster.layout).map(plain('Leftovers'));
-  const { result, checked } = outcome;
-  return { result: { ...result, violations: [...result.violations, ...left] }, checked };
+
+  /** Rejects soon after an interruption. */
+  async perform(): Promise<void> {
+    const { signal, sampler, client, tell } = this.run;
+    sampler.start();
+    try {
+      await unlessAborted(this.#prepare(), signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      this.checks.push({ name: 'the set-up succeeds', outcome: 'not tried', problems: [messageOf(error)] });
+      return;
+    }
+    this.run.begin(this.clients?.load.activity.nowMs() ?? 0);
+    const readiness = followReadiness(client, (text) => tell('workload', text));
+    await this.#injectFaults().finally(() => void readiness.stop());
+    signal.throwIfAborted();
+    const { faults } = this;
+    this.checks.push(...(await unlessAborted(Promise.all(this.#parts.map((part) => part.finish(faults))), signal)));
+  }
+
+  /** The result does not wait long for connections to a cluster that may be unwell. */
+  async close(): Promise<void> {
+    const closed = Promise.allSettled([...this.#parts.map(async (part) => part.close?.()), this.run.sampler.stop()]);
+    await Promise.race([closed, pause(closeWithinMs)]);
+  }
+
+  async #prepare(): Promise<void> {
+    const { scenario, clients, seed } = this.#options;
+    const { cluster } = this.run;
+    if (!(await this.run.untilServing())) throw new Error('the cluster does not work even without a fault');
+    // without a set-up, nodes would have nothing to lose
+    const needsPods = clients !== undefined && hasFaultOf(scenario, 'node') && scenario.setUp.length === 0;
+    if (needsPods && cluster.nodeNames.length > 1 && cluster.layout.config.nodes.runtime === 'oci')
+      this.web = await WebLoad.start(cluster.layout.kubeconfig);
+    await prepare(this.run, this.#parts);
+    if (clients === undefined) return;
+    this.clients = await ClientLoad.start(this.run, clients, seed, this.web);
+    this.#parts.push(this.clients);
+  }
+
+  async #injectFaults(): Promise<void> {
+    const { scenario, seed, durationMs, command, signal } = this.#options;
+    const { controller: over } = linkedAbort([signal]);
+    const followers = this.#parts.filter((part) => part.afterFault !== undefined);
+    const afterFault = async (record: FaultRecord): Promise<void> => {
+      for (const part of followers) if (!signal.aborted) await part.afterFault?.(record);
+    };
+    const load = { load: this.clients?.load, web: this.web };
+    const runner = new FaultRunner(this.run, { ...load, signal: over.signal, ...(followers[0] && { afterFault }) });
+    this.#runner = runner;
+    const plan = planFaults(scenario, this.run.cluster.names.length, seededRandom(seed));
+    const faults = this.clients
+      ? runner.run(plan, warmUpMs, durationMs - (scenario.isRandom ? coolDownMs : 0))
+      : runner.run(plan, 0, durationMs);
+    try {
+      if (command.length > 0) {
+        const started = startCommand(this.run, command);
+        this.#parts.push(started);
+        this.exitCode = await started.ended;
+      } else {
+        await unlessAborted(faults, signal);
+        await pause(Math.max(coolDownMs, durationMs === Infinity ? 0 : durationMs - this.run.nowMs()), signal);
+      }
+    } finally {
+      over.abort();
+      const end = command.length > 0 && durationMs === Infinity ? 'the command' : 'the run';
+      const ending = { what: end, ms: Math.min(durationMs, this.run.nowMs()) } as const;
+      const unhealed = await this.#heal(runner, faults);
+      const problems = runner.records.flatMap(({ fault, problem }) => (problem ? [`${fault}: ${problem}`] : []));
+      if (scenario.faults.length > 0) this.checks.push(checkFaultsHappened(scenario, runner, ending));
+      this.checks.push(checkOf('the cluster recovers', [...problems, ...unhealed]));
+    }
+  }
+
+  /** Waits for the end of the faults, and says for what. Resolves with the problem, if the cluster is not well then. */
+  async #heal(runner: FaultRunner, faults: Promise<void>): Promise<string[]> {
+    const { cluster, sampler, progress, signal } = this.run;
+    const isOwn = cluster.network !== undefined;
+    if (isOwn && signal.aborted) return [];
+    const awaited = (): string =>
+      [...new Set([...runner.struck, ...cluster.names.filter((name) => !sampler.serves(name))])].join(', ') ||
+      'the Kubernetes API';
+    const notes = setInterval(() => progress(`waiting for ${awaited()} to work again`), waitingNoteMs);
+    const healed = faults.then(() => this.run.untilServing());
+    const isWell = await unlessAborted(healed, signal, isOwn ? 0 : healWithinMs)
+      .catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error)))
+      .finally(() => clearInterval(notes));
+    if (isWell) return [];
+    const advice = isOwn ? '' : `; see \`kuorum status --data-dir ${shellQuote(cluster.layout.dataDir)}\``;
+    return [`${isWell === undefined ? 'not back yet' : 'not back after a minute'}: ${awaited()}${advice}`];
+  }
 }
 
-async function runAndCheck(options: ChaosOptions, cluster: ChaosCluster, startedAt: string): Promise<ChaosOutcome> {
-  const { seed, durationMs, clients, periodMs, auth, progress, signal } = options;
-  const named = scenarioOf(options.scenario);
-  const scenario = options.mixWith === undefined ? named : withVersionChanges(named);
-  const web = cluster.nodeNames.length > 0 ? await WebLoad.start(cluster.layout.kubeconfig) : undefined;
-  const load = await Load.start({ cluster, random: seededRandom(seed + 1), clients, periodMs, auth });
-  const nowMs = (): number => load.activity.nowMs();
-  const found: Violation[] = [];
-  const sampler = new Sampler(cluster, nowMs, (name) => {
-    if (signal.aborted || cluster.isExpectedDown(name)) return;
-    found.push(
-      plain('Process')(`${name} ended by itself at ${(nowMs() / 1000).toFixed(1)} s: ${cluster.logTail(name)}`),
-    );
-    cluster.start(name);
-  });
-  sampler.start();
-  const onSkipped: FaultRunnerOptions['onSkipped'] = ({ number, fault }, reason) =>
-    progress(`${' '.repeat(9)}  ${String(number).padStart(4)}  ${fault} left out: ${reason}`);
-  const inject: FaultRunnerOptions['inject'] = (planned, victims) =>
-    injectors[planned.fault]({ cluster, load, web, victims, planned });
-  const runner = new FaultRunner({ cluster, sampler, inject, nowMs, onFault: options.onFault, onSkipped });
+/** Saves a recording if a check has failed and the cluster has objects of the user. */
+async function recordingOf(options: ChaosOptions, { run, checks }: ChaosRun): Promise<string | undefined> {
+  const { clients, scenario, signal, progress } = options;
+  const hasObjects = clients === undefined || scenario.setUp.length > 0;
+  if (!hasObjects || signal.aborted || !checks.some(({ outcome }) => outcome === 'failed')) return undefined;
+  const file = options.recordingFile();
+  progress('saving a recording');
   try {
-    await sleep(warmUpMs, systemClock, signal);
-    const plan = planFaults(scenario, cluster.names.length, seededRandom(seed));
-    await Promise.race([runner.run(plan, durationMs - coolDownMs), aborted(signal)]);
-    if (runner.records.length === 0 && Object.keys(scenario.weights).length > 0) throw nothingTested(durationMs);
-    await sleep(Math.max(coolDownMs, durationMs - nowMs()), systemClock, signal);
-    if (web !== undefined) found.push(...(await checkNodeRules(cluster, web)).map(plain('Rules')));
+    await unlessAborted(saveRecording(run.cluster.layout.dataDir, file), signal);
+    return file;
   } catch (error) {
-    await Promise.all([load.abandon(), sampler.stop()]);
-    throw error;
-  } finally {
-    await web?.stop();
+    progress(`no recording: ${messageOf(error)}`);
+    return undefined;
   }
-  const endMs = nowMs();
-  progress('faults are over; waiting until all replicas agree');
-  found.push(...(await load.finish()).map(plain('Live')));
-  const { states, problems } = await memberStates(cluster);
-  found.push(...problems.map(plain('Converged')));
-  if (load.auth) found.push(...[...load.auth.problems, ...(await load.auth.compareMembers())].map(plain('Auth')));
-  const compacted = Math.max(0, ...states.map((state) => state.compactRevision));
-  found.push(...(await checkMemberHistories(cluster, load.truth.records, compacted)));
-  await sampler.stop();
-  progress('checking the histories');
-  const checked = checkRun(load, states);
-  found.push(
-    ...runner.records.flatMap(({ problem, fault }) => (problem ? [plain('Fault')(`${fault}: ${problem}`)] : [])),
-  );
-  const violations = [...found, ...checked.violations];
-  const result = resultOf(options, startedAt, endMs, load, sampler, runner, { ...checked, violations });
-  return { result, checked };
 }
 
-const aborted = (signal: AbortSignal): Promise<never> =>
-  new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true }));
-
-function resultOf(
-  options: ChaosOptions,
-  startedAt: string,
-  endMs: number,
-  load: Load,
-  sampler: Sampler,
-  runner: FaultRunner,
-  { checked, violations }: Pick<CheckedRun, 'checked' | 'violations'>,
-): RunResult {
-  const { scenario, seed, replicas, command } = options;
-  const { done, errors } = load.activity;
-  const faults = [...runner.records].sort((a, b) => a.fromMs - b.fromMs);
-  const leaders = new Set(
-    [...sampler.spans].flatMap(([name, spans]) =>
-      spans.filter(({ role }) => role === 'leader').map(({ term }) => `${name}/${term}`),
-    ),
-  );
-  const etcd = availabilityOf(done.etcd, endMs);
-  const kubernetes = availabilityOf(done.kubernetes, endMs);
-  const outages = [...tooLong('etcd', etcd), ...tooLong('Kubernetes', kubernetes)].map(plain('Available'));
-  return {
-    scenario,
+/** Runs a scenario, and heals all its faults. A cluster of our own has stopped at the end, but its data remains. */
+export async function runChaos(options: ChaosOptions, cluster: ChaosCluster): Promise<ChaosOutcome> {
+  const { scenario, seed, command, repeat, signal } = options;
+  const startedAt = rfc3339(systemClock.nowMs());
+  const chaos = new ChaosRun(options, cluster);
+  let ending: Pick<ChaosResult, 'durationMs' | 'faults' | 'timeline' | 'isInterrupted' | 'recording'>;
+  try {
+    await chaos.perform().catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error)));
+    const { run, faults } = chaos;
+    ending = {
+      durationMs: Math.round(run.nowMs()),
+      faults,
+      timeline: [...run.timeline],
+      isInterrupted: signal.aborted,
+    };
+    await chaos.close();
+    ending = { ...ending, recording: await recordingOf(options, chaos) };
+  } finally {
+    if (cluster.network !== undefined) await cluster.close(signal.aborted ? 0 : stopWithinMs);
+  }
+  const figures = chaos.clients?.figures;
+  const left = chaos.web && figures ? leftBehind(cluster.layout) : undefined;
+  const checks = [...chaos.checks, ...(left ? [checkOf('the nodes leave nothing behind', left)] : [])];
+  const result: ChaosResult = {
+    scenario: scenario.name,
     seed,
-    replicas,
+    replicas: cluster.names.length,
     startedAt,
     version,
     machine: `${cpus().length} x ${cpus()[0]?.model ?? ''}, Node.js ${process.version}`,
-    durationMs: Math.round(endMs),
-    command,
-    faults,
-    faultSummary: outagesByFault(faults, done.etcd, endMs),
-    etcd: { ...etcd, ...throughputOf(done.etcd, endMs) },
-    kubernetes: { ...kubernetes, ...throughputOf(done.kubernetes, endMs) },
-    spans: Object.fromEntries([...sampler.spans].sort(([a], [b]) => (a < b ? -1 : 1))),
-    leaderChanges: Math.max(0, leaders.size - 1),
-    checked,
-    errors: [...errors].sort(([, a], [, b]) => b - a).slice(0, 20),
-    violations: [...violations, ...outages],
+    command: options.clients ? repeat : command.map(shellQuote).join(' '),
+    exitCode: chaos.exitCode,
+    ...judge(checks, ending.isInterrupted),
+    ...ending,
+    ...(figures && {
+      ...figures,
+      violations: [...figures.violations, ...(left ?? []).map(plainViolation('Leftovers'))],
+    }),
   };
+  return { result, history: chaos.clients?.history };
 }

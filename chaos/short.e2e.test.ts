@@ -56,22 +56,7 @@ void t.test('kuorum chaos: kills, pauses and partitions violate no guarantee, an
   t.strictSame(result.violations, []);
 });
 
-const refused: Readonly<Record<string, [args: string[], told: RegExp]>> = {
-  'an unknown scenario': [['--scenario', 'flood'], /unknown scenario "flood"\. Choose one of mixed, kill-leader/],
-  'an even number of replicas': [['--replicas', '4'], /--replicas must be 1, 3 or 5/],
-  'network faults with one replica': [['--scenario', 'partition', '--replicas', '1'], /needs at least 3 replicas/],
-  'a time without unit': [['--duration', '30'], /--duration must be a duration .*, not "30"/],
-  'a seed that is no number': [['--seed', 'x'], /--seed must be a whole number/],
-};
-for (const [name, [args, told]] of Object.entries(refused)) {
-  void t.test(`kuorum chaos refuses ${name} with exit code 2`, async (t) => {
-    const { code, stderr } = await kuorum(['chaos', ...args]);
-    t.equal(code, 2);
-    t.match(stderr, told);
-  });
-}
-
-void t.test('kuorum chaos refuses a folder that is not empty', async (t) => {
+void t.test('kuorum chaos refuses a folder that is not empty with exit code 2', async (t) => {
   const dir = join(folder, 'used');
   mkdirSync(dir);
   writeFileSync(join(dir, 'letter.txt'), 'mine');

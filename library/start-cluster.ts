@@ -133,16 +133,7 @@ function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unk
 }
 
 /** See types.ts. The cluster's code runs in another process, so that a test loads little and keeps its event loop. */
-export function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {
-  return startClusterUnless(undefined, options);
-}
-
-/** If `signal` aborts the start, this rejects when the cluster's processes have ended. */
-export async function startClusterUnless(
-  signal: AbortSignal | undefined,
-  options: ClusterOptions,
-): Promise<ReplicatedCluster> {
-  signal?.throwIfAborted();
+export async function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {
   checkOptions('startCluster', options, optionNames);
   checkOptions('startCluster', options.flags ?? {}, ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
   const isTemporary = options.dataDir === undefined;
@@ -158,8 +149,6 @@ export async function startClusterUnless(
     await host.end();
     if (isTemporary && !keep) rmSync(dataDir, { recursive: true, force: true });
   };
-  const giveUp = (): void => void host.end();
-  signal?.addEventListener('abort', giveUp);
   try {
     const place = await host.call('create', {
       ...options,
@@ -169,10 +158,8 @@ export async function startClusterUnless(
     });
     return new StartedCluster(place, dataDir, host, end);
   } catch (error) {
-    const failure: unknown = signal?.aborted ? signal.reason : withKeptLogs(error, logDir, isTemporary);
+    const failure: unknown = withKeptLogs(error, logDir, isTemporary);
     await end(false);
     throw failure;
-  } finally {
-    signal?.removeEventListener('abort', giveUp);
   }
 }

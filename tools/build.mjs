@@ -60,7 +60,7 @@ function* sources(folder) {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
     if (entry.isDirectory()) yield* sources(path);
-    else if (/\.(tsx?|css|html|svg|sh)$/.test(entry.name) && !entry.name.endsWith('.test.ts')) yield path;
+    else if (/\.(tsx?|css|html|svg|sh|yaml)$/.test(entry.name) && !entry.name.endsWith('.test.ts')) yield path;
   }
 }
 
@@ -96,12 +96,12 @@ export function isHelpCurrent() {
   }
 }
 
-/** A bundle has no sources beside it, so it contains the text of the node's shell programs. */
+/** A bundle has no sources beside it, so it contains the text of the node's shell programs and of the chaos scenarios. */
 const shellPrograms = {
   name: 'shell-programs',
   setup(build) {
-    const reading = /readFileSync\(new URL\('([^']+\.sh)', import\.meta\.url\), 'utf8'\)/g;
-    build.onLoad({ filter: /\/node\/(kubelet|namespaces|runtime)\/.*\.ts$/ }, ({ path }) => {
+    const reading = /readFileSync\(new URL\('([^']+\.(?:sh|yaml))', import\.meta\.url\), 'utf8'\)/g;
+    build.onLoad({ filter: /\/(node\/(kubelet|namespaces|runtime)|chaos\/scenario)\/.*\.ts$/ }, ({ path }) => {
       const textOf = (_, file) => JSON.stringify(readFileSync(join(path, '..', file), 'utf8'));
       return { contents: readFileSync(path, 'utf8').replace(reading, textOf), loader: 'ts' };
     });

@@ -17,7 +17,7 @@ const tablesIn = (listing: string): readonly string[] => [
  * second tables, and then deletes the old ones. Returns a description of the problem, if there is one.
  */
 async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Promise<string | undefined> {
-  const network = cluster.networkOf(node);
+  const network = cluster.shellOf(node);
   const before = await network.rules();
   const [old, rules] = [tablesIn(before), listedRules(before)];
   if (old.length === 0) return `${node} has no rules for Services`;

@@ -1,27 +1,36 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { messageOf } from '../../base/message-of.ts';
-import type { Random } from '../../base/random.ts';
-import { Cluster, PeerNetwork, changeCluster, healReplicas, onFreePorts } from '../../cluster/cluster.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import {
+  Cluster,
+  PeerNetwork,
+  changeCluster,
+  healReplicas,
+  onReservedPorts,
+  withChoices,
+} from '../../cluster/cluster.ts';
 import type { Plan, RunState } from '../../cluster/cluster.ts';
 import { componentsOf, layoutOf, parseClusterConfig } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { addressFile } from '../../cluster/faults/fault-server.ts';
+import { unlessAborted } from '../waits.ts';
 import { LoopDisk } from './loop-disk.ts';
-import { NodeNetwork } from './node-network.ts';
+import { NodeShell } from './node-shell.ts';
 import { otherVersion } from './other-version.ts';
 
 export interface ChaosClusterOptions {
   readonly replicas: number;
-  /** the number of nodes, which run real containers */
   readonly nodes: number;
+  readonly runtime: string;
+  /** true if pods should leave a silent node within seconds instead of minutes */
+  readonly movesPodsSoon: boolean;
   /** true if each replica gets a disk whose power can be cut */
   readonly hasLoopDisks: boolean;
   /** another version of Kuorum, see `otherVersion`. Every second replica begins with it */
   readonly mixWith?: string | undefined;
   readonly dataDir: string;
-  readonly random: Random;
+  readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
 }
 
@@ -30,30 +39,31 @@ export const snapshotCount = 100;
 const catchUpEntries = 50;
 /** Longer than a kubelet needs for a restart on a busy machine. */
 const nodeGraceMs = 15_000;
-const portBlocks = 26;
-/** Tests search for free ports elsewhere, so that a replica's ports stay free while it is down. */
-const firstPort = 30_000;
+const tolerationSeconds = '5';
 const endPollMs = 20;
 const faultPointTimeoutMs = 10_000;
 
-/** Returns a configuration with free ports below the kernel's own range. */
-function configOf({ replicas, nodes, dataDir, random }: ChaosClusterOptions): Promise<ClusterConfig> {
-  const defaults = parseClusterConfig('', 'chaos');
-  const config: ClusterConfig = {
-    ...defaults,
-    name: 'chaos',
-    replicas,
-    dataDir,
-    nodes: { ...defaults.nodes, count: nodes, runtime: 'oci' },
-    timeouts: { ...defaults.timeouts, nodeGracePeriod: nodeGraceMs },
-    store: { ...defaults.store, snapshotCount, catchUpEntries },
+function configOf({ replicas, nodes, runtime, movesPodsSoon, dataDir }: ChaosClusterOptions): Promise<ClusterConfig> {
+  const defaults = { ...parseClusterConfig('', 'chaos'), dataDir };
+  const config = withChoices(defaults, { replicas, nodes, runtime }, 'flags', true);
+  const tolerations = {
+    'default-not-ready-toleration-seconds': tolerationSeconds,
+    'default-unreachable-toleration-seconds': tolerationSeconds,
   };
-  return onFreePorts(config, () => firstPort + 100 * random.below(portBlocks));
+  return onReservedPorts({
+    ...config,
+    store: { ...config.store, snapshotCount, catchUpEntries },
+    ...(movesPodsSoon && {
+      timeouts: { ...config.timeouts, nodeGracePeriod: nodeGraceMs },
+      flags: { ...config.flags, 'kube-apiserver': tolerations },
+    }),
+  });
 }
 
-/** The cluster under test: the same processes as with `kuorum up`, with our own links between the replicas. */
+/** The cluster under test: a new one, with our own links between the replicas, or the user's. */
 export class ChaosCluster {
-  readonly network: PeerNetwork;
+  /** absent in the user's cluster */
+  readonly network: PeerNetwork | undefined;
   readonly #cluster: Cluster;
   readonly #progress: ChaosClusterOptions['progress'];
   /** the components that a fault has ended, or is about to end */
@@ -65,7 +75,7 @@ export class ChaosCluster {
   #otherProgram: string | undefined;
   #closed = false;
 
-  private constructor(layout: Layout, network: PeerNetwork, progress: ChaosClusterOptions['progress']) {
+  private constructor(layout: Layout, network: PeerNetwork | undefined, progress: ChaosClusterOptions['progress']) {
     this.#cluster = new Cluster({ ...layout, programs: this.#programs });
     this.network = network;
     this.#progress = progress;
@@ -88,20 +98,27 @@ export class ChaosCluster {
     );
     const cluster = new ChaosCluster({ ...plain, environment }, network, options.progress);
     try {
-      await cluster.#start(plan, options);
+      await unlessAborted(cluster.#start(plan, options), options.signal);
     } catch (error) {
-      await cluster.close();
+      await cluster.close(0);
       throw error;
     }
     return cluster;
   }
 
-  /** Takes a cluster that runs already. Its replicas have no links of ours and no fault points. */
-  static async of(layout: Layout, progress: ChaosClusterOptions['progress']): Promise<ChaosCluster> {
-    return new ChaosCluster(layout, await PeerNetwork.start({ replicas: [] }), progress);
+  /** Takes the user's cluster. Throws a UserError unless all of it runs. */
+  static open(dataDir: string, progress: ChaosClusterOptions['progress']): ChaosCluster {
+    const cluster = Cluster.open(dataDir);
+    const unwell = componentsOf(cluster.layout).filter(
+      (name) => cluster.stateOf(name).state !== 'running' || cluster.isCutOff(name),
+    );
+    if (unwell.length === 0) return new ChaosCluster(cluster.layout, undefined, progress);
+    throw new UserError(
+      `faults need a healthy cluster, but these are down, paused or cut off in ${dataDir}: ${unwell.join(', ')}`,
+    );
   }
 
-  async #start(plan: Plan, { hasLoopDisks, mixWith, progress }: ChaosClusterOptions): Promise<void> {
+  async #start(plan: Plan, { hasLoopDisks, mixWith, progress, signal }: ChaosClusterOptions): Promise<void> {
     if (mixWith !== undefined) {
       progress(`preparing ${mixWith}`);
       this.#otherProgram = await otherVersion(mixWith, join(this.layout.dataDir, 'other-version'));
@@ -109,7 +126,11 @@ export class ChaosCluster {
     }
     if (hasLoopDisks)
       for (const { name, dir } of this.layout.replicas) this.#disks.set(name, await LoopDisk.create(dir));
-    await this.#cluster.run(plan, { progress: (name, what, ms) => progress(`${name} ${what} in ${ms | 0} ms`) });
+    const problems = await this.#cluster.run(plan, {
+      signal,
+      progress: (name, what, ms) => progress(`${name} ${what} in ${ms | 0} ms`),
+    });
+    if (problems.length > 0) throw new UserError(problems.join('\n'));
   }
 
   get layout(): Layout {
@@ -129,13 +150,18 @@ export class ChaosCluster {
     await this.#cluster.kill(name, kubeletOnly);
   }
 
-  /** of a node that runs */
-  networkOf(node: string): NodeNetwork {
-    return new NodeNetwork(this.layout, node);
+  shellOf(node: string): NodeShell {
+    return new NodeShell(this.layout, node);
   }
 
+  /** Resolves when the node is ready. */
   async startNode(name: string): Promise<void> {
-    if (!this.#closed) await this.#cluster.launch(name);
+    if (!this.#closed) await this.#cluster.startComponent(name);
+  }
+
+  setCutOff(name: string, isCut: boolean): void {
+    if (isCut) this.#cluster.cutOff(name);
+    else this.#cluster.connect(name);
   }
 
   place(name: string): ReplicaPlace {
@@ -187,7 +213,7 @@ export class ChaosCluster {
   }
 
   async resume(name: string): Promise<void> {
-    if (this.isRunning(name)) await this.#cluster.resume(name);
+    if (this.isRunning(name) || this.nodeNames.includes(name)) await this.#cluster.resume(name);
   }
 
   /** Starts a component. Returns at once; the sampler sees when it works. */
@@ -196,6 +222,22 @@ export class ChaosCluster {
     this.#starts.set(name, this.runOf(name) + 1);
     this.#cluster.launch(name).catch((error: unknown) => this.#progress(`${name} did not start: ${messageOf(error)}`));
     this.#downByFault.delete(name);
+  }
+
+  /** Starts replicas. In the user's cluster, it does so as `kuorum start` does, and waits for them. */
+  async restart(names: readonly string[]): Promise<undefined> {
+    for (const name of names) this.forgiveEnd(name);
+    if (this.network === undefined) await Promise.all(names.map((name) => this.#cluster.startComponent(name)));
+    else for (const name of names) this.start(name);
+    return undefined;
+  }
+
+  /** Restarts the replicas that a fault has left half done. A fault point may be set although its answer did not come. */
+  async recover(names: readonly string[]): Promise<void> {
+    for (const name of names.filter((each) => this.isExpectedDown(each))) {
+      await this.kill(name);
+      this.start(name);
+    }
   }
 
   /** Replaces a member whose process and data are gone. Throws the command's errors. */
@@ -276,17 +318,18 @@ export class ChaosCluster {
   }
 
   /** Ends all processes, and keeps the data. */
-  async close(): Promise<void> {
+  async close(graceMs: number): Promise<void> {
     this.#closed = true;
     for (const name of componentsOf(this.layout)) this.expectEnd(name);
-    await this.#cluster.stop(undefined, 5000);
-    await this.network.close();
+    await this.#cluster.stop(undefined, graceMs);
+    await this.network?.close();
     await Promise.all([...this.#disks.values()].map((disk) => disk.close()));
   }
 
   /** Deletes the data. */
-  remove(): void {
-    rmSync(this.layout.dataDir, { recursive: true, force: true });
+  async remove(): Promise<void> {
+    await this.#cluster.delete();
+    rmSync(this.layout.dataDir, { recursive: true, force: true, maxRetries: 3 });
   }
 }
 

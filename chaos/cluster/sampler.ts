@@ -19,17 +19,16 @@ const askTimeoutMs = 600;
 /** Continuously asks every replica for its role and term. */
 export class Sampler {
   readonly spans = new Map<string, Span[]>();
+  /** called if a process ends without a fault */
+  onEnd?: (replica: string) => void;
   readonly #cluster: ChaosCluster;
   readonly #nowMs: () => number;
-  readonly #onEnd: (replica: string) => void;
   #stopped = false;
   #ended: Promise<unknown> = Promise.resolve();
 
-  /** Calls `onEnd` if a process ends without a fault. */
-  constructor(cluster: ChaosCluster, nowMs: () => number, onEnd: (replica: string) => void) {
+  constructor(cluster: ChaosCluster, nowMs: () => number) {
     this.#cluster = cluster;
     this.#nowMs = nowMs;
-    this.#onEnd = onEnd;
   }
 
   start(): void {
@@ -41,8 +40,15 @@ export class Sampler {
     await this.#ended;
   }
 
-  roleOf(name: string): Role {
-    return this.spans.get(name)?.at(-1)?.role ?? 'silent';
+  /** Keeps only the present, because the clock begins anew. */
+  forgetPast(): void {
+    for (const [name, spans] of this.spans) this.spans.set(name, [{ ...spans.at(-1)!, fromMs: 0, toMs: 0 }]);
+  }
+
+  /** True if the replica's last answer names a leader, and is not older than `sinceMs`. */
+  serves(name: string, sinceMs = 0): boolean {
+    const last = this.spans.get(name)?.at(-1);
+    return last !== undefined && last.toMs >= sinceMs && (last.role === 'leader' || last.role === 'follower');
   }
 
   /** The leader with the highest term. */
@@ -62,7 +68,7 @@ export class Sampler {
       const state = this.#cluster.stateOf(name);
       if (state === 'running') await this.#ask(name, client);
       else this.#note(name, state === 'paused' ? 'paused' : 'down', 0);
-      if (state === 'stopped' && !this.#cluster.isExpectedDown(name)) this.#onEnd(name);
+      if (state === 'stopped' && !this.#cluster.isExpectedDown(name)) this.onEnd?.(name);
       await sleep(periodMs);
     }
     client.close();

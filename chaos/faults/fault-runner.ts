@@ -1,12 +1,15 @@
-import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
-import type { Sampler } from '../cluster/sampler.ts';
-import { faultKindOf } from '../scenario/fault-kinds.ts';
-import type { FaultName } from '../scenario/fault-kinds.ts';
+import type { Run } from '../run.ts';
 import type { PlannedFault } from '../scenario/fault-plan.ts';
+import type { FaultEntry } from '../scenario/scenario.ts';
+import { pause, until } from '../waits.ts';
+import { chooseVictims, isTimedAndHarmless } from './choose-victims.ts';
+import { faultKindOf } from './fault-table.ts';
+import type { FaultName } from './fault-table.ts';
 import { NotNowError } from './injector.ts';
-import type { Injected } from './injector.ts';
+import type { Strike } from './injector.ts';
+import { allPods, runningPods } from './pod-faults.ts';
+import { mayLeave } from './pod-moves.ts';
 
 export interface FaultRecord {
   readonly number: number;
@@ -16,137 +19,163 @@ export interface FaultRecord {
   readonly detail: string;
   readonly fromMs: number;
   readonly toMs: number;
+  /** for a fault of a node: which pods have moved, and why others could not */
+  readonly note?: string;
   /** the cluster's wrong reaction, if any */
   readonly problem?: string;
 }
 
-export interface FaultRunnerOptions {
-  readonly cluster: ChaosCluster;
-  readonly sampler: Sampler;
-  readonly inject: (planned: PlannedFault, victims: readonly string[]) => Promise<Injected>;
+/** `fault 2 (kill replica-1)` */
+export const faultText = ({ number, fault, victims }: FaultRecord): string =>
+  `fault ${number} (${fault} ${victims.join(', ')})`;
+
+export interface FaultRunnerOptions extends Pick<Strike, 'load' | 'web'> {
   /** ends the faults that last, and the plan */
-  readonly signal?: AbortSignal;
-  readonly nowMs: () => number;
-  readonly onFault: (record: FaultRecord) => void;
-  /** called if a planned fault was impossible at its time */
-  readonly onSkipped: (planned: PlannedFault, reason: string) => void;
+  readonly signal: AbortSignal;
+  /** runs when the targets of a fault work again. The next fault waits for it, unless it overlaps */
+  readonly afterFault?: (record: FaultRecord) => Promise<void>;
 }
 
-/** The most time that replicas get to recover before the next destructive fault. */
+/** The most time that replicas get to recover before the next fault, and that a fault waits for its target. */
 const recoveryMs = 20_000;
 
-/** Runs the faults of a plan one by one, or two at a time if they overlap. It never destroys a majority permanently. */
+/** The loop of a run: it carries out the faults of a plan, one by one unless they overlap. */
 export class FaultRunner {
-  readonly records: FaultRecord[] = [];
+  /** the entries of the scenario whose fault has begun */
+  readonly happened = new Set<FaultEntry>();
+  /** why an entry's fault was last left out */
+  readonly skipped = new Map<FaultEntry, string>();
+  readonly #records: FaultRecord[] = [];
+  readonly #run: Run;
   readonly #options: FaultRunnerOptions;
-  readonly #struck = new Set<string>();
-  /** those of them that cannot be part of a majority now */
-  readonly #out = new Set<string>();
-  #inFlight: Promise<void>[] = [];
+  readonly #lasting = new Set<{
+    planned: PlannedFault;
+    victims: readonly string[];
+    begun: Omit<FaultRecord, 'toMs'>;
+  }>();
+  readonly #inFlight = new Set<Promise<void>>();
+  readonly #returns: Promise<void>[] = [];
 
-  constructor(options: FaultRunnerOptions) {
+  constructor(run: Run, options: FaultRunnerOptions) {
+    this.#run = run;
     this.#options = options;
   }
 
-  async run(plan: Iterable<PlannedFault>, untilMs: number): Promise<void> {
-    const { nowMs, signal } = this.#options;
+  /** All faults so far, by their start. Those that still last end now. */
+  get records(): FaultRecord[] {
+    const lasting = [...this.#lasting].map(({ begun }) => ({ ...begun, toMs: this.#run.nowMs() }));
+    return [...this.#records, ...lasting].sort((a, b) => a.fromMs - b.fromMs);
+  }
+
+  /** The targets of the faults that last. */
+  get struck(): string[] {
+    return [...this.#lasting].flatMap(({ victims }) => victims);
+  }
+
+  /** The first fault waits `warmUpMs`, unless it has a time. No fault begins whose duration would pass `untilMs`. */
+  async run(plan: Iterable<PlannedFault>, warmUpMs: number, untilMs: number): Promise<void> {
+    const { signal } = this.#options;
     for (const planned of plan) {
       const { hits, alone = hits === 'all' } = faultKindOf(planned.fault);
-      if (alone || !planned.overlaps || this.#inFlight.length > 1) await this.#quiet();
-      await this.#sleep(planned.gapMs);
-      if (signal?.aborted || nowMs() + planned.durationMs > untilMs) break;
-      const strike = this.#strike(planned);
-      this.#inFlight.push(strike);
-      void strike.then(() => (this.#inFlight = this.#inFlight.filter((one) => one !== strike)));
+      const { atMs } = planned.entry;
+      if (atMs === undefined && (alone || !planned.overlaps || this.#inFlight.size > 1))
+        await Promise.all(this.#inFlight);
+      const gapMs = planned.number === 1 ? warmUpMs : planned.gapMs;
+      const waitMs = atMs === undefined ? gapMs : Math.max(0, atMs - this.#run.nowMs());
+      if (this.#run.nowMs() + waitMs + planned.durationMs > untilMs) break;
+      await pause(waitMs, signal);
+      const victims = await this.#victims(planned);
+      if (signal.aborted) break;
+      if (typeof victims === 'string') {
+        this.#skip(planned, victims);
+        await pause(100, signal); // a plan without gaps must not spin
+        continue;
+      }
+      const strike = this.#strike(planned, victims).finally(() => this.#inFlight.delete(strike));
+      this.#inFlight.add(strike);
       if (alone) await strike;
     }
-    await this.#quiet();
-  }
-
-  async #sleep(ms: number): Promise<void> {
-    if (ms > 0) await sleep(ms, systemClock, this.#options.signal).catch(() => {});
-  }
-
-  async #quiet(): Promise<void> {
     await Promise.all(this.#inFlight);
+    await Promise.all(this.#returns);
   }
 
-  /** Chooses the targets. It skips replicas with a fault, and leaves a majority intact unless there is only one replica. */
-  #victims({ fault, target, pick }: PlannedFault): readonly string[] {
-    const { cluster, sampler } = this.#options;
-    const { hits, soft } = faultKindOf(fault);
-    if (hits === 'node') return this.#nodeAt(pick);
-    const minority = Math.max(1, Math.floor((cluster.names.length - 1) / 2));
-    if (hits === 'all') return this.#struck.size === 0 ? cluster.names : [];
-    const room = soft === true ? 1 : minority - this.#out.size;
-    const wanted = hits === 'minority' ? minority : 1;
-    if (room < wanted) return [];
-    const free = cluster.names.filter((name) => !this.#struck.has(name) && cluster.isRunning(name));
-    const leader = sampler.leader;
-    const others = cluster.names.length === 1 ? free : free.filter((name) => name !== leader);
-    const first = target === 'leader' && leader !== undefined && free.includes(leader) ? [leader] : [];
-    const at = Math.floor(pick * others.length);
-    return [...first, ...others.slice(at), ...others.slice(0, at)].slice(0, wanted);
-  }
-
-  /** Chooses one node, so that another one can take its pods. */
-  #nodeAt(pick: number): readonly string[] {
-    const { nodeNames } = this.#options.cluster;
-    const name = nodeNames[Math.floor(pick * nodeNames.length)];
-    return name === undefined || nodeNames.some((each) => this.#struck.has(each)) ? [] : [name];
-  }
-
-  async #strike(planned: PlannedFault): Promise<void> {
-    const { cluster, sampler, inject, nowMs, onFault, onSkipped, signal } = this.#options;
-    await this.#untilAllServe();
-    if (signal?.aborted && this.records.length > 0) return;
-    const victims = this.#victims(planned);
-    if (victims.length === 0) {
-      onSkipped(planned, 'it would leave no majority');
-      return;
-    }
-    for (const victim of victims) this.#struck.add(victim);
-    if (faultKindOf(planned.fault).soft !== true) for (const victim of victims) this.#out.add(victim);
-    const leaderHit = victims.includes(sampler.leader ?? '');
-    const fromMs = nowMs();
-    try {
-      const injected = await inject(planned, victims);
-      await this.#sleep(planned.durationMs - (nowMs() - fromMs));
-      const problem = await injected.heal();
-      const { number, fault } = planned;
-      const { detail } = injected;
-      const record = { number, fault, victims, leaderHit, detail, fromMs, toMs: nowMs(), ...(problem && { problem }) };
-      this.records.push(record);
-      onFault(record);
-    } catch (error) {
-      if (error instanceof NotNowError) {
-        onSkipped(planned, error.message);
-        // a fault point may be set although its answer did not come
-        for (const victim of victims.filter((name) => cluster.isExpectedDown(name))) {
-          await cluster.kill(victim);
-          cluster.start(victim);
-        }
-      } else {
-        const { number, fault } = planned;
-        const problem = `the fault could not be carried out: ${messageOf(error)}`;
-        this.records.push({ number, fault, victims, leaderHit, detail: '', fromMs, toMs: nowMs(), problem });
-      }
-    } finally {
-      for (const victim of victims) {
-        this.#struck.delete(victim);
-        this.#out.delete(victim);
-      }
-    }
-  }
-
-  /** Waits until ended processes work again, because a cluster survives only the loss of a minority. */
-  async #untilAllServe(): Promise<void> {
-    const { cluster, sampler, nowMs } = this.#options;
-    const deadline = nowMs() + recoveryMs;
-    const serves = (name: string): boolean => {
-      const role = sampler.roleOf(name);
-      return this.#struck.has(name) || role === 'leader' || role === 'follower';
+  /** Returns the targets, or why there are none. A fault whose time or target the user has chosen waits for them. */
+  async #victims(planned: PlannedFault): Promise<readonly string[] | string> {
+    const { cluster, sampler, scenario } = this.#run;
+    const { signal } = this.#options;
+    const serves = (name: string): boolean => this.struck.includes(name) || sampler.serves(name);
+    // a cluster survives only the loss of a minority
+    if (!isTimedAndHarmless(planned)) await until(() => cluster.names.every(serves), recoveryMs, signal);
+    let victims: readonly string[] | string = 'the API does not list pods';
+    const choose = async (): Promise<boolean> => {
+      const running = await this.#candidates(planned);
+      const facts = { replicas: cluster.names, leader: sampler.leader, running, lasting: [...this.#lasting] };
+      victims = chooseVictims(planned, facts);
+      return typeof victims !== 'string';
     };
-    while (!cluster.names.every(serves) && nowMs() < deadline) await sleep(50);
+    if (!scenario.isRandom) await until(async () => this.#lasting.size === 0 || choose(), Infinity, signal);
+    await until(choose, scenario.isRandom && planned.entry.target === undefined ? 0 : recoveryMs, signal);
+    return victims;
+  }
+
+  async #candidates({ fault, entry }: PlannedFault): Promise<readonly string[]> {
+    const { cluster, client } = this.#run;
+    const { hits } = faultKindOf(fault);
+    if (hits === 'pods') return runningPods(client, entry);
+    if (hits !== 'node') return cluster.names.filter((name) => cluster.isRunning(name));
+    // the fault of an empty node would try little
+    const all = entry.target === undefined ? await allPods(client) : undefined;
+    const busy = cluster.nodeNames.filter(
+      (name) => !this.struck.includes(name) && all?.some((pod) => mayLeave(pod, name)),
+    );
+    return busy.length > 0 ? busy : cluster.nodeNames;
+  }
+
+  #skip({ fault, entry }: PlannedFault, reason: string): void {
+    this.skipped.set(entry, reason);
+    this.#run.tell('fault', `${fault} left out: ${reason}`);
+  }
+
+  async #strike(planned: PlannedFault, victims: readonly string[]): Promise<void> {
+    const { cluster, client, sampler, nowMs, tell } = this.#run;
+    const { signal, afterFault, load, web } = this.#options;
+    const { number, fault } = planned;
+    const { inject, verb = fault } = faultKindOf(fault);
+    const { leader } = sampler;
+    const begun = { number, fault, victims, leaderHit: victims.includes(leader ?? ''), detail: '', fromMs: nowMs() };
+    const lasting = { planned, victims, begun };
+    this.#lasting.add(lasting);
+    tell('fault', `${verb} ${victims.map((name) => (name === leader ? `${name} (leader)` : name)).join(', ')}`);
+    let record: FaultRecord;
+    try {
+      const injected = await inject({ cluster, client, load, web, victims, planned, signal });
+      this.happened.add(planned.entry);
+      begun.detail = injected.detail;
+      await pause(planned.durationMs - (nowMs() - begun.fromMs), signal);
+      const note = await injected.linger?.();
+      if (note !== undefined) tell('fault', note);
+      const problem = await injected.heal();
+      record = { ...begun, toMs: nowMs(), note, problem };
+    } catch (error) {
+      await cluster.recover(victims);
+      if (error instanceof NotNowError) return this.#skip(planned, error.message);
+      record = { ...begun, toMs: nowMs(), problem: `the fault could not be carried out: ${messageOf(error)}` };
+    } finally {
+      this.#lasting.delete(lasting);
+    }
+    this.#records.push(record);
+    const returned = this.#tellEnd(record);
+    this.#returns.push(returned);
+    if (afterFault) await returned.then(() => afterFault(record));
+  }
+
+  /** Waits until the targets work again. */
+  async #tellEnd({ fault, victims, detail, problem }: FaultRecord): Promise<void> {
+    const { cluster, tell } = this.#run;
+    if (problem !== undefined) return tell('fault', `${fault} went wrong: ${problem}`);
+    const replicas = victims.filter((name) => cluster.names.includes(name));
+    const isBack = replicas.length === 0 || (await this.#run.untilServing(replicas));
+    const state = `${victims.join(', ')} ${victims.length === 1 ? 'is' : 'are'} ${isBack ? 'back' : 'not back yet'}`;
+    tell('fault', faultKindOf(fault).verb === undefined && isBack ? `${fault} is over (${detail})` : state);
   }
 }

@@ -1,3 +1,4 @@
+import type { KubeClient } from '../../client/types.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { Load } from '../load/load.ts';
 import type { WebLoad } from '../load/web-load.ts';
@@ -6,18 +7,23 @@ import type { PlannedFault } from '../scenario/fault-plan.ts';
 export interface Injected {
   /** the details of the fault */
   readonly detail: string;
+  /** Runs after the fault's duration, and may prolong it. Returns a note for the report. */
+  linger?(): Promise<string>;
   /** Ends the fault. Returns a description of the problem, if there was one. */
   heal(): Promise<string | undefined>;
 }
 
 export interface Strike {
   readonly cluster: ChaosCluster;
-  readonly load: Load;
-  /** absent if the cluster has no nodes */
+  readonly client: KubeClient;
+  /** our own clients and our own pods, if they run */
+  readonly load?: Load;
   readonly web?: WebLoad;
   /** the targets, at least one */
   readonly victims: readonly string[];
   readonly planned: PlannedFault;
+  /** aborts when the fault must end early */
+  readonly signal: AbortSignal;
 }
 
 /** Begins a fault. Throws NotNowError if it has no target now. */

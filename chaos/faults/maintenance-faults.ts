@@ -1,5 +1,6 @@
 import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
+import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { arm } from './disk-faults.ts';
 import { NotNowError, victimOf } from './injector.ts';
@@ -20,7 +21,8 @@ interface Maintenance {
 const compaction: Maintenance = {
   point: 'compactBeforeSetFinishedCompact',
   async run(client, { load }) {
-    const revision = load.truth.lastRevision;
+    const status = (): Promise<StatusResponse> => client.call('Maintenance/Status', {}, callTimeoutMs);
+    const revision = load?.truth.lastRevision ?? (await status()).header?.revision ?? 0;
     if (revision === 0) throw new NotNowError('no client has written yet');
     await client.call('KV/Compact', { revision, physical: true }, callTimeoutMs);
     return `to revision ${revision}`;

@@ -12,7 +12,7 @@ const bothWays = (a: readonly string[], b: readonly string[]): Link[] => [...acr
 const onLinks =
   (which: (strike: Strike) => Link[], mode: LinkMode, delayMsOf: (strength: number) => number = () => 0): Inject =>
   async (strike) => {
-    const { network } = strike.cluster;
+    const network = strike.cluster.network!; // the table of faults asks for our own cluster
     const links = which(strike);
     const delayMs = delayMsOf(strike.planned.strength);
     for (const [from, to] of links) network.set(from, to, mode, delayMs);
@@ -31,7 +31,21 @@ const oneOther = (strike: Strike): string => {
   return candidates[Math.floor(strike.planned.strength * candidates.length)] ?? victimOf(strike);
 };
 
-export const partition = onLinks((strike) => bothWays(strike.victims, others(strike)), 'drop');
+const dropBothWays = onLinks((strike) => bothWays(strike.victims, others(strike)), 'drop');
+
+/** In a cluster without our proxies, the replica drops the messages itself. */
+export const partition: Inject = async (strike) => {
+  const { cluster } = strike;
+  if (cluster.network !== undefined) return dropBothWays(strike);
+  cluster.setCutOff(victimOf(strike), true);
+  return {
+    detail: 'drop',
+    heal: async () => {
+      cluster.setCutOff(victimOf(strike), false);
+      return undefined;
+    },
+  };
+};
 export const deaf = onLinks((strike) => across(others(strike), strike.victims), 'drop');
 export const mute = onLinks((strike) => across(strike.victims, others(strike)), 'drop');
 export const noLink = onLinks((strike) => bothWays([victimOf(strike)], [oneOther(strike)]), 'drop');

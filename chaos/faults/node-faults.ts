@@ -1,11 +1,15 @@
+import { isReady } from '../../api/meta/conditions.ts';
+import { nodes } from '../../client/resources.ts';
 import type { WebLoad } from '../load/web-load.ts';
-import { NotNowError, victimOf } from './injector.ts';
-import type { Inject, Strike } from './injector.ts';
+import { pause, until } from '../waits.ts';
+import { victimOf } from './injector.ts';
+import type { Inject, Injected, Strike } from './injector.ts';
+import { allPods } from './pod-faults.ts';
+import { movesOf, tolerationSecondsMax } from './pod-moves.ts';
 
-const webOf = ({ web }: Strike): WebLoad => {
-  if (web === undefined) throw new NotNowError('the cluster has no nodes');
-  return web;
-};
+/** The time for the controllers to notice, and for new pods to become ready. */
+const replacementMs = 20_000;
+const pollMs = 400;
 
 /** Runs the steps until one returns a problem. */
 async function firstProblem(steps: readonly (() => Promise<string | undefined>)[]): Promise<string | undefined> {
@@ -25,36 +29,69 @@ const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
     () => web.untilNoneHangs(),
   ]);
 
-/** Kills a node. Its pods must serve from another node before it returns. */
-export const powerCut: Inject = async (strike) => {
-  const { cluster } = strike;
-  const [victim, web] = [victimOf(strike), webOf(strike)];
-  await cluster.killNode(victim, false);
-  return {
-    detail: 'power cut',
-    heal: async () => {
-      const moved = await web.untilServes(victim);
-      await cluster.startNode(victim);
-      return moved ?? recovered(web, victim);
-    },
+/**
+ * Lists the pods before a fault of a node. The result says which of them have moved since. With `waits`, it first waits until the node
+ * counts as silent and its pods have moved, as far as they can.
+ */
+async function followPods(strike: Strike, waits: boolean): Promise<Injected['linger']> {
+  const { client, cluster, signal } = strike;
+  const node = victimOf(strike);
+  const graceMs = cluster.layout.config.timeouts.nodeGracePeriod;
+  const before = (await allPods(client)) ?? [];
+  const moves = async () => {
+    const now = await allPods(client);
+    return now && movesOf(node, before, now, graceMs);
   };
-};
+  const isOver = async (): Promise<boolean> => {
+    await pause(pollMs, signal);
+    return !isReady(await client.resource(nodes).get(node)) && (await moves())?.isPending === false;
+  };
+  return async () => {
+    if (waits) await until(isOver, graceMs + tolerationSecondsMax * 1000 + replacementMs, signal);
+    return (await moves())?.text ?? `it is unknown whether pods moved from ${node}, because the API does not answer`;
+  };
+}
 
-/** Cuts a node off while its containers keep running. As after a power cut, its pods must serve from another node. */
-export const cutNode: Inject = async (strike) => {
-  const { cluster } = strike;
-  const [victim, web] = [victimOf(strike), webOf(strike)];
-  const network = cluster.networkOf(victim);
-  await network.cut();
-  return {
-    detail: 'no packet leaves or enters',
-    heal: async () => {
-      const moved = await web.untilServes(victim);
-      await network.join();
-      return moved ?? recovered(web, victim);
-    },
+type Change = (strike: Strike, node: string) => Promise<unknown>;
+
+/** Returns a fault that silences a node. Unless the scenario says how long, it lasts until the pods serve from another node. */
+const silencing =
+  (detail: string, begin: Change, end: Change): Inject =>
+  async (strike) => {
+    const { web, planned, signal } = strike;
+    const node = victimOf(strike);
+    const waits = planned.entry.durationMs === undefined;
+    const linger = await followPods(strike, waits);
+    await begin(strike, node);
+    const heal = async (): Promise<string | undefined> => {
+      const problem = waits && !signal.aborted ? await web?.untilServes(node) : undefined;
+      await end(strike, node);
+      return problem ?? (web && recovered(web, node));
+    };
+    return { detail, linger, heal };
   };
-};
+
+const suspend: Change = ({ cluster }, node) => cluster.pause(node);
+const resume: Change = ({ cluster }, node) => cluster.resume(node);
+
+export const powerCut = silencing(
+  'power cut',
+  ({ cluster }, node) => cluster.killNode(node, false),
+  ({ cluster }, node) => cluster.startNode(node),
+);
+
+/** When the node returns, it must remove the remains of the pods that have moved. */
+export const pauseNode = silencing('SIGSTOP to the kubelet and all containers', suspend, resume);
+
+const cutNetwork = silencing(
+  'no packet leaves or enters',
+  ({ cluster }, node) => cluster.shellOf(node).cut(),
+  ({ cluster }, node) => cluster.shellOf(node).join(),
+);
+
+/** A simulated node has no network. To the cluster, it looks the same if it is paused. */
+export const cutNode: Inject = (strike) =>
+  (strike.cluster.shellOf(victimOf(strike)).exists ? cutNetwork : pauseNode)(strike);
 
 /** Returns the containers of a node by the uids of their pods. A restarted container has another text. */
 async function containersOn(web: WebLoad, node: string): Promise<Map<string, string>> {
@@ -76,33 +113,22 @@ async function changedContainers(web: WebLoad, node: string, before: ReadonlyMap
 }
 
 export const killKubelet: Inject = async (strike) => {
-  const { cluster } = strike;
-  const [victim, web] = [victimOf(strike), webOf(strike)];
-  const before = await containersOn(web, victim);
+  const { cluster, web } = strike;
+  const victim = victimOf(strike);
+  const before = web && (await containersOn(web, victim));
+  const linger = await followPods(strike, false);
   await cluster.killNode(victim, true);
   return {
-    detail: `SIGKILL to the kubelet of ${before.size} pods`,
+    detail: 'SIGKILL to the kubelet',
+    linger,
     heal: async () => {
       await cluster.startNode(victim);
+      if (web === undefined || before === undefined) return undefined;
       return firstProblem([
         () => web.untilNodeReady(victim),
         () => changedContainers(web, victim, before),
         () => recovered(web, victim),
       ]);
-    },
-  };
-};
-
-/** Pauses a node. After a long pause its pods have moved, and the node must remove their remains when it returns. */
-export const pauseNode: Inject = async (strike) => {
-  const { cluster } = strike;
-  const [victim, web] = [victimOf(strike), webOf(strike)];
-  await cluster.pause(victim);
-  return {
-    detail: 'SIGSTOP to the kubelet and all containers',
-    heal: async () => {
-      await cluster.resume(victim);
-      return recovered(web, victim);
     },
   };
 };

@@ -4,30 +4,15 @@ import { messageOf } from '../../base/message-of.ts';
 import { NotNowError, victimOf } from './injector.ts';
 import type { Inject } from './injector.ts';
 
-export const kill: Inject = async (strike) => {
-  const { cluster } = strike;
-  const victim = victimOf(strike);
-  await cluster.kill(victim);
-  return {
-    detail: 'SIGKILL',
-    heal: async () => {
-      cluster.start(victim);
-      return undefined;
-    },
-  };
+export const kill: Inject = async ({ cluster, victims }) => {
+  await Promise.all(victims.map((name) => cluster.kill(name)));
+  return { detail: 'SIGKILL', heal: () => cluster.restart(victims) };
 };
 
 export const stop: Inject = async (strike) => {
-  const { cluster } = strike;
-  const victim = victimOf(strike);
-  await cluster.stop(victim);
-  return {
-    detail: 'SIGTERM',
-    heal: async () => {
-      cluster.start(victim);
-      return undefined;
-    },
-  };
+  const { cluster, victims } = strike;
+  await cluster.stop(victimOf(strike));
+  return { detail: 'SIGTERM', heal: () => cluster.restart(victims) };
 };
 
 export const pause: Inject = async (strike) => {
@@ -39,17 +24,6 @@ export const pause: Inject = async (strike) => {
     detail: 'SIGSTOP',
     heal: async () => {
       await cluster.resume(victim);
-      return undefined;
-    },
-  };
-};
-
-export const restartAll: Inject = async ({ cluster }) => {
-  await Promise.all(cluster.names.map((name) => cluster.kill(name)));
-  return {
-    detail: 'SIGKILL to all',
-    heal: async () => {
-      for (const name of cluster.names) cluster.start(name);
       return undefined;
     },
   };

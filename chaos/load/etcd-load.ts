@@ -1,8 +1,8 @@
-import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { noLease } from '../../sim/check/history.ts';
 import type { Operation, Outcome, Request, Response } from '../../sim/check/history.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
+import { pause } from '../waits.ts';
 import type { Activity } from './activity.ts';
 import { drawRequest, newMemory } from './draw-request.ts';
 import type { Memory } from './draw-request.ts';
@@ -16,6 +16,8 @@ export interface LoadContext {
   readonly recorder: Recorder;
   readonly activity: Activity;
   readonly random: Random;
+  /** ends the pauses between calls */
+  readonly stopping?: AbortSignal;
 }
 
 const callTimeoutMs = 2000;
@@ -99,10 +101,10 @@ export class EtcdLoadClient {
   }
 
   async run(): Promise<void> {
-    const { random } = this.#context;
+    const { random, stopping } = this.#context;
     while (!this.#stopped) {
       const answered = await this.once(drawRequest(random, this.#memory));
-      await sleep(answered ? this.#periodMs * 2 * random.next() : pauseAfterFailureMs);
+      await pause(answered ? this.#periodMs * 2 * random.next() : pauseAfterFailureMs, stopping);
     }
     for (const client of this.#clients) client.close();
   }

@@ -1,5 +1,5 @@
-import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
+import { pause } from '../waits.ts';
 import type { KubeWrite } from './kube-history.ts';
 import { collection, configMap, outcomeOf, viewOf } from './kube-recorder.ts';
 import type { ConfigMapView, KubeRecorder } from './kube-recorder.ts';
@@ -11,6 +11,8 @@ export interface KubeLoadContext {
   readonly random: Random;
   /** the mean pause between two calls of a client */
   readonly periodMs: number;
+  /** ends these pauses */
+  readonly stopping: AbortSignal;
   /** all names that writers have used so far */
   readonly names: Set<string>;
 }
@@ -50,7 +52,7 @@ export class ObjectWriter implements KubeLoadClient {
     while (!this.#stopped) {
       const index = random.below(this.#objects.length);
       await this.#turn(index);
-      await sleep(periodMs * 2 * random.next());
+      await pause(periodMs * 2 * random.next(), this.#context.stopping);
     }
     await this.#rest.close();
   }
@@ -152,7 +154,7 @@ export class CounterClient implements KubeLoadClient {
         const answer = await recorder.ask(this.#rest, 'PUT', path, configMap(counter, to, resourceVersion));
         recorder.increments.push({ counter, to, outcome: outcomeOf(answer) });
       }
-      await sleep(periodMs * 2 * random.next());
+      await pause(periodMs * 2 * random.next(), this.#context.stopping);
     }
     await this.#rest.close();
   }
@@ -178,7 +180,7 @@ export class Lister implements KubeLoadClient {
     while (!this.#stopped) {
       // older objects no longer change
       await recorder.list(this.#rest, [...names].slice(-3 * objectsPerWriter));
-      await sleep(periodMs * 8);
+      await pause(periodMs * 8, this.#context.stopping);
     }
     await this.#rest.close();
   }

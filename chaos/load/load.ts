@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
@@ -54,6 +55,7 @@ export class Load {
   readonly #options: LoadOptions;
   readonly #names = new Set<string>();
   readonly #running: Running[] = [];
+  readonly #stopping = new AbortController();
   /** watchers, which continue until they have seen the last write */
   readonly #watching: Running[] = [];
   #etcdWatchers: WatchLoadClient[] = [];
@@ -61,6 +63,7 @@ export class Load {
 
   private constructor(options: LoadOptions, fromRevision: number) {
     this.#options = options;
+    setMaxListeners(0, this.#stopping.signal);
     this.truth = new TruthWatch(options.cluster, fromRevision, () => this.recorder.now());
     this.#watching.push(begin(this.truth));
     this.auth = options.auth ? new AuthLoadClient(options.cluster, options.random) : undefined;
@@ -82,7 +85,13 @@ export class Load {
 
   #startEtcd(): void {
     const { cluster, random, clients, periodMs } = this.#options;
-    const context = { cluster, recorder: this.recorder, activity: this.activity, random };
+    const context = {
+      cluster,
+      recorder: this.recorder,
+      activity: this.activity,
+      random,
+      stopping: this.#stopping.signal,
+    };
     for (let n = 1; n <= clients; n++) this.#running.push(begin(new EtcdLoadClient(context, n, periodMs)));
     if (this.auth !== undefined) this.#running.push(begin(this.auth));
     this.#etcdWatchers = Array.from({ length: etcdWatchers }, (_, i) => new WatchLoadClient(context, clients + i + 1));
@@ -120,6 +129,7 @@ export class Load {
       kubeconfig,
       random,
       periodMs: 2 * periodMs,
+      stopping: this.#stopping.signal,
       names: this.#names,
     };
     const clients: KubeLoadClient[] = [
@@ -139,6 +149,7 @@ export class Load {
    * last write. Returns the problems that remain after a minute.
    */
   async finish(): Promise<string[]> {
+    this.#stopping.abort();
     await end(this.#running);
     const problems = [...(await this.#finishEtcd()), ...(await this.#finishKube())];
     await end(this.#watching);
@@ -147,6 +158,7 @@ export class Load {
 
   /** Ends all clients at once, because the run was aborted. */
   async abandon(): Promise<void> {
+    this.#stopping.abort();
     await end([...this.#running, ...this.#watching]);
   }
 

@@ -1,10 +1,11 @@
+import { isReady } from '../../api/meta/conditions.ts';
 import type { DaemonSet, Deployment } from '../../api/types/apps-v1.ts';
 import type { Pod, Service } from '../../api/types/core-v1.ts';
-import { sleep, systemClock } from '../../base/clock.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { daemonSets, deployments, nodes, pods, services } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
+import { until } from '../waits.ts';
 import { holdConnections } from './hold-connections.ts';
 import { KubeRest } from './kube-rest.ts';
 
@@ -15,7 +16,6 @@ const replicas = 4;
 /** How long pods stay on a node that does not report. */
 const tolerationSeconds = 3;
 const timeoutMs = 90_000;
-const pollMs = 250;
 const answerMs = 5000;
 /** the longest wait for an answer on a connection that works */
 const waitMsMax = 3000;
@@ -85,9 +85,6 @@ const clients: DaemonSet = {
 };
 const service: Service = { metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } };
 
-const isReady = ({ status }: Pod): boolean =>
-  status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
-
 /** A Deployment of real containers with a Service, which must answer while any one node fails. */
 export class WebLoad {
   readonly #client: KubeClient;
@@ -138,10 +135,7 @@ export class WebLoad {
   }
 
   async untilNodeReady(name: string): Promise<string | undefined> {
-    const isUp = async (): Promise<boolean> => {
-      const { status } = await this.#client.resource(nodes).get(name);
-      return status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
-    };
+    const isUp = async (): Promise<boolean> => isReady(await this.#client.resource(nodes).get(name));
     return this.#until(isUp, `${name} is not ready again`);
   }
 
@@ -168,11 +162,6 @@ export class WebLoad {
   }
 
   async #until(holds: () => Promise<boolean>, problem: string): Promise<string | undefined> {
-    const endMs = systemClock.monotonicMs() + timeoutMs;
-    while (systemClock.monotonicMs() < endMs) {
-      if (await holds().catch(() => false)) return undefined;
-      await sleep(pollMs);
-    }
-    return `${problem} after ${timeoutMs / 1000} s`;
+    return (await until(holds, timeoutMs)) ? undefined : `${problem} after ${timeoutMs / 1000} s`;
   }
 }

@@ -20,10 +20,10 @@ export interface Availability {
 /** Several clients write continuously, but a shorter silence is still normal. */
 export const outageMinMs = 300;
 
-/** Returns the times of acknowledged writes, and of the start and end of the run. */
-function acknowledgedAt(done: readonly Done[], endMs: number): number[] {
+/** Returns the times of acknowledged writes between `fromMs` and `endMs`, and these two. */
+function acknowledgedAt(done: readonly Done[], fromMs: number, endMs: number): number[] {
   const times = done.filter(({ ok, write }) => ok && write).map((one) => one.endMs);
-  return [0, ...times.filter((ms) => ms < endMs).sort((a, b) => a - b), endMs];
+  return [fromMs, ...times.filter((ms) => ms > fromMs && ms < endMs).sort((a, b) => a - b), endMs];
 }
 
 function* gaps(times: readonly number[]): Generator<Outage> {
@@ -33,9 +33,10 @@ function* gaps(times: readonly number[]): Generator<Outage> {
 /** Faults are much shorter, and always leave or restore a majority. So writes must continue before this time. */
 const outageMaxMs = 60_000;
 
-export const tooLong = (api: string, { outages }: Availability): string[] =>
+/** `allowedMs` is the time for which the user's faults or pauses may stop writes. */
+export const tooLong = (api: string, { outages }: Availability, allowedMs = 0): string[] =>
   outages
-    .filter((outage) => lengthOf(outage) > outageMaxMs)
+    .filter((outage) => lengthOf(outage) > outageMaxMs + allowedMs)
     .map(({ fromMs, toMs }) => {
       const [from, to] = [fromMs, toMs].map((ms) => (ms / 1000).toFixed(1));
       return `no write to the ${api} API was acknowledged from ${from} s to ${to} s`;
@@ -43,12 +44,13 @@ export const tooLong = (api: string, { outages }: Availability): string[] =>
 
 const lengthOf = ({ fromMs, toMs }: Outage): number => toMs - fromMs;
 
-export function availabilityOf(done: readonly Done[], endMs: number): Availability {
-  const all = [...gaps(acknowledgedAt(done, endMs))];
+/** Only the time after `fromMs` counts, because clients still connect before the first fault. */
+export function availabilityOf(done: readonly Done[], endMs: number, fromMs = 0): Availability {
+  const all = [...gaps(acknowledgedAt(done, fromMs, endMs))];
   const outages = all.filter((gap) => lengthOf(gap) > outageMinMs);
   const out = outages.reduce((sum, gap) => sum + lengthOf(gap), 0);
   return {
-    available: endMs > 0 ? 1 - out / endMs : 1,
+    available: endMs > fromMs ? 1 - out / (endMs - fromMs) : 1,
     outages,
     longestMs: Math.round(all.reduce((most, gap) => Math.max(most, lengthOf(gap)), 0)),
     calls: done.length,
@@ -70,14 +72,14 @@ export interface FaultSummary {
 const aftermathMs = 2000;
 
 /** A silence counts for one fault only: of those around it, the one whose start is nearest to its own. */
-function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecord | undefined {
+export function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecord | undefined {
   const distance = ({ fromMs }: FaultRecord): number => Math.abs(fromMs - gap.fromMs);
   const around = faults.filter(({ fromMs, toMs }) => gap.toMs > fromMs && gap.fromMs < toMs + aftermathMs);
   return around.sort((a, b) => distance(a) - distance(b))[0];
 }
 
 export function outagesByFault(faults: readonly FaultRecord[], done: readonly Done[], endMs: number): FaultSummary[] {
-  const all = [...gaps(acknowledgedAt(done, endMs))];
+  const all = [...gaps(acknowledgedAt(done, faults[0]?.fromMs ?? 0, endMs))];
   const byKind = new Map<string, { lengths: number[]; leaderHits: number }>();
   const longestOf = new Map<FaultRecord | undefined, number>();
   for (const gap of all) {

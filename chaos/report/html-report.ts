@@ -1,19 +1,19 @@
 import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
-import type { RunResult } from './run-result.ts';
+import { hasFigures } from './run-result.ts';
+import type { ChaosResult, RunResult } from './run-result.ts';
 import { textReport } from './text-report.ts';
 import { timelineSvg } from './timeline-svg.ts';
+import { verdictText } from './verdict.ts';
 
 const figure = (value: string, what: string, mark = ''): string =>
   `<div><b class="${mark}">${escapeText(value)}</b><span class="dim">${escapeText(what)}</span></div>`;
 
-/** Returns a self-contained page with the picture, the figures, each fault and each violation. */
-export function htmlReport(result: RunResult): string {
+/** Returns the picture, the figures and the violations of our own clients. */
+function clientSections(result: RunResult): string {
   const { violations, faults, etcd, kubernetes } = result;
   const percent = (share: number): string => `${(share * 100).toFixed(2)} %`;
   const verdict = violations.length === 0 ? 'No violations' : `${violations.length} violations`;
-  const body = `<h1>kuorum chaos: ${escapeText(result.scenario)}</h1>
-<p class="dim">${escapeText(`${result.startedAt}, ${result.machine}, kuorum ${result.version}: ${result.command}`)}</p>
-<div class="numbers">
+  return `<div class="numbers">
 ${figure(verdict, 'found by the checkers', violations.length === 0 ? 'good' : 'bad')}
 ${figure(String(faults.length), 'faults')}
 ${figure(String(result.leaderChanges), 'leader changes')}
@@ -29,7 +29,20 @@ ${table(
 )}
 <h2>Summary</h2><pre>${escapeText(textReport(result))}</pre>
 <h2>What clients were told when a call was not answered</h2>
-${table(['text', 'times'], result.errors)}
+${table(['text', 'times'], result.errors)}`;
+}
+
+/** Returns a self-contained page with the verdict, each fault, and a timeline on which faults, workloads and output have a column each. */
+export function htmlReport(result: ChaosResult): string {
+  const { faults, timeline } = result;
+  const rows = timeline.map(({ atMs, source, text }) => [
+    Math.round(atMs / 100) / 10,
+    ...['fault', 'workload', 'command'].map((column) => (column === source ? text : '')),
+  ]);
+  const body = `<h1>kuorum chaos: ${escapeText(result.scenario)}</h1>
+<p class="dim">${escapeText(`${result.startedAt}, ${result.machine}, kuorum ${result.version}: ${result.command}`)}</p>
+<pre class="${result.verdict === 'passed' ? 'good' : 'bad'}">${escapeText(verdictText(result))}</pre>
+${hasFigures(result) ? clientSections(result) : ''}
 <h2>Faults</h2>
 ${table(
   ['no.', 'fault', 'at', 'detail', 'from, s', 'to, s', 'wrong'],
@@ -42,6 +55,8 @@ ${table(
     Math.round(f.toMs / 100) / 10,
     f.problem ?? '',
   ]),
-)}`;
+)}
+<h2>Timeline</h2>
+${table(['time, s', 'faults', 'workloads', 'output'], rows)}`;
   return htmlPage(`kuorum chaos: ${result.scenario}, seed ${result.seed}`, body);
 }

@@ -37,6 +37,13 @@ void t.test('tooLong names an outage that no fault explains', (t) => {
   t.end();
 });
 
+void t.test('the time before the first fault is no outage', (t) => {
+  const late = sampleCalls.filter(({ startMs }) => startMs >= 4200);
+  t.hasStrict(availabilityOf(late, 10_000, 4200), { available: 1, longestMs: 100 });
+  t.strictSame(outagesByFault([{ ...sampleFaults[0]!, fromMs: 4000 }], late, 10_000)[0]?.longestMs, 250);
+  t.end();
+});
+
 void t.test('availabilityOf is 0 for a run without a write', (t) => {
   t.strictSame(availabilityOf([], 5000).available, 0);
   t.end();
@@ -44,7 +51,7 @@ void t.test('availabilityOf is 0 for a run without a write', (t) => {
 
 void t.test('outagesByFault returns the longest silence during or shortly after each fault', (t) => {
   t.strictSame(outagesByFault(sampleFaults, sampleCalls, 10_000), [
-    { fault: 'kill', count: 1, leaderHits: 1, medianMs: 1300, longestMs: 1300 },
+    { fault: 'kill', count: 1, leaderHits: 1, medianMs: 1250, longestMs: 1250 },
     { fault: 'mute', count: 1, leaderHits: 0, medianMs: 100, longestMs: 100 },
   ]);
   t.end();
@@ -55,7 +62,7 @@ void t.test('outagesByFault counts a silence once, although a second fault begin
   const second = { ...kill, fault: 'pause', fromMs: kill.fromMs + 1000 } as const;
   const lengths = outagesByFault([kill, second], sampleCalls, 10_000).map(({ fault, longestMs }) => [fault, longestMs]);
   t.strictSame(lengths, [
-    ['kill', 1300],
+    ['kill', 1250],
     ['pause', 100],
   ]);
   t.end();

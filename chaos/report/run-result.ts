@@ -1,10 +1,33 @@
 import type { Violation } from '../../sim/check/index.ts';
 import type { Span } from '../cluster/sampler.ts';
 import type { FaultRecord } from '../faults/fault-runner.ts';
-import type { Availability, FaultSummary, Outage, Throughput } from './availability.ts';
+import type { Availability, FaultSummary, Throughput } from './availability.ts';
 
-/** The content of `report.json`, from which the text and the picture are made. Times are milliseconds since the start of the load. */
-export interface RunResult {
+/** A line of the timeline. */
+export interface Entry {
+  readonly atMs: number;
+  readonly source: 'fault' | 'command' | 'workload';
+  readonly text: string;
+}
+
+/** One claim of a run, such as an expectation. It is a line of the verdict, and a test case in JUnit. */
+export interface Check {
+  readonly name: string;
+  /** `file:line` of an expectation */
+  readonly place?: string;
+  readonly outcome: 'passed' | 'failed' | 'not tried';
+  readonly problems: readonly string[];
+  readonly measured?: string;
+}
+
+export const checkOf = (name: string, problems: readonly string[]): Check => ({
+  name,
+  outcome: problems.length === 0 ? 'passed' : 'failed',
+  problems,
+});
+
+/** The content of `report.json`, from which the texts and the picture are made. Times are milliseconds since the start of the load. */
+export interface ChaosResult extends Partial<ClientFigures> {
   readonly scenario: string;
   readonly seed: number;
   readonly replicas: number;
@@ -12,8 +35,24 @@ export interface RunResult {
   readonly version: string;
   readonly machine: string;
   readonly durationMs: number;
+  /** the user's command; with our own clients, the command that repeats the run */
   readonly command: string;
+  /** of the user's command */
+  readonly exitCode?: number;
+  readonly verdict: 'passed' | 'failed' | 'incomplete' | 'interrupted';
+  readonly isInterrupted: boolean;
+  readonly checks: readonly Check[];
+  /** of all checks */
+  readonly problems: readonly string[];
   readonly faults: readonly FaultRecord[];
+  readonly timeline: readonly Entry[];
+  /** the file for `kuorum replay`, after a failure */
+  readonly recording?: string;
+}
+
+/** What our own clients have seen. */
+export interface ClientFigures {
+  readonly durationMs: number;
   readonly faultSummary: readonly FaultSummary[];
   readonly etcd: Availability & Throughput;
   readonly kubernetes: Availability & Throughput;
@@ -39,4 +78,7 @@ export interface RunResult {
   readonly violations: readonly Violation[];
 }
 
-export type { Outage };
+/** The result of a run whose load were our own clients. */
+export type RunResult = ChaosResult & ClientFigures;
+
+export const hasFigures = (result: ChaosResult): result is RunResult => result.checked !== undefined;

@@ -11,17 +11,18 @@ function apiLine(result: RunResult, api: 'etcd' | 'kubernetes'): string {
   return (
     `  ${apiNames[api].padEnd(16)}${String(calls).padStart(8)} calls, ${percent(answered / Math.max(1, calls))} answered; ` +
     `${writes} writes acknowledged; writes got through ${percent(available)} of the time, ` +
-    `${outages.length} outages, the longest ${seconds(longestMs)}`
+    `${counted(outages.length, 'outage')}, the longest ${seconds(longestMs)}`
   );
 }
 
 /** Returns the report for a terminal: the faults, their effect, and the violations. */
 export function textReport(result: RunResult): string {
   const { checked, violations, faultSummary } = result;
+  const none = result.verdict === 'incomplete' ? 'Faults are missing, so this says little.' : 'No violations.';
   const lines = [
     '',
     `${result.scenario}, seed ${result.seed}: ${counted(result.replicas, 'replica')}, ${seconds(result.durationMs)}, ` +
-      `${result.faults.length} faults, ${result.leaderChanges} leader changes`,
+      `${counted(result.faults.length, 'fault')}, ${counted(result.leaderChanges, 'leader change')}`,
     '',
     apiLine(result, 'etcd'),
     apiLine(result, 'kubernetes'),
@@ -39,9 +40,8 @@ export function textReport(result: RunResult): string {
       `${checked.kubeEvents} watch events of the Kubernetes API (${checked.kubeGaps} watches had to list again)`,
     ...(checked.authAnswers === undefined ? [] : [`  ${checked.authAnswers} answers to a user whose rights change`]),
     '',
-    violations.length === 0 ? '  No violations.' : `  ${violations.length} VIOLATIONS:`,
+    violations.length === 0 ? `  ${none}` : `  ${violations.length} VIOLATIONS:`,
     ...violations.map(({ checker, text }) => `  - ${checker}: ${text.replaceAll('\n', '\n    ')}`),
-    '',
   ];
   return lines.join('\n');
 }

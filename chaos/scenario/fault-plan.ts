@@ -1,13 +1,17 @@
+import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
-import { faultKindOf } from './fault-kinds.ts';
-import type { FaultName } from './fault-kinds.ts';
-import type { Scenario } from './scenarios.ts';
+import { faultKindOf } from '../faults/fault-table.ts';
+import type { FaultName } from '../faults/fault-table.ts';
+import { secondsText } from '../waits.ts';
+import type { FaultEntry, Scenario, TimeRange } from './scenario.ts';
 
-/** A planned fault. Everything about it is drawn in advance, except for the leader at its time. */
+/** A planned fault. Everything about it is drawn in advance, except for the leader and the pods at its time. */
 export interface PlannedFault {
   readonly number: number;
   readonly fault: FaultName;
-  readonly target: 'leader' | 'follower';
+  readonly entry: FaultEntry;
+  /** true if a fault of a replica without a target prefers the leader */
+  readonly prefersLeader: boolean;
   /** a number in [0, 1) that chooses among the possible targets */
   readonly pick: number;
   /** a number in [0, 1) for the strength, if the fault has one */
@@ -18,45 +22,66 @@ export interface PlannedFault {
   readonly overlaps: boolean;
 }
 
-const between = (random: Random, [low, high]: readonly [number, number]): number =>
-  Math.round(low + random.next() * (high - low));
+const between = (random: Random, [low, high]: TimeRange): number => Math.round(low + random.next() * (high - low));
 
-function weighted(random: Random, weights: readonly [FaultName, number][]): FaultName | undefined {
-  let left = random.next() * weights.reduce((sum, [, weight]) => sum + weight, 0);
-  for (const [name, weight] of weights) {
-    left -= weight;
-    if (left < 0) return name;
-  }
-  return weights.at(-1)?.[0];
+function weighted(random: Random, entries: readonly FaultEntry[]): FaultEntry {
+  let left = random.next() * entries.reduce((sum, { weight }) => sum + weight, 0);
+  return entries.find(({ weight }) => (left -= weight) < 0) ?? entries.at(-1)!;
 }
 
-/** Returns the scenario's faults that fit the number of replicas, with their weights. */
-export const possibleFaults = ({ weights }: Scenario, replicas: number): [FaultName, number][] =>
-  (Object.entries(weights) as [FaultName, number][]).filter(
-    ([name]) => replicas >= (faultKindOf(name).replicasMin ?? 1),
-  );
-
 /**
- * Yields the faults of a scenario without an end. Equal seeds give equal plans. Each kind comes once before any comes
- * again, so that a short run covers as many as possible. Then the weights decide.
+ * Draws entries without an end. One of the scenario's own comes first. Each comes once before any comes again, so that a short
+ * run covers as many as possible. Then the weights decide.
  */
+function* drawn(all: readonly FaultEntry[], random: Random): Generator<FaultEntry, void> {
+  let unseen = all;
+  for (let choices = all.filter(({ isExtra }) => !isExtra); choices.length > 0;) {
+    const entry = weighted(random, choices);
+    yield entry;
+    unseen = unseen.filter((each) => each !== entry);
+    choices = [...(unseen.length > 0 ? unseen : all)];
+  }
+}
+
+/** Yields the faults of a scenario. Equal seeds give equal plans. */
 export function* planFaults(scenario: Scenario, replicas: number, random: Random): Generator<PlannedFault, void> {
-  const all = possibleFaults(scenario, replicas);
-  if (all.length === 0) return;
-  let unseen = [...all];
-  for (let number = 1; ; number++) {
-    const fault = weighted(random, unseen.length > 0 ? unseen : all);
-    if (fault === undefined) return;
-    unseen = unseen.filter(([name]) => name !== fault);
+  let number = 0;
+  for (const entry of scenario.isRandom ? drawn(scenario.faults, random) : scenario.faults) {
     yield {
-      number,
-      fault,
-      target: random.next() < scenario.leaderChance ? 'leader' : 'follower',
+      number: ++number,
+      fault: entry.fault,
+      entry,
+      prefersLeader: random.next() < scenario.leaderChance,
       pick: random.next(),
       strength: random.next(),
-      gapMs: between(random, scenario.gapMs),
-      durationMs: between(random, faultKindOf(fault).durationMs),
+      // even a short command meets the first fault
+      gapMs: between(random, number === 1 ? [0, 0] : scenario.gapMs),
+      durationMs: between(random, entry.durationMs ?? faultKindOf(entry.fault).durationMs),
       overlaps: random.next() < scenario.overlapChance && replicas > 1,
     };
   }
+}
+
+const shownMax = 100;
+
+/** Describes the faults that would fit into a run if the cluster recovered at once. */
+export function planLines(run: { scenario: Scenario; replicas: number; seed: number; durationMs: number }): string[] {
+  const lines: string[] = [];
+  let endMs = 0;
+  for (const planned of planFaults(run.scenario, run.replicas, seededRandom(run.seed))) {
+    const { number, fault, entry, gapMs, durationMs, overlaps, prefersLeader } = planned;
+    endMs = (entry.atMs ?? endMs + gapMs) + (overlaps ? 0 : durationMs);
+    if (run.scenario.isRandom && endMs > run.durationMs) break;
+    if (run.scenario.isRandom && number > shownMax) return [...lines, '   …'];
+    const { hits } = faultKindOf(fault);
+    const replica = prefersLeader || run.replicas === 1 ? 'leader' : 'follower';
+    const pods = `${entry.count ?? 1} of the pods ${entry.target} in ${entry.namespace ?? 'default'}`;
+    const target = hits === 'pods' ? pods : (entry.target ?? (hits === 'node' || hits === 'all' ? hits : replica));
+    const after = `${secondsText(gapMs)} after the ${overlaps ? 'start' : 'end'} of fault ${number - 1}`;
+    const start = entry.atMs === undefined ? (number === 1 ? 'at the start' : after) : `at ${secondsText(entry.atMs)}`;
+    const waits = fault.startsWith('node-') && entry.durationMs === undefined;
+    const length = waits ? ', until its pods have moved' : durationMs > 0 ? `, for ${secondsText(durationMs)}` : '';
+    lines.push(`${String(number).padStart(4)}  ${fault} (${target}) ${start}${length}`);
+  }
+  return lines;
 }

@@ -1,22 +1,29 @@
 import type { Command } from 'commander';
-import { scenarioNames, scenarioOf } from '../../chaos/scenario/scenarios.ts';
-import type { ChaosFlags } from './chaos.ts';
+import { builtInScenarios } from '../../chaos/scenario/built-in.ts';
+import type { ChaosFlags } from './chaos-options.ts';
 import { exitWithCouldNotRun } from './fault-flags.ts';
 
-const scenarioLines = scenarioNames.map((name) => `  ${name.padEnd(14)}${scenarioOf(name).text}`).join('\n');
+const scenarioLines = [...builtInScenarios]
+  .map(([name, text]) => `  ${name.padEnd(14)}${/^description: (.*)/m.exec(text)?.[1]}`)
+  .join('\n');
 
-/** `kuorum chaos`. The exit code is 0 without violations, 1 with violations, and 2 if it could not run. */
+/** `kuorum chaos`. The exit code is 0 if the run has passed, 1 if it has failed, and 2 if it could not run or is incomplete. */
 export function registerChaosCommand(program: Command): void {
   program
     .command('chaos [command...]')
     .description('inject faults while your command runs, or else check under load that a new cluster loses no data')
-    .option('--scenario <name>', 'which faults to inject (see below; default: mixed, or failover with a command)')
-    .option('--duration <time>', 'length of the run, such as 30s, 5m or 1h (default: 60s, or until the command ends)')
+    .option('--scenario <name>', 'a scenario file, or a name from below (default: mixed, or failover with a command)')
+    .option('--print', "print the scenario's file, as a start for your own")
+    .option('--dry-run', 'check the scenario and print the plan of its faults, without starting anything')
+    .option(
+      '--duration <time>',
+      'length of the run, such as 30s, 5m or 1h (default: 60s, or until the command or the list of faults ends)',
+    )
     .option('--seed <number>', 'the same seed repeats the same sequence of faults (default: random)')
     .option('--replicas <n>', 'number of control plane replicas: 1, 3 or 5 (default: 3)')
     .option(
       '--runtime <runtime>',
-      'with a command: simulated or oci (default: oci for the scenario nodes, else simulated)',
+      'simulated or oci (default: oci for faults of nodes, pod-pause and pod-cut, else simulated)',
     )
     .option('--clients <n>', 'number of etcd API clients; five more use the Kubernetes API (default: 5)')
     .option('--period <time>', 'average pause between two calls of a client (default: 25ms)')
@@ -26,13 +33,14 @@ export function registerChaosCommand(program: Command): void {
       'let replicas change between this version and another: the folder of its package, or a commit of this checkout',
     )
     .option('--report <dir>', 'write report.html, report.json and timeline.svg to this directory')
+    .option('--junit <file>', 'write each check as a test case in JUnit XML')
     .option(
       '--data-dir <dir>',
       'folder of a running cluster, or an empty one for a new cluster whose data is kept (default: a temporary folder)',
     )
     .addHelpText(
       'after',
-      `\nScenarios:\n${scenarioLines}\n\nExamples:\n  kuorum chaos\n  kuorum chaos --scenario kill-leader --duration 30s\n  kuorum chaos --duration 30m --seed 7 --replicas 5 --report chaos-report\n  kuorum chaos -- ./smoke.sh\n  kuorum chaos --data-dir .kuorum --scenario nodes -- npm test`,
+      `\nScenarios:\n${scenarioLines}\n\nExamples:\n  kuorum chaos\n  kuorum chaos --scenario kill-leader --duration 30s\n  kuorum chaos --duration 30m --seed 7 --replicas 5 --report chaos-report\n  kuorum chaos --scenario failover --print > my.yaml\n  kuorum chaos --scenario my.yaml --junit chaos.xml\n  kuorum chaos -- ./smoke.sh\n  kuorum chaos --data-dir .kuorum --scenario nodes -- npm test`,
     )
     .passThroughOptions()
     .exitOverride(exitWithCouldNotRun)

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { kuorum, startCluster } from '../../e2e/testing/local-cluster.ts';
-import type { CommandResult } from './command-report.ts';
+import { kuorum, startCluster } from '../e2e/testing/local-cluster.ts';
+import type { ChaosResult } from './report/run-result.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
@@ -16,7 +16,7 @@ void t.test('kuorum chaos runs a command while it kills the leader of a running 
     400_000,
   );
   t.equal(code, 1, stdout + stderr);
-  const { timeline, problems } = JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')) as CommandResult;
+  const { timeline, problems } = JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')) as ChaosResult;
   const texts = (source: string): string[] =>
     timeline.filter((entry) => entry.source === source).map(({ text }) => text);
   t.strictSame(texts('fault'), ['kill replica-1 (leader)', 'replica-1 is back']);
@@ -29,11 +29,4 @@ void t.test('kuorum chaos runs a command while it kills the leader of a running 
   const ended = await kuorum(['chaos', ...flags, '--', 'sh', '-c', 'kill $PPID; sleep 600'], 400_000);
   t.match([ended.code, ended.stdout], [2, /Interrupted after/]);
   t.hasStrict(JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')), { isInterrupted: true });
-});
-
-void t.test('kuorum chaos refuses a scenario that loses data, and flags of its own load, with a command', async (t) => {
-  const disk = await kuorum(['chaos', '--scenario', 'disk', '--', 'true']);
-  t.match([disk.code, disk.stderr], [2, /the scenario disk does not work with a command/]);
-  const clients = await kuorum(['chaos', '--clients', '2', '--', 'true']);
-  t.match([clients.code, clients.stderr], [2, /--clients has no effect with a command/]);
 });

@@ -1,0 +1,88 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { sleep } from '../../base/clock.ts';
+import { namespacesOf } from '../../cluster/cluster.ts';
+import type { Layout } from '../../cluster/files.ts';
+import type { InitProcess } from '../../node/namespaces/init-process.ts';
+
+/** The nftables table with the rules that cut a node off. */
+const cutTable = 'kuorum-chaos';
+const kubeletPort = 10_250;
+const pollMs = 20;
+
+/** Tells apart the files of programs that run at the same time. */
+let programs = 0;
+
+/** Runs programs in a node with real containers: in its network, and beside its processes. */
+export class NodeShell {
+  readonly #first: InitProcess;
+  readonly #apiPort: number;
+
+  constructor(layout: Layout, node: string) {
+    this.#first = namespacesOf(layout).initOf(node);
+    this.#apiPort = layout.config.port;
+  }
+
+  /** False if the node simulates its pods, or does not run. */
+  get exists(): boolean {
+    return this.#first.pid !== undefined;
+  }
+
+  /** Drops all packets between the node and the others. The API and the kubelet reach each other through the node's loopback, so that is cut, too. */
+  async cut(): Promise<void> {
+    const ports = `{ ${this.#apiPort}, ${kubeletPort} }`;
+    await this.#drop(cutTable, ['iifname eth0', `iifname lo tcp dport ${ports}`], ['oifname eth0']);
+  }
+
+  /** Drops all packets from and to the addresses of a pod, until `join(table)`. */
+  async cutAddresses(table: string, addresses: readonly string[]): Promise<void> {
+    const all = (side: string): string[] => addresses.map((ip) => `${ip.includes(':') ? 'ip6' : 'ip'} ${side} ${ip}`);
+    await this.#drop(table, all('saddr'), all('daddr'));
+  }
+
+  async join(table = cutTable): Promise<void> {
+    // a node that has started again has lost the table
+    await this.#run(`nft 'add table inet ${table}; delete table inet ${table}'`);
+  }
+
+  /** Sends a signal to each process whose root is that of one of these containers, and returns their number. */
+  async signalContainers(ids: readonly string[], signal: 'STOP' | 'CONT' | '0'): Promise<number> {
+    if (ids.length === 0) return 0;
+    const root = `^([^ ]+ ){3}([^ ]+ / .*(${ids.join('|')})|[^ ]*(${ids.join('|')})[^ ]* / )`;
+    const pids = `$(grep -lsE '${root}' /proc/[0-9]*/mountinfo | cut -d/ -f3)`;
+    const output = await this.#run(`for pid in ${pids}; do ! kill -${signal} $pid 2>/dev/null || echo $pid; done`);
+    return output.match(/\d+/g)?.length ?? 0;
+  }
+
+  async #drop(table: string, entering: readonly string[], leaving: readonly string[]): Promise<void> {
+    const rules = (matches: readonly string[]): string => matches.map((match) => `${match} drop;`).join(' ');
+    const chains = [
+      `chain in { type filter hook prerouting priority -400; ${rules(entering)} }`,
+      `chain out { type filter hook postrouting priority 400; ${rules(leaving)} }`,
+    ];
+    await this.#run(`nft 'table inet ${table} { ${chains.join(' ; ')} ; }'`);
+  }
+
+  /** Returns the output of `nft -j list ruleset`. */
+  rules(): Promise<string> {
+    return this.#run('nft -j list ruleset');
+  }
+
+  /** Runs a shell program in the node, and returns its output. Throws if it fails. */
+  async #run(program: string): Promise<string> {
+    const name = `chaos-${process.pid}-${++programs}`;
+    const path = join(this.#first.folder, name);
+    const code = `${path}.code`;
+    const steps = ['PATH=$PATH:/usr/sbin:/sbin', `${program} >${name}.output 2>&1`, `echo $? >${name}.code`];
+    await this.#first.run(name, steps.join('\n'));
+    while (!existsSync(code) || !readFileSync(code, 'utf8').endsWith('\n')) {
+      if (this.#first.pid === undefined) throw new Error('the node has ended');
+      await sleep(pollMs);
+    }
+    const text = readFileSync(`${path}.output`, 'utf8');
+    const hasFailed = readFileSync(code, 'utf8') !== '0\n';
+    for (const ending of ['output', 'code', 'pid']) rmSync(`${path}.${ending}`, { force: true });
+    if (hasFailed) throw new Error(`${program}: ${text.trim()}`);
+    return text;
+  }
+}

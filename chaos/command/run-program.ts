@@ -1,0 +1,83 @@
+import { spawn } from 'node:child_process';
+import { constants } from 'node:os';
+import type { Readable } from 'node:stream';
+import { linkedAbort } from '../../base/abort.ts';
+import { sleep } from '../../base/clock.ts';
+import { UserError } from '../../base/user-error.ts';
+import { descendantsOf, signalAll } from '../cluster/process-tree.ts';
+import type { Run } from '../run.ts';
+import { secondsText } from '../waits.ts';
+
+export interface ProgramOptions {
+  readonly env: NodeJS.ProcessEnv;
+  readonly cwd?: string;
+  readonly input: 'inherit' | 'ignore';
+  /** ends the program, with all that it has started */
+  readonly signal: AbortSignal;
+  readonly onLine: (line: string) => void;
+}
+
+const lineCharactersMax = 2000;
+/** After SIGTERM, the program has this time to clean up. */
+const endWithinMs = 5000;
+/** Programs that it leaves behind may keep its output open. */
+const outputWithinMs = 500;
+const lastLinesMax = 5;
+
+async function readLines(output: Readable, onLine: (line: string) => void): Promise<void> {
+  let rest = '';
+  for await (const text of output.setEncoding('utf8')) {
+    const lines = `${rest}${text}`.split(/\r?\n/);
+    rest = lines.at(-1)!.length > lineCharactersMax ? '' : lines.pop()!;
+    for (const line of lines) onLine(line);
+  }
+  if (rest !== '') onLine(rest);
+}
+
+/** Resolves with the exit code that a shell would report. */
+export function runProgram([program = '', ...args]: readonly string[], options: ProgramOptions): Promise<number> {
+  const { env, cwd, input, signal, onLine } = options;
+  const child = spawn(program, args, { env, cwd, stdio: [input, 'pipe', 'pipe'] });
+  const outputs = Promise.allSettled([child.stdout, child.stderr].map((output) => readLines(output, onLine)));
+  const interrupt = (): void => {
+    signalAll(child.pid === undefined ? [] : [child.pid, ...descendantsOf(child.pid)], 'SIGTERM');
+    setTimeout(() => child.kill('SIGKILL'), endWithinMs).unref();
+  };
+  if (signal.aborted) interrupt();
+  signal.addEventListener('abort', interrupt);
+  return new Promise((resolve, reject) => {
+    child.once('error', ({ code, message }: NodeJS.ErrnoException) =>
+      reject(new UserError(`${program}: ${code === 'ENOENT' ? 'command not found' : message}`)),
+    );
+    child.once('exit', (code, name) => {
+      signal.removeEventListener('abort', interrupt);
+      const exitCode = code ?? 128 + constants.signals[name ?? 'SIGKILL'];
+      void Promise.race([outputs, sleep(outputWithinMs)]).then(() => resolve(exitCode));
+    });
+  });
+}
+
+/** Runs a `run:` of the scenario in its folder. If it fails, resolves with the reason and its last lines. */
+export async function runScript(
+  { env, scenario, signal }: Run,
+  script: string,
+  timeoutMs: number,
+  onLine: (line: string) => void,
+): Promise<string | undefined> {
+  const { controller, unlink } = linkedAbort([signal]);
+  const timer = setTimeout(() => controller.abort(), timeoutMs);
+  let last: string[] = [];
+  const keep = (line: string): void => {
+    if (line.trim() !== '') last = [...last, line].slice(-lastLinesMax);
+    onLine(line);
+  };
+  const options = { env, cwd: scenario.folder, input: 'ignore', signal: controller.signal, onLine: keep } as const;
+  const code = await runProgram(['sh', '-ec', script], options);
+  clearTimeout(timer);
+  unlink();
+  if (code === 0 && !controller.signal.aborted) return undefined;
+  const how = controller.signal.aborted
+    ? `did not end within ${secondsText(timeoutMs)}`
+    : `ended with exit code ${code}`;
+  return [`the command ${how}`, ...last.map((line) => `  | ${line}`)].join('\n');
+}

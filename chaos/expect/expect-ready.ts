@@ -1,0 +1,108 @@
+import { isReady } from '../../api/meta/conditions.ts';
+import { matcherOfSelector } from '../../api/meta/labels.ts';
+import type { DaemonSet, Deployment } from '../../api/types/apps-v1.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
+import { systemClock } from '../../base/clock.ts';
+import { counted } from '../../base/text/counted.ts';
+import { ifFound } from '../../client/api-errors.ts';
+import { InformerFactory } from '../../client/informer.ts';
+import { daemonSets, deployments, pods, statefulSets } from '../../client/resources.ts';
+import { checkOf } from '../report/run-result.ts';
+import type { Part, Run } from '../run.ts';
+import { workloadPattern } from '../scenario/scenario.ts';
+import type { ReadyExpectation } from '../scenario/scenario.ts';
+import { secondsText, until } from '../waits.ts';
+import { judgeSpans } from './judge-spans.ts';
+import type { BadSpan } from './judge-spans.ts';
+
+const startMs = 120_000;
+const statesMax = 3;
+const workloads = { deployment: deployments, statefulset: statefulSets, daemonset: daemonSets };
+
+const counts = (pod: Pod): boolean => isReady(pod) && pod.metadata?.deletionTimestamp === undefined;
+
+function stateOf({ metadata, spec, status }: Pod): string {
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const waiting = containers.map(({ state }) => state?.waiting?.reason).find(Boolean);
+  const unscheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message;
+  const state = waiting ?? unscheduled ?? (status?.phase === 'Running' ? 'running, but not ready' : status?.phase);
+  const where = spec?.nodeName ? ` on ${spec.nodeName}` : '';
+  return `${metadata?.name}${where}: ${metadata?.deletionTimestamp === undefined ? state : 'being deleted'}`;
+}
+
+const notReadyIn = (all: readonly Pod[]): string[] =>
+  all
+    .filter((pod) => !counts(pod))
+    .slice(0, statesMax)
+    .map(stateOf);
+
+/** Returns the selector of the expected pods, and their number. */
+async function podsOf({ client }: Run, { ready, namespace, atLeast }: Omit<ReadyExpectation, 'place' | 'withinMs'>) {
+  const [, kind, name = ''] = workloadPattern.exec(ready) ?? [];
+  if (kind === undefined) return { labelSelector: ready, wanted: atLeast ?? 1 };
+  const resource = client.resource<Deployment & DaemonSet>(workloads[kind as keyof typeof workloads]);
+  let workload = await ifFound(resource.get(name, namespace));
+  if (workload === undefined) throw new Error(`there is no ${ready} in the namespace ${namespace}`);
+  // a DaemonSet knows its size once its controller has seen it
+  const isSeen = async () => (workload = await resource.get(name, namespace)).status?.observedGeneration !== undefined;
+  if (kind === 'daemonset') await until(isSeen, startMs);
+  const size = workload.spec?.replicas ?? workload.status?.desiredNumberScheduled ?? 0;
+  if (atLeast !== undefined && atLeast > size)
+    throw new Error(`atLeast is ${atLeast}, but ${ready} has ${counted(size, 'pod')}`);
+  return { labelSelector: matcherOfSelector(workload.spec?.selector).toString(), wanted: atLeast ?? size };
+}
+
+/** Waits until the pods are ready. Throws with the state of those that are not. */
+export async function untilReady(run: Run, expected: Parameters<typeof podsOf>[1]): ReturnType<typeof podsOf> {
+  const { labelSelector, wanted } = await podsOf(run, expected);
+  const { ready, namespace } = expected;
+  let all: Pod[] = [];
+  const areReady = async (): Promise<boolean> => {
+    all = (await run.client.resource(pods).list({ namespace, labelSelector })).items;
+    return all.filter(counts).length >= wanted;
+  };
+  if (!(await areReady())) run.progress(`waiting for ${counted(wanted, 'ready pod')} of ${ready}`);
+  if (await until(areReady, startMs)) return { labelSelector, wanted };
+  const states = notReadyIn(all).join('; ') || `there are no others in the namespace ${namespace}`;
+  const few = `${ready} has only ${all.filter(counts).length} of ${wanted} pods ready`;
+  throw new Error(`${few} after ${secondsText(startMs)}, without any fault: ${states}`);
+}
+
+/** Follows the pods, and notes each time in which too few of them are ready. */
+export async function expectReady(run: Run, expected: ReadyExpectation): Promise<Part> {
+  const { ready, namespace, withinMs, place } = expected;
+  const { labelSelector, wanted } = await untilReady(run, expected);
+  const factory = new InformerFactory(run.client);
+  const informer = factory.informer<Pod>(pods, { namespace, labelSelector });
+  factory.start();
+  await factory.synced();
+  /** by the monotonic clock; the last one may have no end yet */
+  const dips: { fromMs: number; toMs?: number; fewest: number; states: string[] }[] = [];
+  const openDip = () => (dips.at(-1)?.toMs === undefined ? dips.at(-1) : undefined);
+  const note = (): void => {
+    const all = informer.lister.list();
+    const count = all.filter(counts).length;
+    if (count < wanted && !openDip()) dips.push({ fromMs: systemClock.monotonicMs(), fewest: count, states: [] });
+    const dip = openDip();
+    if (dip === undefined) return;
+    if (count >= wanted) dip.toMs = systemClock.monotonicMs();
+    else Object.assign(dip, { fewest: Math.min(dip.fewest, count), states: notReadyIn(all) });
+  };
+  informer.addHandlers({ added: note, updated: note, deleted: note });
+  const finish: Part['finish'] = async (faults) => {
+    await until(() => systemClock.monotonicMs() - (openDip()?.fromMs ?? -Infinity) > withinMs, Infinity);
+    const spans = dips.map(({ fromMs, toMs, fewest, states }): BadSpan => ({
+      what: `only ${fewest} of ${counted(wanted, 'pod')} ${fewest === 1 ? 'was' : 'were'} ready`,
+      fromMs: fromMs - run.zeroMs,
+      toMs: (toMs ?? systemClock.monotonicMs()) - run.zeroMs,
+      isOpen: toMs === undefined,
+      detail: states.join('\n  '),
+    }));
+    const { problems, longestMs } = judgeSpans(spans, faults, withinMs);
+    const size = counted(wanted, 'pod');
+    const goal = withinMs === 0 ? `keeps ${size} ready` : `has ${size} ready again within ${secondsText(withinMs)}`;
+    const measured = longestMs > 0 ? `it took at most ${secondsText(longestMs)}` : undefined;
+    return { ...checkOf(`${ready} ${goal}`, problems), place, measured };
+  };
+  return { finish, close: () => factory.stop() };
+}

@@ -1,0 +1,40 @@
+import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
+import { planFaults } from '../scenario/fault-plan.ts';
+import { parseScenario } from '../scenario/read-scenario.ts';
+import { chooseVictims } from './choose-victims.ts';
+
+const replicas = ['replica-1', 'replica-2', 'replica-3'];
+const plannedOf = (entry: string) => {
+  const [planned] = planFaults(parseScenario(`faults: [{fault: ${entry}}]`, 'my.yaml', '.'), 3, seededRandom(1));
+  return { ...planned!, pick: 0 };
+};
+
+/** replica-1 leads; a lasting fault has hit replica-3 */
+const cases: readonly (readonly [fault: string, lasting: string | undefined, chosen: string[] | string])[] = [
+  ['kill, target: leader', undefined, ['replica-1']],
+  ['kill, target: follower', undefined, ['replica-2']],
+  ['kill, target: replica-3', undefined, ['replica-3']],
+  ['kill, target: leader', 'pause', 'it would leave no majority'],
+  ['kill, target: leader', 'slow-disk', ['replica-1']],
+  ['kill, target: leader, at: 1s', 'pause', ['replica-1']],
+  ['kill, target: leader, at: 1s', 'replace', 'it would leave no majority'],
+  ['replace, target: leader, at: 1s', 'pause', 'it would leave no majority'],
+  ['slow-disk, target: replica-3', 'pause', 'it found no replica-3 that runs without a fault'],
+  ['restart-all', 'slow-disk', 'another fault of a replica still lasts'],
+  ['node-cut, target: node-2', undefined, ['node-2']],
+  ['pod-kill, target: a=b, count: all', undefined, ['web-1', 'web-2']],
+  [
+    'pod-kill, target: a=b, count: 3',
+    undefined,
+    'fewer than 3 running pods have the labels a=b in the namespace default',
+  ],
+];
+
+void t.test('chooseVictims hits the named target, and takes a majority only if the user has timed it so', async (t) => {
+  for (const [fault, other, chosen] of cases) {
+    const running = { pod: ['web-2', 'web-1'], nod: ['node-1', 'node-2'] }[fault.slice(0, 3)] ?? replicas;
+    const lasting = other === undefined ? [] : [{ planned: plannedOf(other), victims: ['replica-3'] }];
+    t.strictSame(chooseVictims(plannedOf(fault), { replicas, leader: 'replica-1', running, lasting }), chosen, fault);
+  }
+});

@@ -1,0 +1,63 @@
+import type { PlannedFault } from '../scenario/fault-plan.ts';
+import { faultKindOf } from './fault-table.ts';
+
+/** The cluster at the time of a fault. */
+export interface Facts {
+  readonly replicas: readonly string[];
+  readonly leader: string | undefined;
+  /** the replicas or nodes that run, or the running pods that the fault selects */
+  readonly running: readonly string[];
+  /** the faults that last */
+  readonly lasting: readonly { readonly planned: PlannedFault; readonly victims: readonly string[] }[];
+}
+
+/** True if the user has chosen the time of a fault that loses no data. Such faults may take the majority together. */
+export const isTimedAndHarmless = ({ entry, fault }: PlannedFault): boolean =>
+  entry.atMs !== undefined && faultKindOf(fault).needs?.includes('own-cluster') !== true;
+
+const rotated = (names: readonly string[], pick: number): string[] => {
+  const at = Math.floor(pick * names.length);
+  return [...names.slice(at), ...names.slice(0, at)];
+};
+
+function chooseReplicas(planned: PlannedFault, facts: Facts, free: readonly string[]): readonly string[] | string {
+  const { replicas, leader, lasting } = facts;
+  const { hits, soft } = faultKindOf(planned.fault);
+  const { target } = planned.entry;
+  const ofReplicas = lasting.filter(({ victims }) => victims.some((name) => replicas.includes(name)));
+  if (hits === 'all') return ofReplicas.length === 0 ? replicas : 'another fault of a replica still lasts';
+  const minority = Math.max(1, Math.floor((replicas.length - 1) / 2));
+  const wanted = hits === 'minority' ? minority : 1;
+  const out = ofReplicas.filter((each) => !faultKindOf(each.planned.fault).soft).flatMap(({ victims }) => victims);
+  const mayTakeMajority =
+    isTimedAndHarmless(planned) && ofReplicas.every((each) => faultKindOf(each.planned.fault).needs === undefined);
+  if (!soft && !mayTakeMajority && out.length + wanted > minority) return 'it would leave no majority';
+  const followers = rotated(
+    free.filter((name) => name !== leader || replicas.length === 1),
+    planned.pick,
+  );
+  const preferred = planned.prefersLeader && free.includes(leader ?? '') ? leader : (followers[0] ?? free[0]);
+  const first = { leader, follower: followers[0] }[target ?? ''] ?? target ?? preferred;
+  if (first === undefined || !free.includes(first))
+    return `it found no ${target ?? 'replica'} that runs without a fault`;
+  return [first, ...followers.filter((name) => name !== first)].slice(0, wanted);
+}
+
+/** Returns the targets of a fault, or why it has none now. It skips those that have a fault already. */
+export function chooseVictims(planned: PlannedFault, facts: Facts): readonly string[] | string {
+  const { hits } = faultKindOf(planned.fault);
+  const { target, namespace = 'default', count = 1, atMs } = planned.entry;
+  const free = facts.running.filter((name) => !facts.lasting.some(({ victims }) => victims.includes(name)));
+  if (hits === 'pods') {
+    const wanted = count === 'all' ? Math.max(1, free.length) : count;
+    if (free.length >= wanted) return rotated(free.toSorted(), planned.pick).slice(0, wanted);
+    const found = free.length === 0 ? 'no running pod has' : `fewer than ${wanted} running pods have`;
+    return `${found} the labels ${target} in the namespace ${namespace}`;
+  }
+  if (hits !== 'node') return chooseReplicas(planned, facts, free);
+  // another node must be able to take the pods
+  const hasOther = facts.lasting.some((each) => faultKindOf(each.planned.fault).hits === 'node');
+  if (hasOther && atMs === undefined) return 'another node has a fault';
+  const node = target ?? rotated(free, planned.pick)[0];
+  return node !== undefined && free.includes(node) ? [node] : `it found no ${target ?? 'node'} without a fault`;
+}

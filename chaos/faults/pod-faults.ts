@@ -1,0 +1,83 @@
+import type { Pod } from '../../api/types/core-v1.ts';
+import { ifFound } from '../../client/api-errors.ts';
+import { pods } from '../../client/resources.ts';
+import type { KubeClient } from '../../client/types.ts';
+import type { NodeShell } from '../cluster/node-shell.ts';
+import type { FaultEntry } from '../scenario/scenario.ts';
+import { unlessAborted } from '../waits.ts';
+import { NotNowError } from './injector.ts';
+import type { Inject, Strike } from './injector.ts';
+
+const listMs = 5000;
+
+/** Resolves with undefined if the API does not answer soon. */
+export const allPods = (client: KubeClient): Promise<Pod[] | undefined> =>
+  unlessAborted(client.resource(pods).list(), AbortSignal.timeout(listMs)).then(
+    ({ items }) => items,
+    () => undefined,
+  );
+
+/** Returns the names of the running pods that a fault selects. */
+export async function runningPods(
+  client: KubeClient,
+  { target, namespace = 'default' }: FaultEntry,
+): Promise<string[]> {
+  const { items } = await client.resource(pods).list({ namespace, labelSelector: target });
+  return items
+    .filter(({ metadata, status }) => status?.phase === 'Running' && metadata?.deletionTimestamp === undefined)
+    .map(({ metadata }) => metadata?.name ?? '');
+}
+
+const namespaceOf = ({ planned }: Strike): string => planned.entry.namespace ?? 'default';
+
+export const killPods: Inject = async (strike) => {
+  const resource = strike.client.resource(pods);
+  const kill = (name: string) => ifFound(resource.delete(name, namespaceOf(strike), { gracePeriodSeconds: 0 }));
+  if (!(await Promise.all(strike.victims.map(kill))).some(Boolean)) throw new NotNowError('its pods are gone');
+  return { detail: 'deleted without a grace period', heal: async () => undefined };
+};
+
+type Undo = () => Promise<unknown>;
+
+/** Returns a fault that does something to each pod on its node. `begin` returns how to undo it. */
+const onNodes =
+  (detail: string, begin: (pod: Pod, node: NodeShell) => Promise<Undo>): Inject =>
+  async (strike) => {
+    const undos: Undo[] = [];
+    const heal = async (): Promise<undefined> => void (await Promise.all(undos.map((undo) => undo())));
+    try {
+      for (const name of strike.victims) {
+        const pod = await ifFound(strike.client.resource(pods).get(name, namespaceOf(strike)));
+        if (pod === undefined) throw new NotNowError(`${name} is gone`);
+        const node = strike.cluster.shellOf(pod.spec?.nodeName ?? '');
+        if (!node.exists || (await node.signalContainers(containersOf(pod), '0')) === 0)
+          throw new NotNowError(`${name} has no process on this machine: it is simulated, or its containers are down`);
+        const undo = await begin(pod, node);
+        // a power cut of the node ends the fault, too
+        undos.push(async () => node.exists && undo());
+      }
+    } catch (error) {
+      await heal();
+      throw error;
+    }
+    return { detail, heal };
+  };
+
+const containersOf = ({ status }: Pod): string[] =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
+    ({ containerID = '' }) => /\/\/(\w+)$/.exec(containerID)?.[1] ?? [],
+  );
+
+export const pausePods = onNodes('SIGSTOP to all processes', async (pod, node) => {
+  // twice, because a process may have started another one meanwhile
+  await node.signalContainers(containersOf(pod), 'STOP');
+  await node.signalContainers(containersOf(pod), 'STOP');
+  return () => node.signalContainers(containersOf(pod), 'CONT');
+});
+
+export const cutPods = onNodes('no packet leaves or enters', async ({ metadata, spec, status }, node) => {
+  if (spec?.hostNetwork) throw new NotNowError(`${metadata?.name} uses the network of its node; use node-cut`);
+  const table = `chaos-${metadata?.uid}`;
+  await node.cutAddresses(table, status?.podIPs?.map(({ ip }) => ip) ?? []);
+  return () => node.join(table);
+});

@@ -1,0 +1,67 @@
+import { isReady } from '../../api/meta/conditions.ts';
+import { tolerates } from '../../api/pods/tolerations.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
+import { counted } from '../../base/text/counted.ts';
+
+/** A fault does not wait for pods that tolerate their node's silence for longer. */
+export const tolerationSecondsMax = 60;
+const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' } as const;
+const namesMax = 3;
+
+const ownerOf = ({ metadata }: Pod) => metadata?.ownerReferences?.find(({ controller }) => controller);
+const isLive = ({ metadata, status }: Pod): boolean =>
+  metadata?.deletionTimestamp === undefined && status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
+
+/** True if the pod is on the node, and does not belong to it. */
+export const mayLeave = (pod: Pod, node: string): boolean =>
+  pod.spec?.nodeName === node && isLive(pod) && !['DaemonSet', 'Node'].includes(ownerOf(pod)?.kind ?? '');
+
+function tolerationSecondsOf({ spec }: Pod): number {
+  const toleration = spec?.tolerations?.find((each) => tolerates(each, unreachable));
+  return toleration === undefined ? 0 : (toleration.tolerationSeconds ?? Infinity);
+}
+
+/** Returns why waiting does not move a pod. */
+function obstacleOf(pod: Pod): string | undefined {
+  const kind = ownerOf(pod)?.kind;
+  const seconds = tolerationSecondsOf(pod);
+  if (kind === undefined) return 'no controller replaces a single pod';
+  if (kind === 'StatefulSet') return 'a StatefulSet does not replace the pods of a silent node';
+  if (seconds <= tolerationSecondsMax) return undefined;
+  return `the toleration of a silent node lasts ${seconds === Infinity ? 'for ever' : `${seconds} s`} (tolerationSeconds)`;
+}
+
+export interface Moves {
+  /** true if more time may move more pods */
+  readonly isPending: boolean;
+  /** for the report */
+  readonly text: string;
+}
+
+/** Compares all pods before the fault of a node with those now. `graceMs` is the time until the node counts as silent. */
+export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[], graceMs: number): Moves {
+  const isOnNode = (pod: Pod): boolean => mayLeave(pod, node);
+  const staying = now.filter(isOnNode);
+  const gone = before.filter((pod) => isOnNode(pod) && !staying.some((it) => it.metadata?.uid === pod.metadata?.uid));
+  const readyLike = (pod: Pod, all: readonly Pod[]): Pod[] =>
+    all.filter((each) => ownerOf(each)?.uid === ownerOf(pod)?.uid && isLive(each) && isReady(each));
+  const isReplaced = (pod: Pod): boolean =>
+    readyLike(pod, now).filter(({ spec }) => spec?.nodeName !== node).length >= readyLike(pod, before).length;
+  const left = [...staying, ...gone.filter((pod) => obstacleOf(pod) !== undefined || !isReplaced(pod))];
+  const namesByReason = new Map<string, string[]>();
+  for (const pod of left) {
+    const early = `the fault ended before the eviction, which takes about ${Math.round(graceMs / 1000) + tolerationSecondsOf(pod)} s`;
+    const reason = obstacleOf(pod) ?? (staying.includes(pod) ? early : 'no replacement became ready on another node');
+    namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), pod.metadata?.name ?? '']);
+  }
+  const stayed = [...namesByReason].map(([reason, names]) => {
+    const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : '';
+    return `${names.slice(0, namesMax).join(', ')}${more} could not move from ${node}: ${reason}`;
+  });
+  const moved = staying.length + gone.length - left.length;
+  const parts = [...(moved > 0 ? [`${counted(moved, 'pod')} moved from ${node}`] : []), ...stayed];
+  return {
+    isPending: left.some((pod) => obstacleOf(pod) === undefined),
+    text: parts.join('; ') || `${node} had no pod that could move`,
+  };
+}

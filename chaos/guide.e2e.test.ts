@@ -1,0 +1,24 @@
+/** Runs what docs/guides/chaos.md shows. nodes.slow.test.ts runs its scenario with real containers. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { shellQuote } from '../base/text/shell-quote.ts';
+import { playSession, sessionOf } from '../e2e/testing/documented-session.ts';
+import { execute, kuorumProgram } from '../e2e/testing/local-cluster.ts';
+import { guide, guideFiles } from './testing/guide-files.ts';
+
+t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+
+void t.test('the scenarios of the guide pass and fail as it shows', async (t) => {
+  const cwd = t.testdir(guideFiles);
+  // a short path, because a cluster has sockets in its folder
+  const TMPDIR = mkdtempSync(join(tmpdir(), 'kuorum-guide-'));
+  t.teardown(() => rmSync(TMPDIR, { recursive: true, force: true }));
+  const { command, args, env } = kuorumProgram([]);
+  const program = [command, ...args].map(shellQuote).join(' ');
+  const run = (line: string) =>
+    execute('sh', ['-c', line.replace('npx kuorum', () => program)], { cwd, env: { ...env, TMPDIR } });
+  await Promise.all(sessionOf(guide).map((step) => playSession(t, [step], run)));
+  t.match(readFileSync(join(cwd, 'chaos.xml'), 'utf8'), 'tests="4" failures="0" errors="0" skipped="0"');
+});

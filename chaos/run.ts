@@ -1,0 +1,89 @@
+import { systemClock } from '../base/clock.ts';
+import type { KubeClient } from '../client/types.ts';
+import { adminClient } from '../cluster/cluster.ts';
+import type { ChaosCluster } from './cluster/chaos-cluster.ts';
+import { Sampler } from './cluster/sampler.ts';
+import type { FaultRecord } from './faults/fault-runner.ts';
+import { KubeRest } from './load/kube-rest.ts';
+import type { Check, Entry } from './report/run-result.ts';
+import type { Scenario } from './scenario/scenario.ts';
+import { until } from './waits.ts';
+
+/** What runs beside the faults and judges their effect: a load, or an expectation. */
+export interface Part {
+  /** resolves when the part ends by itself, which ends the faults, too */
+  readonly ended?: Promise<unknown>;
+  afterFault?(record: FaultRecord): Promise<void>;
+  /** called when all faults are healed, unless the run was interrupted */
+  finish(faults: readonly FaultRecord[]): Promise<Check>;
+  close?(): Promise<unknown>;
+}
+
+export interface Surroundings {
+  /** for the user's commands */
+  readonly env: NodeJS.ProcessEnv;
+  readonly progress: (line: string) => void;
+  readonly onEntry: (entry: Entry) => void;
+  /** aborts if the user interrupts the run */
+  readonly signal: AbortSignal;
+}
+
+const entriesMax = 100_000;
+const lineCharactersMax = 2000;
+const recoveryMs = 60_000;
+const readyzMs = 2000;
+
+/** What all parts of a run share: the cluster, the clock and the timeline. */
+export class Run {
+  readonly scenario: Scenario;
+  readonly cluster: ChaosCluster;
+  readonly client: KubeClient;
+  readonly sampler: Sampler;
+  readonly env: NodeJS.ProcessEnv;
+  readonly progress: Surroundings['progress'];
+  readonly signal: AbortSignal;
+  readonly timeline: Entry[] = [];
+  /** the monotonic clock at the start of the load */
+  zeroMs = systemClock.monotonicMs();
+  readonly #onEntry: Surroundings['onEntry'];
+
+  constructor(scenario: Scenario, cluster: ChaosCluster, { env, progress, onEntry, signal }: Surroundings) {
+    const { layout } = cluster;
+    this.scenario = scenario;
+    this.cluster = cluster;
+    this.client = adminClient(layout, [layout.balancerUrl], 'kuorum-chaos');
+    this.sampler = new Sampler(cluster, this.nowMs);
+    this.env = { ...env, KUBECONFIG: layout.kubeconfig };
+    this.progress = progress;
+    this.signal = signal;
+    this.#onEntry = onEntry;
+  }
+
+  readonly nowMs = (): number => systemClock.monotonicMs() - this.zeroMs;
+
+  /** Adds a line to the timeline. */
+  readonly tell = (source: Entry['source'], text: string): void => {
+    const entry = { atMs: Math.round(this.nowMs()), source, text };
+    // the end matters most
+    if (this.timeline.length >= entriesMax) this.timeline.splice(0, entriesMax / 2);
+    this.timeline.push({ ...entry, text: text.slice(0, lineCharactersMax) });
+    this.#onEntry(entry);
+  };
+
+  /** Sets the clock, once the set-up is over. */
+  begin(nowMs: number): void {
+    this.zeroMs = systemClock.monotonicMs() - nowMs;
+    this.sampler.forgetPast();
+  }
+
+  /** Resolves with false unless these replicas have a leader within a minute, and the Kubernetes API is ready. */
+  async untilServing(names = this.cluster.names): Promise<boolean> {
+    const sinceMs = this.nowMs();
+    const rest = new KubeRest(this.cluster.layout.kubeconfig);
+    const isServing = async (): Promise<boolean> =>
+      names.every((name) => this.sampler.serves(name, sinceMs)) && (await rest.statusOf('/readyz', readyzMs)) === 200;
+    const isBack = await until(isServing, recoveryMs);
+    await rest.close();
+    return isBack;
+  }
+}

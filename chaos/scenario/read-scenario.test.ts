@@ -1,0 +1,85 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { faultNames } from '../faults/fault-table.ts';
+import { guide } from '../testing/guide-files.ts';
+import { parseScenario, readScenario } from './read-scenario.ts';
+
+const text = `setup:
+  - run: ./seed.sh
+faults:
+  - kill
+  - { Fault: Pod-Cut, target: { app: web, v: 007 }, count: all, namespace: shop, at: 1m 30s, duration: 1 s - 2.5s }
+expect:
+  - writesResumeWithin: 500ms
+  - { ready: Deployment/web, within: 5s }
+`;
+
+void t.test('readScenario reads a file as editors save it', async (t) => {
+  const folder = t.testdir({
+    plain: text,
+    windows: `\ufeff${text.replaceAll('\n', '\r\n')}`,
+    powershell: Buffer.from(`\ufeff${text}`, 'utf16le'),
+    mac: text.replaceAll('\n', '\r'),
+    markers: `${text}---\n# nothing more\n`,
+  });
+  for (const name of ['plain', 'windows', 'powershell', 'mac', 'markers']) {
+    const file = join(folder, name);
+    const { setUp, faults, expect } = readScenario(file);
+    t.strictSame(setUp, [{ place: `${file}:2`, run: './seed.sh' }], name);
+    t.hasStrict(faults, [
+      { fault: 'kill', place: `${file}:4` },
+      {
+        fault: 'pod-cut',
+        target: 'app=web,v=007',
+        count: 'all',
+        namespace: 'shop',
+        atMs: 90_000,
+        durationMs: [1000, 2500],
+      },
+    ]);
+    t.hasStrict(expect, [{ writesResumeWithinMs: 500 }, { ready: 'deployment/web', withinMs: 5000 }]);
+  }
+});
+
+const mistakes: readonly (readonly [text: string, told: string])[] = [
+  ['# nothing\n', '1: the file is empty'],
+  ['gap: 1s', '1: the scenario needs a list "faults"'],
+  ['faults: []\n---\nfaults: []', '2: the file has several documents'],
+  ['faults:\n\t- kill', '2: Tabs are not allowed'],
+  ['faults: []\nexpects: []', '2: the key "expects" is unknown (did you mean expect?)'],
+  ['faults: []\nFaults: []', '2: the key "faults" is there twice'],
+  ['faults:\n  fault: kill', '1: faults must be a list'],
+  ['faults:\n- kill\n- kil', '3: the fault "kil" is unknown (did you mean kill?)'],
+  ['faults:\n- fault: kill\n  target:', '3: the key "target" has no value'],
+  ['faults:\n- fault: kill\n  target: *all', '3: target names an anchor that does not exist'],
+  ['faults:\n- fault: kill\n  duration: 5', '3: duration must be a time'],
+  ['faults:\n- fault: kill\n  duration: -5s', '3: duration must be a time'],
+  ['faults:\n- fault: kill\n  duration: 5s-1s', '3: duration must be a time, or a range'],
+  ['faults:\n- fault: kill\n  target: app=web', '3: target of kill must be leader, follower or a replica'],
+  ['faults:\n- fault: node-cut\n  target: leader', '3: target of node-cut must be a node'],
+  ['faults:\n- fault: pod-kill', '2: the fault pod-kill needs the labels of its pods'],
+  ['faults:\n- fault: pod-kill\n  target: web', '3: target must select pods'],
+  ['faults:\n- fault: pod-kill\n  target: a=b c', '3: target is no label selector'],
+  ['faults:\n- {fault: pod-kill, target: a=b, duration: 1s}', '2: duration has no effect for pod-kill'],
+  ['faults:\n- {fault: kill, weight: 2}', '2: weight has no effect without "order: random"'],
+  ['order: random\nfaults:\n- {fault: kill, at: 2s}', '3: at has no effect with "order: random"'],
+  ['faults:\n- {fault: kill, at: 2s}\n- {fault: kill, at: 1s}', '3: the fault is earlier than the one before'],
+  ['faults: []\nleaderChance: 0.5', '2: leaderChance must be from 0% to 100%'],
+  ['faults: []\nsetup:\n- apply: absent.yaml', '3: apply names /absent.yaml, which does not exist'],
+  ['faults: []\nexpect:\n- ready: a=b', '3: ready with labels needs a number of pods'],
+  ['faults: []\nexpect:\n- run: x\n  ready: a=b', '3: the expectation needs exactly one of'],
+];
+
+void t.test('parseScenario names file and line of a mistake', async (t) => {
+  for (const [wrong, told] of mistakes)
+    t.throws(() => parseScenario(wrong, 'my.yaml', '/'), { message: `my.yaml:${told}`, exitCode: 2 }, told);
+});
+
+void t.test('the manual names each fault', async (t) => {
+  const manual = guide + readFileSync('docs/reference/chaos.md', 'utf8');
+  t.strictSame(
+    faultNames.filter((name) => !manual.includes(`\`${name}\``)),
+    [],
+  );
+});

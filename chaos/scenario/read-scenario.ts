@@ -1,0 +1,177 @@
+import { existsSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { parseLabelSelector } from '../../api/meta/labels.ts';
+import { mebibyte, readText } from '../../base/files/read-text.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
+import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
+import { faultKindOf, faultNames } from '../faults/fault-table.ts';
+import type { FaultName } from '../faults/fault-table.ts';
+import { builtInScenarios } from './built-in.ts';
+import { workloadPattern } from './scenario.ts';
+import type { Expectation, FaultEntry, Scenario, SetUpStep, TimeRange } from './scenario.ts';
+import { YamlValue } from './yaml-value.ts';
+
+const dayMs = 86_400_000;
+
+const optional = <T>(value: YamlValue | undefined, read: (value: YamlValue) => T): T | undefined =>
+  value && read(value);
+
+function timeOf(value: YamlValue, text = value.text()): number {
+  const ms = text === '0' ? 0 : goDurationMs(text.replaceAll(/\s/g, ''), anyDecimal);
+  if (ms !== undefined && ms <= dayMs) return Math.round(ms);
+  return value.refuse(`must be a time of at most 24h with its unit, such as 500ms, 5s or 2m, not "${value.text()}"`);
+}
+
+function rangeOf(value: YamlValue): TimeRange {
+  const parts = value.text().split('-');
+  const [low = 0, high = low] = parts.map((part) => timeOf(value, part));
+  return low <= high && parts.length <= 2 ? [low, high] : value.refuse('must be a time, or a range such as 1s-4s');
+}
+
+function numberOf(value: YamlValue, min: number, max: number): number {
+  const number = /^\d+$/.test(value.text()) ? Number(value.text()) : NaN;
+  if (number >= min && number <= max) return number;
+  return value.refuse(`must be a whole number from ${min} to ${max}, not "${value.text()}"`);
+}
+
+function chanceOf(value: YamlValue): number {
+  const percent = Number(/^(\d+(?:\.\d+)?) ?%$/.exec(value.text())?.[1]);
+  return percent <= 100 ? percent / 100 : value.refuse(`must be from 0% to 100%, not "${value.text()}"`);
+}
+
+/** Reads `app=web`, or a map of labels. */
+function selectorOf(value: YamlValue, example = 'app=web'): string {
+  const labels = value.isMap ? value.pairs().map(([key, label]) => `${key.text()}=${label?.text() ?? ''}`) : undefined;
+  const text = labels?.join() ?? value.text();
+  if (!/=|\sin\s*\(|\snotin\s*\(/.test(text)) value.refuse(`must select pods, such as ${example}, not "${text}"`);
+  try {
+    parseLabelSelector(text);
+  } catch (error) {
+    value.refuse(`is no label selector: ${messageOf(error)}`);
+  }
+  return text;
+}
+
+function refuseAll(values: readonly (YamlValue | undefined)[], where: string): void {
+  for (const value of values) value?.refuse(`has no effect ${where}`);
+}
+
+function targetOf(fault: FaultName, value: YamlValue): string {
+  const { hits } = faultKindOf(fault);
+  if (hits === 'all') refuseAll([value], `for ${fault}, which hits all replicas`);
+  if (hits === 'pods') return selectorOf(value);
+  const text = value.isMap ? 'labels' : value.text().toLowerCase();
+  const isReplica = /^(leader|follower|replica-\d+)$/.test(text);
+  if (hits === 'node' ? !isReplica && /^[\w.-]+$/.test(text) && !value.isMap : isReplica) return text;
+  const wanted = hits === 'node' ? 'a node, such as node-1' : 'leader, follower or a replica such as replica-2';
+  const others = 'Faults of nodes begin with node-, and those of pods with pod-';
+  return value.refuse(`of ${fault} must be ${wanted}, not "${text}". ${others}`);
+}
+
+const faultKeys = ['fault', 'target', 'namespace', 'count', 'at', 'duration', 'weight', 'extra'] as const;
+
+function faultOf(item: YamlValue, isRandom: boolean): FaultEntry {
+  const fields: Partial<Record<(typeof faultKeys)[number], YamlValue>> = item.isMap
+    ? item.fields(faultKeys)
+    : { fault: item };
+  const { target, namespace, count, at, duration, weight, extra } = fields;
+  const fault = (fields.fault ?? item.refuse('needs its kind, as in "fault: kill"')).oneOf(faultNames);
+  const kind = faultKindOf(fault);
+  if (isRandom) refuseAll([at], 'with "order: random"');
+  else refuseAll([weight, extra], 'without "order: random"');
+  if (kind.hits !== 'pods') refuseAll([namespace, count], `for ${fault}, which hits no pods`);
+  else if (target === undefined) item.refuse(`${fault} needs the labels of its pods, as in "target: app=web"`);
+  if (kind.durationMs[1] === 0) refuseAll([duration], `for ${fault}, which is over at once`);
+  return {
+    fault,
+    place: item.place,
+    target: target && targetOf(fault, target),
+    namespace: namespace?.text(),
+    count: count && (count.text().toLowerCase() === 'all' ? 'all' : numberOf(count, 1, 1000)),
+    atMs: optional(at, timeOf),
+    durationMs: optional(duration, rangeOf),
+    weight: weight ? numberOf(weight, 1, 1000) : 1,
+    isExtra: extra?.oneOf(['true', 'false']) === 'true',
+  };
+}
+
+function faultsOf(list: YamlValue, isRandom: boolean): FaultEntry[] {
+  let lastMs = 0;
+  const faults = list.list('the fault').map((item) => {
+    const entry = faultOf(item, isRandom);
+    if (entry.atMs !== undefined && entry.atMs < lastMs) item.refuse('is earlier than the one before; sort by "at"');
+    lastMs = entry.atMs ?? lastMs;
+    return entry;
+  });
+  if (faults.length > 0 && faults.every(({ isExtra }) => isExtra)) list.refuse('needs a fault that is not extra');
+  return faults;
+}
+
+function stepOf(item: YamlValue, folder: string): SetUpStep {
+  const { apply, run } = item.fields(['apply', 'run']);
+  if (run && !apply) return { place: item.place, run: run.text() };
+  if (run || !apply) return item.refuse('needs either "apply" or "run"; begin each step with "- "');
+  const path = resolve(folder, apply.text());
+  return existsSync(path) ? { place: item.place, apply: path } : apply.refuse(`names ${path}, which does not exist`);
+}
+
+function expectationOf(item: YamlValue): Expectation {
+  const keys = ['writesResumeWithin', 'ready', 'run', 'atLeast', 'namespace', 'within'] as const;
+  const { writesResumeWithin, ready, run, atLeast, namespace, within } = item.fields(keys);
+  const { place } = item;
+  if ([writesResumeWithin, ready, run].filter(Boolean).length !== 1)
+    item.refuse('needs exactly one of writesResumeWithin, ready and run; begin each expectation with "- "');
+  const withinMs = optional(within, timeOf);
+  if (ready) {
+    const isWorkload = !ready.isMap && workloadPattern.test(ready.text());
+    const pods = isWorkload ? ready.text().toLowerCase() : selectorOf(ready, 'deployment/web or app=web');
+    if (!isWorkload && !atLeast) ready.refuse('with labels needs a number of pods, as in "atLeast: 2"');
+    const count = atLeast && numberOf(atLeast, 1, 100_000);
+    return { place, ready: pods, namespace: namespace?.text() ?? 'default', atLeast: count, withinMs: withinMs ?? 0 };
+  }
+  refuseAll([atLeast, namespace], 'without "ready"');
+  if (run) return { place, run: run.text(), withinMs };
+  refuseAll([within], 'with "writesResumeWithin"');
+  return { place, writesResumeWithinMs: timeOf(writesResumeWithin!) };
+}
+
+const clusterKeys = ['replicas', 'nodes', 'runtime'] as const;
+const planKeys = ['order', 'duration', 'gap', 'leaderChance', 'overlapChance'] as const;
+
+/** Reads the text of a scenario file. Errors have the form `file:line: reason`. */
+export function parseScenario(text: string, name: string, folder: string): Scenario {
+  const root = YamlValue.parse(text, name, 'the scenario');
+  const fields = root.fields(['description', ...clusterKeys, ...planKeys, 'setup', 'faults', 'expect']);
+  const isRandom = fields.order?.oneOf(['listed', 'random']) === 'random';
+  if (!isRandom) refuseAll([fields.overlapChance], 'without "order: random"; let faults overlap with "at"');
+  return {
+    name,
+    folder,
+    replicas: fields.replicas && Number(fields.replicas.oneOf(['1', '3', '5'])),
+    nodes: fields.nodes && numberOf(fields.nodes, 0, 10),
+    runtime: fields.runtime?.oneOf(['simulated', 'oci']),
+    durationMs: optional(fields.duration, timeOf),
+    isRandom,
+    gapMs: optional(fields.gap, rangeOf) ?? [2000, 2000],
+    leaderChance: optional(fields.leaderChance, chanceOf) ?? 0.5,
+    overlapChance: optional(fields.overlapChance, chanceOf) ?? 0,
+    setUp: fields.setup?.list('the step').map((item) => stepOf(item, folder)) ?? [],
+    faults: faultsOf(fields.faults ?? root.refuse('needs a list "faults"'), isRandom),
+    expect: fields.expect?.list('the expectation').map(expectationOf) ?? [],
+  };
+}
+
+/** Returns the text of one of our scenarios, or of a file. */
+export function scenarioText(name: string): string {
+  const text = builtInScenarios.get(name);
+  if (text !== undefined) return text;
+  const stat = statSync(name, { throwIfNoEntry: false });
+  if (stat !== undefined && !stat.isDirectory()) return readText(name, mebibyte);
+  if (/[./]/.test(name)) throw new UserError(`${name}: ${stat ? 'is a folder, not a file' : 'no such file'}`, 2);
+  const names = [...builtInScenarios.keys()];
+  const choices = `Choose one of ${names.join(', ')}, or name a file${didYouMean(name, names)}`;
+  throw new UserError(`unknown scenario "${name}". ${choices}`, 2);
+}
+
+export const readScenario = (name: string): Scenario => parseScenario(scenarioText(name), name, resolve(dirname(name)));

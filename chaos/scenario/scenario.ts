@@ -1,0 +1,126 @@
+import { faultKindOf } from '../faults/fault-table.ts';
+import type { FaultName, Need } from '../faults/fault-table.ts';
+import { UserError } from '../../base/user-error.ts';
+
+/** The least and the most milliseconds. The seed chooses between them. */
+export type TimeRange = readonly [number, number];
+
+interface Placed {
+  /** `file:line` */
+  readonly place: string;
+}
+
+export interface FaultEntry extends Placed {
+  readonly fault: FaultName;
+  /** `leader`, `follower`, the name of a replica or node, or a label selector of pods; absent: the seed chooses */
+  readonly target?: string;
+  readonly namespace?: string;
+  /** the number of pods, by default 1 */
+  readonly count?: number | 'all';
+  /** since the start of the run */
+  readonly atMs?: number;
+  readonly durationMs?: TimeRange;
+  readonly weight: number;
+  /** true if it only accompanies the scenario's own faults. It never comes first, and a run with it alone is incomplete */
+  readonly isExtra: boolean;
+}
+
+export type SetUpStep = Placed & ({ readonly apply: string } | { readonly run: string });
+
+export const workloadPattern = /^(deployment|statefulset|daemonset)\/([a-z0-9.-]+)$/i;
+
+export interface WritesExpectation extends Placed {
+  readonly writesResumeWithinMs: number;
+}
+export interface ReadyExpectation extends Placed {
+  /** `deployment/web`, or a label selector */
+  readonly ready: string;
+  readonly namespace: string;
+  /** absent: as many as the workload wants */
+  readonly atLeast?: number;
+  /** how long there may be fewer */
+  readonly withinMs: number;
+}
+export interface RunExpectation extends Placed {
+  readonly run: string;
+  /** how long the command is repeated; absent: it runs once */
+  readonly withinMs?: number;
+}
+export type Expectation = WritesExpectation | ReadyExpectation | RunExpectation;
+
+/** The content of a scenario file. docs/reference/chaos.md describes each key. */
+export interface Scenario {
+  /** the file as the user has named it, or the name of one of ours */
+  readonly name: string;
+  /** paths and commands start from this folder */
+  readonly folder: string;
+  readonly replicas?: number;
+  readonly nodes?: number;
+  readonly runtime?: string;
+  readonly durationMs?: number;
+  readonly isRandom: boolean;
+  /** the time from the end of a fault (or from its start if they overlap) to the next */
+  readonly gapMs: TimeRange;
+  /** the chance that a fault of a replica without a target hits the leader */
+  readonly leaderChance: number;
+  /** the chance that a fault starts before the end of the previous one */
+  readonly overlapChance: number;
+  readonly setUp: readonly SetUpStep[];
+  readonly faults: readonly FaultEntry[];
+  readonly expect: readonly Expectation[];
+}
+
+/** What a cluster offers to faults. */
+export interface Offer {
+  readonly replicas: readonly string[];
+  readonly nodes: readonly string[];
+  /** the needs that it does not meet, each with a text that continues "needs" */
+  readonly lacks: Readonly<Partial<Record<Need, string>>>;
+}
+
+export const hasFaultOf = ({ faults }: Scenario, hits: 'node' | 'pods'): boolean =>
+  faults.some(({ fault }) => faultKindOf(fault).hits === hits);
+
+export const hasNeed = ({ faults }: Scenario, need: Need): boolean =>
+  faults.some(({ fault }) => faultKindOf(fault).needs?.includes(need));
+
+/** Returns what the fault needs and the cluster lacks. */
+function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Offer): string | undefined {
+  const { hits, needs = [], replicasMin = target === 'follower' ? 3 : 1 } = faultKindOf(fault);
+  const lack = needs.map((need) => lacks[need]).find((text) => text !== undefined);
+  if (lack !== undefined) return lack;
+  if (replicas.length < replicasMin) return `at least ${replicasMin} replicas`;
+  if ((hits === 'node' || hits === 'pods') && nodes.length === 0) return 'a node';
+  if (hits === 'pods' || target === undefined) return undefined;
+  const names = hits === 'node' ? nodes : replicas;
+  const exists = names.includes(target) || (hits !== 'node' && ['leader', 'follower'].includes(target));
+  return exists ? undefined : `${target}, but the cluster has only ${names.join(', ')}`;
+}
+
+/**
+ * Returns the scenario without the faults that the cluster does not allow, and tells which they are. Throws a UserError if a fault
+ * is listed in order or has a target, or if none of the scenario's own faults remains.
+ */
+export function fitScenario(scenario: Scenario, offer: Offer, tell: (text: string) => void): Scenario {
+  const faults = scenario.faults.filter((entry) => lackOf(entry, offer) === undefined);
+  const unfit = scenario.faults.filter((entry) => !faults.includes(entry));
+  const isPointless = faults.every(({ isExtra }) => isExtra);
+  const refused = unfit.find(
+    ({ target, isExtra }) => !scenario.isRandom || target !== undefined || (isPointless && !isExtra),
+  );
+  if (refused !== undefined)
+    throw new UserError(`${refused.place}: ${refused.fault} needs ${lackOf(refused, offer)}`, 2);
+  for (const lack of new Set(unfit.map((entry) => lackOf(entry, offer)))) {
+    const names = unfit.filter((entry) => lackOf(entry, offer) === lack).map(({ fault }) => fault);
+    tell(`left out: ${names.join(', ')}, which ${names.length === 1 ? 'needs' : 'need'} ${lack}`);
+  }
+  return { ...scenario, faults };
+}
+
+/** Returns the scenario for mixed versions. At random, every fifth fault changes the version of a replica. */
+export function withVersionChanges(scenario: Scenario): Scenario {
+  if (!scenario.isRandom || hasNeed(scenario, 'other-version')) return scenario;
+  const weight = scenario.faults.reduce((sum, entry) => sum + entry.weight, 0) / 4 || 1;
+  const change = { fault: 'change-version', place: '--mix-with', weight, isExtra: false } as const;
+  return { ...scenario, faults: [...scenario.faults, change] };
+}
