@@ -47,6 +47,7 @@ const mistakes: readonly (readonly [text: string, told: string])[] = [
   ['gap: 1s', '1: the scenario needs a list "faults"'],
   ['faults: []\n---\nfaults: []', '2: the file has several documents'],
   ['faults:\n\t- kill', '2: Tabs are not allowed'],
+  ['faults:\n- fault:\u00a0kill', '2: this line has a no-break space'],
   ['faults: []\nexpects: []', '2: the key "expects" is unknown (did you mean expect?)'],
   ['faults: []\nFaults: []', '2: the key "faults" is there twice'],
   ['faults:\n  fault: kill', '1: faults must be a list'],

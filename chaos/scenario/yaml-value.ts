@@ -38,6 +38,9 @@ export class YamlValue {
     const composer = new Composer({ schema: 'failsafe', uniqueKeys: false });
     const refuse = (offset: number, problem: string): UserError =>
       new UserError(`${file}:${Math.max(1, lines.linePos(offset).line)}: ${problem.slice(0, problemCharactersMax)}`, 2);
+    const hidden = text.split('\n').findIndex((line) => /^[ -]*(\w+:)?\u00a0/.test(line));
+    if (hidden >= 0)
+      throw new UserError(`${file}:${hidden + 1}: this line has a no-break space; type an ordinary one`, 2);
     let found: Document.Parsed | undefined;
     for (const document of withFirstErrors(composer, new Parser(lines.addNewLine).parse(text), text.length)) {
       const [error] = document.errors;
