@@ -1,4 +1,4 @@
-import type { PlannedFault } from '../scenario/fault-plan.ts';
+import type { PlannedFault } from './planned-fault.ts';
 import { faultKindOf } from './fault-table.ts';
 
 /** The cluster at the time of a fault. */

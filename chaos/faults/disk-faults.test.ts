@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { Strike } from './injector.ts';
-import type { PlannedFault } from '../scenario/fault-plan.ts';
+import type { PlannedFault } from './planned-fault.ts';
 import { fullDisk } from './disk-faults.ts';
 
 /** A member whose fault point is hit so often, and that ends or does not. */

@@ -1,13 +1,12 @@
 import { messageOf } from '../../base/message-of.ts';
 import type { Run } from '../run.ts';
-import type { PlannedFault } from '../scenario/fault-plan.ts';
-import type { FaultEntry } from '../scenario/scenario.ts';
 import { pause, until } from '../waits.ts';
 import { chooseVictims, isTimedAndHarmless } from './choose-victims.ts';
 import { faultKindOf } from './fault-table.ts';
 import type { FaultName } from './fault-table.ts';
 import { NotNowError } from './injector.ts';
 import type { Strike } from './injector.ts';
+import type { FaultEntry, PlannedFault } from './planned-fault.ts';
 import { allPods, runningPods } from './pod-faults.ts';
 import { mayLeave } from './pod-moves.ts';
 

@@ -2,7 +2,7 @@ import type { KubeClient } from '../../client/types.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { Load } from '../load/load.ts';
 import type { WebLoad } from '../load/web-load.ts';
-import type { PlannedFault } from '../scenario/fault-plan.ts';
+import type { PlannedFault } from './planned-fault.ts';
 
 export interface Injected {
   /** the details of the fault */

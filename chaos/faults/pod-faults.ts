@@ -3,7 +3,7 @@ import { ifFound } from '../../client/api-errors.ts';
 import { pods } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { NodeShell } from '../cluster/node-shell.ts';
-import type { FaultEntry } from '../scenario/scenario.ts';
+import type { FaultEntry } from './planned-fault.ts';
 import { unlessAborted } from '../waits.ts';
 import { NotNowError } from './injector.ts';
 import type { Inject, Strike } from './injector.ts';

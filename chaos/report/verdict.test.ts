@@ -1,5 +1,5 @@
 import t from 'tap';
-import { judgeSpans } from '../expect/judge-spans.ts';
+import { judgeSpans } from '../parts/judge-spans.ts';
 import { parseScenario } from '../scenario/read-scenario.ts';
 import { checkOf } from './run-result.ts';
 import { sampleFaults, sampleResult } from './testing/sample-result.ts';

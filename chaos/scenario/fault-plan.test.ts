@@ -3,7 +3,7 @@ import { seededRandom } from '../../base/random.ts';
 import { faultKindOf } from '../faults/fault-table.ts';
 import { builtInScenarios } from './built-in.ts';
 import { planFaults } from './fault-plan.ts';
-import type { PlannedFault } from './fault-plan.ts';
+import type { PlannedFault } from '../faults/planned-fault.ts';
 import { parseScenario, readScenario } from './read-scenario.ts';
 import type { Scenario } from './scenario.ts';
 

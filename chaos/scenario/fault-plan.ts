@@ -1,26 +1,9 @@
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import { faultKindOf } from '../faults/fault-table.ts';
-import type { FaultName } from '../faults/fault-table.ts';
+import type { FaultEntry, PlannedFault, TimeRange } from '../faults/planned-fault.ts';
 import { secondsText } from '../waits.ts';
-import type { FaultEntry, Scenario, TimeRange } from './scenario.ts';
-
-/** A planned fault. Everything about it is drawn in advance, except for the leader and the pods at its time. */
-export interface PlannedFault {
-  readonly number: number;
-  readonly fault: FaultName;
-  readonly entry: FaultEntry;
-  /** true if a fault of a replica without a target prefers the leader */
-  readonly prefersLeader: boolean;
-  /** a number in [0, 1) that chooses among the possible targets */
-  readonly pick: number;
-  /** a number in [0, 1) for the strength, if the fault has one */
-  readonly strength: number;
-  readonly gapMs: number;
-  readonly durationMs: number;
-  /** starts after its gap, even if the fault before has not ended */
-  readonly overlaps: boolean;
-}
+import type { Scenario } from './scenario.ts';
 
 const between = (random: Random, [low, high]: TimeRange): number => Math.round(low + random.next() * (high - low));
 

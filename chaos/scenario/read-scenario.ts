@@ -7,9 +7,10 @@ import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { faultKindOf, faultNames } from '../faults/fault-table.ts';
 import type { FaultName } from '../faults/fault-table.ts';
+import type { FaultEntry, TimeRange } from '../faults/planned-fault.ts';
 import { builtInScenarios } from './built-in.ts';
 import { workloadPattern } from './scenario.ts';
-import type { Expectation, FaultEntry, Scenario, SetUpStep, TimeRange } from './scenario.ts';
+import type { Expectation, Scenario, SetUpStep } from './scenario.ts';
 import { YamlValue } from './yaml-value.ts';
 
 const dayMs = 86_400_000;

@@ -1,29 +1,7 @@
 import { faultKindOf } from '../faults/fault-table.ts';
-import type { FaultName, Need } from '../faults/fault-table.ts';
+import type { Need } from '../faults/fault-table.ts';
+import type { FaultEntry, Placed, TimeRange } from '../faults/planned-fault.ts';
 import { UserError } from '../../base/user-error.ts';
-
-/** The least and the most milliseconds. The seed chooses between them. */
-export type TimeRange = readonly [number, number];
-
-interface Placed {
-  /** `file:line` */
-  readonly place: string;
-}
-
-export interface FaultEntry extends Placed {
-  readonly fault: FaultName;
-  /** `leader`, `follower`, the name of a replica or node, or a label selector of pods; absent: the seed chooses */
-  readonly target?: string;
-  readonly namespace?: string;
-  /** the number of pods, by default 1 */
-  readonly count?: number | 'all';
-  /** since the start of the run */
-  readonly atMs?: number;
-  readonly durationMs?: TimeRange;
-  readonly weight: number;
-  /** true if it only accompanies the scenario's own faults. It never comes first, and a run with it alone is incomplete */
-  readonly isExtra: boolean;
-}
 
 export type SetUpStep = Placed & ({ readonly apply: string } | { readonly run: string });
 

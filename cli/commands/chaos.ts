@@ -8,7 +8,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ChaosCluster } from '../../chaos/cluster/chaos-cluster.ts';
 import { checkCommand } from '../../chaos/command/check-command.ts';
-import { checkManifests } from '../../chaos/expect/prepare.ts';
+import { checkManifests } from '../../chaos/parts/prepare.ts';
 import { htmlReport } from '../../chaos/report/html-report.ts';
 import { hasFigures } from '../../chaos/report/run-result.ts';
 import type { Entry } from '../../chaos/report/run-result.ts';

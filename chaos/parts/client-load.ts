@@ -10,9 +10,9 @@ import { checkOf } from '../report/run-result.ts';
 import type { Check, ClientFigures } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
 import { secondsText } from '../waits.ts';
-import { Load } from './load.ts';
-import type { LoadOptions } from './load.ts';
-import type { WebLoad } from './web-load.ts';
+import { Load } from '../load/load.ts';
+import type { LoadOptions } from '../load/load.ts';
+import type { WebLoad } from '../load/web-load.ts';
 
 export type ClientOptions = Pick<LoadOptions, 'clients' | 'periodMs' | 'auth'>;
 
