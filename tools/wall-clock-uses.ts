@@ -103,6 +103,7 @@ const makeDates = [
   'base/time/wall-clock-shift.ts',
   'cluster/machines/',
   'store/etcd/auth/jwt-tokens.ts',
+  'store/etcd/client/etcd-calls.ts',
   'wire/grpc/grpc-js-client.ts',
 ];
 
