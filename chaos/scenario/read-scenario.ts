@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { parseLabelSelector } from '../../api/meta/labels.ts';
 import { mebibyte, readText } from '../../base/files/read-text.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
-import { anyDecimal, goDurationMs } from '../../base/time/go-duration.ts';
+import { goDurationMs } from '../../base/time/go-duration.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { faultKindOf, faultNames } from '../faults/fault-table.ts';
 import type { FaultName } from '../faults/fault-table.ts';
@@ -19,7 +19,7 @@ const optional = <T>(value: YamlValue | undefined, read: (value: YamlValue) => T
   value && read(value);
 
 function timeOf(value: YamlValue, text = value.text()): number {
-  const ms = text === '0' ? 0 : goDurationMs(text.replaceAll(/\s/g, ''), anyDecimal);
+  const ms = goDurationMs(text.replaceAll(/\s/g, ''));
   if (ms !== undefined && ms <= dayMs) return Math.round(ms);
   return value.refuse(`must be a time of at most 24h with its unit, such as 500ms, 5s or 2m, not "${value.text()}"`);
 }
