@@ -17,9 +17,8 @@ interface Rule {
 
 const isTest = (file: string): boolean => file.endsWith('.test.ts') || file.includes('/testing/');
 const outsideProduct = (file: string): boolean => isTest(file) || /^(base|tools|bench|e2e|sim|chaos)\//.test(file);
-/** Other scripts in bench/ are not part of the package. */
 const isShipped = (file: string): boolean =>
-  !isTest(file) && !/^(tools|e2e|sim(?!\/check)|bench\/(api|cluster|profile|store))\//.test(file);
+  !isTest(file) && !/^(tools|e2e|sim(?!\/check)|bench\/compare)\//.test(file);
 /** The browser's only access to its clock, like base/clock.ts for Node.js. */
 const browserClock = 'dashboard/page/now.ts';
 

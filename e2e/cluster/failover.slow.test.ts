@@ -3,14 +3,14 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { eventually } from '../../client/testing/eventually.ts';
-import { SteadyWriter } from '../../bench/store/steady-writer.ts';
+import { SteadyWriter } from '../../bench/compare/store/steady-writer.ts';
 import { StoreProcesses } from '../../bench/targets/store-processes.ts';
 import type { StoreMember } from '../../bench/targets/store-processes.ts';
 
 /**
  * Bounds that a busy machine keeps and that tell nevertheless: without the early election, or the handover, it would take
  * more than the election timeout of a second. What else there is to do takes as long as so many writes, on any machine.
- * `npm run bench:failover` measures.
+ * `npm run bench -- failover` measures.
  */
 const writesBesides = 100;
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { EnvtestPlane, writeFiles } from '../../bench/envtest/envtest-plane.ts';
+import { EnvtestPlane, writeFiles } from '../../bench/compare/envtest/envtest-plane.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import {

@@ -1,0 +1,82 @@
+/**
+ * Measures the CPU time and wake-ups of each process of an idle default cluster (three replicas, two nodes),
+ * some time after its start:
+ *
+ *   npm run bench -- idle [--starts 1] [--seconds 60] [--settle 30] [--replicas 3] [--nodes 2] [--runtime auto] [--save]
+ *
+ * Percentages refer to one core. A wake-up is a voluntary context switch of a thread, which had nothing to
+ * do and was then woken.
+ */
+import { parseArgs } from 'node:util';
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { startCluster } from '../../../e2e/testing/local-cluster.ts';
+import { componentPids, cpuSeconds, wakeUps } from '../../load/process-usage.ts';
+import { saveResult } from '../report/save-result.ts';
+
+const { values: flags } = parseArgs({
+  options: {
+    seconds: { type: 'string', default: '60' },
+    // Certificates, caches and first objects are ready by then. V8 still optimizes code for some minutes
+    settle: { type: 'string', default: '30' },
+    replicas: { type: 'string', default: '3' },
+    nodes: { type: 'string', default: '2' },
+    runtime: { type: 'string', default: 'auto' },
+    // V8 compiles and collects at other times in each
+    starts: { type: 'string', default: '1' },
+    save: { type: 'boolean', default: false },
+  },
+});
+
+interface Usage {
+  readonly atMs: number;
+  readonly cpu: number;
+  readonly wakes: number;
+}
+const usageOf = (pid: number): Usage => ({
+  atMs: systemClock.monotonicMs(),
+  cpu: cpuSeconds(pid),
+  wakes: wakeUps(pid),
+});
+
+const round = (value: number, digits: number): number => Number(value.toFixed(digits));
+
+type Row = { 'CPU %': number; 'wake-ups/s': number };
+
+/** Starts a cluster, and measures each of its processes. */
+async function measure(): Promise<Record<string, Row>> {
+  const cluster = await startCluster({
+    replicas: Number(flags.replicas),
+    nodes: Number(flags.nodes),
+    runtime: flags.runtime,
+  });
+  const table: Record<string, Row> = {};
+  try {
+    await sleep(Number(flags.settle) * 1000);
+    const pids = componentPids(cluster.dataDir);
+    const before = new Map([...pids].map(([name, pid]) => [name, usageOf(pid)]));
+    await sleep(Number(flags.seconds) * 1000);
+    for (const [name, { atMs, cpu, wakes }] of before) {
+      const after = usageOf(pids.get(name) ?? 0);
+      const seconds = (after.atMs - atMs) / 1000;
+      table[name] = {
+        'CPU %': round(((after.cpu - cpu) / seconds) * 100, 2),
+        'wake-ups/s': round((after.wakes - wakes) / seconds, 1),
+      };
+    }
+  } finally {
+    await cluster.destroy();
+  }
+  const sum = (of: keyof Row): number => Object.values(table).reduce((total, row) => total + row[of], 0);
+  table['all'] = { 'CPU %': round(sum('CPU %'), 2), 'wake-ups/s': round(sum('wake-ups/s'), 1) };
+  return table;
+}
+
+const starts: Record<string, Row>[] = [];
+for (let start = 1; start <= Number(flags.starts); start++) {
+  const table = await measure();
+  starts.push(table);
+  console.table(table);
+}
+if (flags.save) {
+  saveResult('idle', `npm run bench -- idle ${process.argv.slice(2).join(' ')}`, { starts });
+}

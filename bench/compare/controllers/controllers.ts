@@ -1,0 +1,140 @@
+/**
+ * Measures our controllers and scheduler, and after them the real ones, on the same API server of ours with simulated nodes:
+ * a Deployment grows from 0 pods, it is updated, a namespace full of objects is deleted, and a node fails.
+ *
+ *   npm run bench -- controllers [--nodes 1000] [--pods 3000] [--objects 10000] [--lost 100] [--whole] [--limited] [--save]
+ *
+ * With --whole, the real ones work on a real kube-apiserver and etcd, and CPU time and memory are those of the whole control planes.
+ * The real ones send only 20 requests per second by default, which would take an hour here, so they run without that limit. --limited measures
+ * them with it, too. It needs kube-controller-manager and kube-scheduler (npm run peers).
+ */
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { fileURLToPath } from 'node:url';
+import { createKubeClient } from '../../../client/kube-client.ts';
+import { findPeer } from '../../../e2e/testing/peers.ts';
+import { ApiProcesses, token } from '../api/api-processes.ts';
+import { ControllerWork } from './controller-work.ts';
+import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
+import { saveResult } from '../report/save-result.ts';
+
+const { values: flags } = parseArgs({
+  options: {
+    nodes: { type: 'string', default: '1000' },
+    pods: { type: 'string', default: '3000' },
+    objects: { type: 'string', default: '10000' },
+    lost: { type: 'string', default: '100' },
+    whole: { type: 'boolean', default: false },
+    limited: { type: 'boolean', default: false },
+    save: { type: 'boolean', default: false },
+  },
+});
+const kuorum = fileURLToPath(new URL('../../../bin/kuorum.mjs', import.meta.url));
+const [manager, scheduler] = ['kube-controller-manager', 'kube-scheduler'].map(findPeer);
+const unlimited = ['--kube-api-qps=10000', '--kube-api-burst=10000'];
+/** Both sides look for silent nodes alike. */
+const nodeFlags = ['--node-monitor-grace-period=20s', '--node-monitor-period=1s'];
+
+/** For each side, the programs with their flags. */
+const sides: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  kuorum: [
+    [process.execPath, kuorum, 'controller-manager', ...nodeFlags],
+    [process.execPath, kuorum, 'scheduler'],
+  ],
+  ...(manager && scheduler && realSides(manager, scheduler)),
+};
+
+function realSides(manager: string, scheduler: string): typeof sides {
+  const programs = (...limits: string[]): string[][] => [
+    [manager, '--secure-port=0', ...nodeFlags, ...limits],
+    [scheduler, '--secure-port=0', ...limits],
+  ];
+  return { 'real, no limit': programs(...unlimited), ...(flags.limited && { real: programs() }) };
+}
+
+function writeKubeconfig(group: ApiProcesses, ca: string): string {
+  const file = join(group.store.folder, 'controllers.kubeconfig');
+  const cluster = { server: group.url, 'certificate-authority-data': Buffer.from(ca).toString('base64') };
+  const config = {
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': 'c',
+    clusters: [{ name: 'c', cluster }],
+    users: [{ name: 'u', user: { token } }],
+    contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }],
+  };
+  writeFileSync(file, JSON.stringify(config), { mode: 0o600 });
+  return file;
+}
+
+async function stop(program: ChildProcess): Promise<void> {
+  if (program.exitCode !== null || program.signalCode !== null) return;
+  const exit = once(program, 'exit');
+  program.kill('SIGKILL');
+  await exit;
+}
+
+const rounded = (value: number): number => Math.round(value * 10) / 10;
+const table: Record<string, Record<string, number>> = {};
+
+/** Runs the work with one side's programs, and adds the costs of each part to the table. */
+async function measure(group: ApiProcesses, kubeconfig: string, side: string, work: ControllerWork): Promise<void> {
+  const running = sides[side]!.map(([program = '', ...args], i) => {
+    const log = join(group.store.folder, `${side.replaceAll(/\W+/g, '-')}-${i}.log`);
+    return group.store.spawn(program, [...args, `--kubeconfig=${kubeconfig}`, '--leader-elect=false'], log);
+  });
+  const sum = (of: (pid: number) => number): number => running.reduce((total, { pid = 0 }) => total + of(pid), 0);
+  const totalCpuSeconds = (): number => sum(cpuSeconds) + (flags.whole ? group.cpuSeconds() : 0);
+  try {
+    const namespace = `bench-${Object.keys(table).length}`;
+    await work.prepare(namespace);
+    for (const [part, run] of Object.entries(work.parts(namespace))) {
+      const before = totalCpuSeconds();
+      const seconds = await run();
+      const cost = {
+        seconds: rounded(seconds),
+        'processor seconds': rounded(totalCpuSeconds() - before),
+        MB: Math.round(sum(residentBytes) / 1e6 + (flags.whole ? group.residentMB() : 0)),
+      };
+      table[`${part}: ${side}`] = cost;
+      console.log(`${part}: ${side}`, cost);
+    }
+    await work.cleanUp(namespace);
+  } finally {
+    await Promise.all(running.map(stop));
+  }
+}
+
+/** Measures the named sides one after the other on an API server and store. */
+async function measureOn(group: ApiProcesses, names: readonly string[]): Promise<void> {
+  const ca = readFileSync(join(group.store.folder, 'pki', 'ca.crt'), 'utf8');
+  const client = createKubeClient({ servers: [group.url], ca, token });
+  const [nodes, pods, objects, lost] = [flags.nodes, flags.pods, flags.objects, flags.lost].map(Number);
+  const work = new ControllerWork(client, { nodes: nodes!, pods: pods!, objects: objects!, lost: lost! });
+  try {
+    await work.startNodes(group.store.folder);
+    const kubeconfig = writeKubeconfig(group, ca);
+    for (const side of names) await measure(group, kubeconfig, side, work);
+  } finally {
+    await work.stop();
+    await client.close();
+    await group.stop();
+  }
+}
+
+const startOurs = (): Promise<ApiProcesses> => ApiProcesses.start('kuorum', { apiserver: '', etcd: '' }, 1);
+
+if (flags.whole) {
+  const [apiserver, etcd] = ['kube-apiserver', 'etcd-3.7'].map(findPeer);
+  if (!apiserver || !etcd) throw new Error('--whole needs kube-apiserver and etcd: npm run peers');
+  await measureOn(await startOurs(), ['kuorum']);
+  const others = Object.keys(sides).filter((side) => side !== 'kuorum');
+  if (others.length > 0) await measureOn(await ApiProcesses.start('etcd', { apiserver, etcd }, 1), others);
+} else await measureOn(await startOurs(), Object.keys(sides));
+console.table(table);
+if (flags.save) {
+  saveResult('controllers', `npm run bench -- controllers ${process.argv.slice(2).join(' ')}`, { parts: table });
+}

@@ -1,0 +1,32 @@
+/** `npm run bench -- [NAME] [FLAGS]` runs a benchmark, by default that of the store. The top of each file lists its flags. */
+import { fileURLToPath } from 'node:url';
+
+const benchmarks: Readonly<Record<string, string>> = {
+  store: 'store/bench.ts',
+  'store-size': 'store/store-size.ts',
+  profile: 'profile/profile.ts',
+  failover: 'store/failover.ts',
+  'failover-api': 'cluster/failover-api.ts',
+  steadiness: 'store/store-steadiness.ts',
+  'event-loop': 'cluster/cluster-steadiness.ts',
+  api: 'api/api.ts',
+  controllers: 'controllers/controllers.ts',
+  scheduler: 'controllers/scheduler.ts',
+  size: 'cluster/size.ts',
+  start: 'cluster/start.ts',
+  idle: 'cluster/idle.ts',
+  library: 'cluster/library.ts',
+  envtest: 'envtest/envtest.ts',
+  node: 'node/node.ts',
+  network: 'node/network.ts',
+  dashboard: 'dashboard/dashboard.ts',
+};
+
+const isNamed = process.argv[2]?.startsWith('-') === false;
+const [name = 'store'] = isNamed ? process.argv.splice(2, 1) : [];
+const file = benchmarks[name];
+if (file === undefined)
+  throw new Error(`there is no benchmark "${name}". Choose one of ${Object.keys(benchmarks).join(', ')}`);
+// some benchmarks run themselves again, in a network namespace
+process.argv[1] = fileURLToPath(new URL(file, import.meta.url));
+await import(process.argv[1]);

@@ -1,0 +1,75 @@
+/**
+ * Shows how the CPU time and the memory of one member grow with ten times the keys, connections and watchers. It takes ten minutes and
+ * 8 GB of memory, and needs `ulimit -n` above 10,000.
+ *
+ *     npm run bench -- store-size [--only keys] [--etcd PROGRAM]
+ */
+import { parseArgs } from 'node:util';
+import { numbered, repeat } from '../../load/generate.ts';
+import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
+import { saveResult } from '../report/save-result.ts';
+import { StoreClient } from '../../targets/store-client.ts';
+import { type StoreMember, StoreProcesses } from '../../targets/store-processes.ts';
+import { puts, watches } from '../../workloads/store-calls.ts';
+import { fill } from './big-store.ts';
+
+interface Growth {
+  /** the smaller size */
+  readonly size: number;
+  /** pushes the clients that must stay open until the member is measured */
+  work(member: StoreMember, count: number, clients: StoreClient[]): Promise<unknown>;
+}
+
+const inFlight = 128;
+const callsEach = 10;
+const startTimeoutMs = 900_000;
+
+const growths: Record<string, Growth> = {
+  // like real names, the keys are not in order and begin alike
+  keys: {
+    size: 1_000_000,
+    work: (member, count) => fill(member, count, (i) => `/registry/bench/${(i * 7919) % count}`),
+  },
+  connections: {
+    size: 1000,
+    async work({ clientUrl }, count, clients) {
+      const connect = async (): Promise<number> => clients.push(await new StoreClient(clientUrl).connect());
+      await repeat(numbered(connect), count, inFlight);
+      return repeat(await puts()(clients, '/'), count * callsEach, inFlight);
+    },
+  },
+  watchers: {
+    size: 10_000,
+    work: async ({ client }, count) => repeat(await watches(count, count)([client], '/'), count, inFlight),
+  },
+};
+
+const { values: flags } = parseArgs({ options: { only: { type: 'string' }, etcd: { type: 'string' } } });
+const usageOf = ({ process: { pid } }: StoreMember): object => ({
+  'CPU s': cpuSeconds(pid!),
+  MiB: Math.round(residentBytes(pid!) / 2 ** 20),
+});
+
+const rows: Record<string, object> = {};
+for (const [name, growth] of Object.entries(growths).filter(([each]) => each === (flags.only ?? each))) {
+  for (const count of [growth.size, 10 * growth.size]) {
+    const options = { etcd: flags.etcd, env: { ETCD_QUOTA_BACKEND_BYTES: String(8 * 2 ** 30) } };
+    const group = await StoreProcesses.start(flags.etcd === undefined ? 'kuorum' : 'etcd', 1, options);
+    const [member, clients] = [group.members[0]!, new Array<StoreClient>()];
+    try {
+      await growth.work(member, count, clients);
+      rows[`${count} ${name}`] = usageOf(member);
+      if (name !== 'keys') continue;
+      await group.signal(member, 'SIGTERM');
+      group.restart(member);
+      await group.healthy(startTimeoutMs);
+      rows[`a start with ${count} keys`] = usageOf(member);
+    } finally {
+      for (const client of clients) client.close();
+      await group.stop();
+    }
+  }
+}
+console.table(rows);
+if (flags.only === undefined && flags.etcd === undefined)
+  saveResult('store-size', 'npm run bench -- store-size', { rows });
