@@ -1,6 +1,7 @@
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { agentsCgroup, cgroupMountsIn, cgroupPlace } from './cgroup-mounts.ts';
+import { agentsCgroup, cgroupMountsIn, cgroupPlace, enterDelegatedCgroup } from './cgroup-mounts.ts';
 import type { CgroupMounts } from './cgroup-mounts.ts';
 
 void t.test('mounts of both versions of cgroups are found', (t) => {
@@ -41,3 +42,14 @@ void t.test(
     t.match(await place('/', { controllers }), { base: undefined });
   },
 );
+
+void t.test('a service moves into a child of its cgroup only if it is alone there', async (t) => {
+  const root = t.testdir({
+    'alone.service': { 'cgroup.procs': `${process.pid}\n`, own: '0::/alone.service\n' },
+    'shared.scope': { 'cgroup.procs': `1\n${process.pid}\n`, own: '0::/shared.scope\n' },
+  });
+  for (const unit of ['alone.service', 'shared.scope', 'absent'])
+    await enterDelegatedCgroup(root, join(root, unit, 'own'));
+  t.equal(readFileSync(join(root, 'alone.service', agentsCgroup, 'cgroup.procs'), 'utf8'), String(process.pid));
+  t.equal(existsSync(join(root, 'shared.scope', agentsCgroup)), false);
+});

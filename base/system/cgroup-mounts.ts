@@ -1,4 +1,4 @@
-import { access, constants, readFile, writeFile } from 'node:fs/promises';
+import { access, constants, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 /** The mounts of cgroups: one for each controller of version 1, and one for version 2. A system can have both. */
@@ -87,3 +87,18 @@ export async function cgroupPlace({ controllers, unified }: CgroupMounts, ownPat
 
 /** In version 2, by the text of /proc/self/cgroup. */
 export const ownCgroupIn = (text: string): string => /^0::(.*)$/m.exec(text)?.[1] ?? '/';
+
+/**
+ * Moves this process into `agentsCgroup` if it is alone in a cgroup that it may write to, as the main process of a unit with `Delegate=yes` is.
+ * A system unit of an ordinary user cannot ask systemd for a scope, so its containers get their cgroups inside the unit.
+ */
+export async function enterDelegatedCgroup(root = '/sys/fs/cgroup', ownFile = '/proc/self/cgroup'): Promise<void> {
+  try {
+    const own = join(root, ownCgroupIn(await readFile(ownFile, 'utf8')));
+    if ((await readFile(join(own, 'cgroup.procs'), 'utf8')).trim() !== String(process.pid)) return;
+    await mkdir(join(own, agentsCgroup), { recursive: true });
+    await writeFile(join(own, agentsCgroup, 'cgroup.procs'), String(process.pid));
+  } catch {
+    // version 1, or a cgroup that is not delegated. Nodes report it if their containers have no limits
+  }
+}

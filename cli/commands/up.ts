@@ -5,6 +5,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
+import { enterDelegatedCgroup } from '../../base/system/cgroup-mounts.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
@@ -144,6 +145,8 @@ export async function up(options: UpOptions): Promise<void> {
   tellLongWaits();
   const place = folderToStart(options);
   if (options.dryRun === true) return dryRun(options, place);
+  const isService = Boolean(process.env['NOTIFY_SOCKET']);
+  if (isService) await enterDelegatedCgroup();
   const start = async (dataDir: string): Promise<Running> => startAll(await planFor(options, place, dataDir));
   const { cluster, interrupted, ranBefore, faults } = await withClusterFolder(place, start, print, timeoutMs);
   if (faults === undefined) process.exit(0);
@@ -151,7 +154,6 @@ export async function up(options: UpOptions): Promise<void> {
   print(greeting(layout, systemClock.monotonicMs() - began));
   const hint = await switchHint(layout);
   if (hint !== undefined) print(`${hint}\n`);
-  const isService = Boolean(process.env['NOTIFY_SOCKET']);
   // a unit of systemd takes a running cluster over
   const leavesRunning = ranBefore && !isService;
   const endsHere = options.detach === true || leavesRunning;

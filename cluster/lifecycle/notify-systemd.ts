@@ -9,7 +9,7 @@ function takeSocket(): string | undefined {
   return path === '' ? undefined : path;
 }
 
-/** Sends from this process itself, because units only accept messages from their main process. */
+/** Sends from this process itself, because a unit without `NotifyAccess=all` accepts only messages from its main process. */
 async function sendFromHere(path: string, text: string): Promise<void> {
   const { DgramSocket } = await import('node-unix-socket');
   const socket = new DgramSocket();

@@ -45,7 +45,7 @@ export class Machine {
   async logIn(user: string, timeoutMs: number): Promise<void> {
     await this.#until(prompt, timeoutMs);
     this.#type(user);
-    await this.#until('$ ', timeoutMs);
+    await this.#until(user === 'root' ? '# ' : '$ ', timeoutMs);
     this.#type("bind 'set enable-bracketed-paste off'; PS1=''; PS2=''; stty -echo cols 200");
     await this.run('true', timeoutMs);
   }

@@ -1,7 +1,7 @@
 /**
  * `npm run machines`: tests the main flow as an ordinary user of several releases of Debian, with a mount below /var/lib. Each release runs
  * first in namespaces of this machine, with crun, with runc and with each Node.js. Then it boots in an emulator, with systemd and cgroup v2,
- * and again after a power cut. That takes ten to thirty times as long; `--accel kvm` is faster, and `--no-emulator` leaves it out.
+ * again after a power cut, and once more for a system unit. That takes ten to thirty times as long; `--accel kvm` is faster, and `--no-emulator` leaves it out.
  */
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';
@@ -20,6 +20,7 @@ const { values } = parseArgs({
     accel: { type: 'string', default: 'tcg' },
     folder: { type: 'string', default: join(homedir(), '.cache', 'kuorum', 'machines') },
     'keep-disk': { type: 'boolean', default: false },
+    'only-unit': { type: 'boolean', default: false },
     'no-emulator': { type: 'boolean', default: false },
   },
 });
@@ -81,6 +82,43 @@ const secondSession: readonly Step[] = [
   { command: 'ps -u user -o args= | grep -c [k]uorum; grep -c kuorum /proc/self/mountinfo; true', wants: /^0\n0$/ },
 ];
 
+const kuorum = 'node /home/user/kuorum/bin/kuorum.cjs';
+const asUser = `setpriv --reuid user --regid user --init-groups env HOME=/home/user ${kuorum}`;
+const until = (condition: string): string => `until ${condition}; do sleep 2; done`;
+const limit = until('grep -r --include=memory.max 104857600 /sys/fs/cgroup/system.slice/kuorum.service');
+const replica = "pgrep -f '[c]omponent replica-1'";
+const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
+
+/** Root types these. The user has no session, and the package that notifies systemd is missing. */
+const unitSession: readonly Step[] = [
+  { command: 'rm -r /home/user/kuorum/node_modules/node-unix-socket* && install -d -o user /home/user/served' },
+  { command: 'systemctl set-environment KUORUM_NO_BUILD=1' },
+  { command: `cd /home/user/served && ${asUser} up --detach --replicas 1 --nodes 1 --runtime oci`, minutes: 20 },
+  { command: `${asUser} down && ${kuorum} service install --system`, minutes: 10 },
+  { command: `systemctl start kuorum; ${unit}`, wants: /=active NRestarts=0/, minutes: 20 },
+  { command: 'export KUBECONFIG=$PWD/.kuorum/kubeconfig; kubectl create deployment hello --image=kuorum.dev/hello' },
+  { command: `kubectl set resources deployment/hello --limits=memory=100Mi && ${limit}`, minutes: 12 },
+  { command: `kill -9 $(${replica}); sleep 1; ${until('kubectl get --raw /readyz 2>/dev/null')}`, minutes: 12 },
+  {
+    command: `cat /proc/$(${replica})/cgroup; ${unit}`,
+    wants: /kuorum\.service\/kuorum-agents\n.*=active NRestarts=0/,
+  },
+  { command: `systemctl reload kuorum && ${unit}`, wants: /=active NRestarts=0/, minutes: 12 },
+  {
+    command: `systemctl kill -s KILL --kill-who=main kuorum; ${until(`${unit} | grep '=active NRestarts=1'`)}`,
+    minutes: 20,
+  },
+  { command: limit, minutes: 12 },
+  { command: "journalctl -u kuorum -o cat | grep -c 'do not hold'; true", wants: /^0$/ },
+  { command: 'systemctl stop kuorum; ps -u user -o args= | wc -l', wants: /^0$/, minutes: 10 },
+];
+
+const sessions = [
+  { title: 'boots', user: 'user', steps: firstSession },
+  { title: 'boots again after a power cut', user: 'user', steps: secondSession },
+  { title: 'runs a system unit for its user', user: 'root', steps: unitSession },
+].slice(values['only-unit'] ? -1 : 0);
+
 async function inNamespaces(release: string, system: string): Promise<void> {
   const nodes = values.node.flatMap((name) => {
     const path = name.includes('/') ? name : findPeer(name);
@@ -98,11 +136,11 @@ async function inNamespaces(release: string, system: string): Promise<void> {
 async function inEmulator(release: string, system: string): Promise<void> {
   const folder = `${system}-laptop`;
   if (!values['keep-disk']) runScript('build-disk.sh', system, folder, process.cwd());
-  for (const steps of [firstSession, secondSession]) {
-    print(`--- ${release} ${steps === firstSession ? 'boots' : 'boots again after a power cut'}`);
+  for (const { title, user, steps } of sessions) {
+    print(`--- ${release} ${title}`);
     const machine = new Machine(folder, values.accel);
     try {
-      await machine.logIn('user', 10 * minuteMs);
+      await machine.logIn(user, 10 * minuteMs);
       // the disk image rounds the times of files, so the command would build again, which takes very long there
       await machine.run('export KUORUM_NO_BUILD=1', minuteMs);
       await play(machine, steps, release);
@@ -116,7 +154,7 @@ for (const release of values.system) {
   const system = join(values.folder, release);
   try {
     runScript('build-system.sh', release, system);
-    await inNamespaces(release, system);
+    if (!values['only-unit']) await inNamespaces(release, system);
     if (!values['no-emulator']) await inEmulator(release, system);
   } catch (error) {
     failures.push(`${release}: ${messageOf(error)}`);

@@ -4,7 +4,8 @@ cluster=$1 node=$2 agents=$3 container=$4
 remove_old() { find "$1" -depth -type d -exec rmdir {} ';'; } 2>/dev/null
 enter_unified() {
   own=$(sed -n 's/^0:://p' /proc/self/cgroup)
-  case $own in */"$agents" | */"$container"-*) base=/sys/fs/cgroup${own%/*} ;; *) base=/sys/fs/cgroup ;; esac
+  # .control holds what `systemctl reload` has started
+  case $own in */"$agents" | */.control | */"$container"-*) base=/sys/fs/cgroup${own%/*} ;; *) base=/sys/fs/cgroup ;; esac
   # controllers below the processes of a container would turn its cgroup into a threaded one. runc must not turn them on either
   if [ -f "$base/cgroup.type" ] && read -r _ <"$base/cgroup.procs"; then mount -o remount,bind,ro /sys/fs/cgroup; return; fi
   remove_old "$base/$cluster/$node"
