@@ -167,10 +167,13 @@ export async function remove(dataDir: string, name: string, { dryRun }: RemovalF
 }
 
 export async function find(dataDir: string, addresses: readonly string[]): Promise<void> {
-  const names = await changeCluster(dataDir, (layout) => machines.findMachines(layout, addresses));
-  for (const [i, name] of names.entries()) print(`Found ${name} at ${addresses[i]}`);
+  const found = await changeCluster(dataDir, (layout) => machines.findMachines(layout, addresses));
+  for (const { name, host } of found) print(`Found ${name} at ${host}`);
   const layout = loadState(dataDir);
-  if (answeringMachines(layout).length === 0) return print('This machine is stopped. `kuorum up` connects it');
+  if (answeringMachines(layout).length === 0) {
+    if (found.length > 0) return print('This machine is stopped. `kuorum up` connects it');
+    throw new UserError("no machine answers on the local network. Name another machine's address");
+  }
   const missing = (): string[] =>
     otherMachines(layout.config.machines).flatMap(({ key, name }) =>
       answeringMachines(layout).includes(key) ? [] : name,
@@ -181,7 +184,9 @@ export async function find(dataDir: string, addresses: readonly string[]): Promi
   };
   await longWaits.during(() => `a connection with ${missing().join(', ')}`, connect());
   if (missing().length === 0) return print('All machines are connected');
-  print(`No answer yet from ${missing().join(', ')}. Name their addresses, too, or run this command there`);
+  const advice = `No answer yet from ${missing().join(', ')}. Name their addresses, or run this command there with the address of this machine`;
+  if (found.length === 0) throw new UserError(advice);
+  print(advice);
 }
 
 export async function leave(flags: RemovalFlags): Promise<void> {

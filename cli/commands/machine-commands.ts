@@ -49,8 +49,10 @@ export function registerMachineCommands(program: Command): void {
       (await actions()).remove(dataDirOf(flags), name, flags),
     );
   examples(remove, 'kuorum machine remove b');
-  const find = withCluster(machine.command('find <address...>'))
-    .description('tell this machine the new addresses of others, after all addresses have changed at once')
+  const find = withCluster(machine.command('find [address...]'))
+    .description(
+      'find the other machines after all addresses have changed, on the local network and at these addresses',
+    )
     .action(async (addresses: string[], place: ClusterPlace) => (await actions()).find(dataDirOf(place), addresses));
-  examples(find, 'kuorum machine find 192.168.1.20 192.168.1.21');
+  examples(find, 'kuorum machine find\nkuorum machine find 192.168.1.20');
 }

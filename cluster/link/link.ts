@@ -1,3 +1,4 @@
+import type { Socket as UdpSocket } from 'node:dgram';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
@@ -27,6 +28,7 @@ import type { Address, AddressFile } from './addresses.ts';
 import { isOutvoted, yieldsToTwin } from './conflicts.ts';
 import { newSecret } from './identity.ts';
 import type { Identity } from './identity.ts';
+import { answerSearches } from './local-search.ts';
 import { readAnswer, sendMessage } from './messages.ts';
 import { Peer, remoteHostOf, silentTicks } from './peer.ts';
 import { dialMachine, openPort } from './port.ts';
@@ -76,6 +78,8 @@ export class Link {
   #table: Machines;
   #file: AddressFile;
   #port: Port | undefined;
+  /** open while another machine does not answer */
+  #searchPort: UdpSocket | undefined;
   #cancels: (() => void)[] = [];
 
   constructor(options: LinkOptions) {
@@ -112,9 +116,12 @@ export class Link {
     this.learn([]);
     this.#followTable();
     const tick = (): void => this.#peers.forEach((peer) => peer.tick());
+    const followPeers = (): void =>
+      this.#setSearchable(host === undefined && [...this.#peers.values()].some(({ isUp }) => !isUp));
     this.#cancels = [
       systemClock.every(this.#tickMs(silentMs), tick),
       systemClock.every(lookAtInterfacesMs, () => this.learn([])),
+      systemClock.every(lookAtInterfacesMs, followPeers),
     ];
     tick();
   }
@@ -122,6 +129,7 @@ export class Link {
   stop(): void {
     for (const cancel of this.#cancels) cancel();
     this.#port?.stop();
+    this.#setSearchable(false);
     for (const peer of this.#peers.values()) peer.stop();
   }
 
@@ -201,6 +209,12 @@ export class Link {
   #dial(key: string, host?: string): Promise<TLSSocket> {
     const { hosts = [], port = 0 } = this.addresses.find((each) => each.key === key) ?? {};
     return dialMachine(this.#options.identity, key, { hosts: host === undefined ? hosts : [host], port }, dialMs);
+  }
+
+  #setSearchable(isSearchable: boolean): void {
+    if (isSearchable === (this.#searchPort !== undefined)) return;
+    this.#searchPort?.close();
+    this.#searchPort = isSearchable ? answerSearches(this.#table.own, this.#file.port) : undefined;
   }
 
   #tickMs(silentMs: number): number {

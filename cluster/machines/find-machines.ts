@@ -1,4 +1,4 @@
-/** `kuorum machine find`: tells this machine the new addresses of others. It passes them on as any other news. */
+/** `kuorum machine find`: gets the new addresses of others from the user, and from the local network. The link passes them on as any other news. */
 import { join } from 'node:path';
 import { hostPort } from '../../base/net/host-port.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -8,8 +8,10 @@ import { type Address, readAddressFile, writeAddressFile } from '../link/address
 import { askLink } from '../link/ask-link.ts';
 import { ensureIdentity } from '../link/identity.ts';
 import { addressFileOf } from '../link/link.ts';
+import { searchFor } from '../link/local-search.ts';
 import { dialMachine } from '../link/port.ts';
 import { hostsMax, isHost, isPort } from '../link/shapes.ts';
+import { answeringMachines } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
 
 const dialMs = 4000;
@@ -23,8 +25,13 @@ export function parseAddress(text: string): { readonly host: string; readonly po
   throw new UserError(`"${text}" is no address. Give a host name or an IP address, with or without a port`);
 }
 
-/** Resolves with the names of the machines at these addresses. A machine's key shows which one it is. */
-export async function findMachines(layout: Layout, texts: readonly string[]): Promise<string[]> {
+export interface FoundMachine {
+  readonly name: string;
+  readonly host: string;
+}
+
+/** Resolves with the machines at these addresses, and the other missing ones of the local network. A machine's key shows which one it is. */
+export async function findMachines(layout: Layout, texts: readonly string[]): Promise<FoundMachine[]> {
   const { machines } = layout.config;
   refuseRemoved(layout.config);
   const places = texts.map(parseAddress);
@@ -35,13 +42,18 @@ export async function findMachines(layout: Layout, texts: readonly string[]): Pr
     throw new UserError('this cluster has no other machine; `kuorum invite` adds one');
   }
   const identity = await ensureIdentity(join(layout.dataDir, linkName));
+  const knownOf = (key: string): Address =>
+    file.addresses.find((each) => each.key === key) ?? { key, hosts: [], port: file.port, stamp: 0 };
+  const confirm = async (known: Address, host: string, port = known.port): Promise<Address> => {
+    (await dialMachine(identity, known.key, { hosts: [host], port }, dialMs)).destroy();
+    return { ...known, hosts: [...new Set([host, ...known.hosts])].slice(0, hostsMax), port, stamp: known.stamp + 1 };
+  };
+  const search = async (known: Address): Promise<Address[]> => {
+    const hosts = await searchFor(known.key, known.port);
+    return Promise.any(hosts.map(async (host) => [await confirm(known, host)])).catch(() => []);
+  };
   const find = async ({ host, port: given }: (typeof places)[number]): Promise<Address> => {
-    const attempts = others.map(async ({ key }): Promise<Address> => {
-      const known = file.addresses.find((each) => each.key === key) ?? { key, hosts: [], port: file.port, stamp: 0 };
-      const port = given ?? known.port;
-      (await dialMachine(identity, key, { hosts: [host], port }, dialMs)).destroy();
-      return { ...known, hosts: [...new Set([host, ...known.hosts])].slice(0, hostsMax), port, stamp: known.stamp + 1 };
-    });
+    const attempts = others.map(({ key }) => confirm(knownOf(key), host, given));
     return Promise.any(attempts).catch((error: AggregateError) => {
       const why = (error.errors[0] as Error).message;
       throw new UserError(
@@ -49,7 +61,10 @@ export async function findMachines(layout: Layout, texts: readonly string[]): Pr
       );
     });
   };
-  const addresses = await Promise.all(places.map(find));
+  const named = await Promise.all(places.map(find));
+  const settled = [...answeringMachines(layout), ...named.map(({ key }) => key)];
+  const missing = others.filter(({ key }) => !settled.includes(key));
+  const addresses = [...named, ...(await Promise.all(missing.map(({ key }) => search(knownOf(key))))).flat()];
   if (stateOf(layout, linkName).pid === undefined) {
     const kept = file.addresses.filter(({ key }) => !addresses.some((found) => found.key === key));
     writeAddressFile(path, { ...file, addresses: [...kept, ...addresses] });
@@ -58,5 +73,8 @@ export async function findMachines(layout: Layout, texts: readonly string[]): Pr
       throw new UserError('the link did not take the addresses. Run `kuorum stop link`, this command, and `kuorum up`');
     });
   }
-  return addresses.map(({ key }) => others.find((machine) => machine.key === key)!.name);
+  return addresses.map(({ key, hosts }) => ({
+    name: others.find((machine) => machine.key === key)!.name,
+    host: hosts[0]!,
+  }));
 }

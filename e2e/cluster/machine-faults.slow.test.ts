@@ -97,6 +97,27 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     c.reconnect();
   });
 
+  await step('one command brings the machines together after all addresses have changed', async (t) => {
+    const move = async (first: number): Promise<void> => {
+      for (const [i, machine] of [c, a, b, d].entries()) machine.changeAddress(`198.51.100.${first + i}`);
+      for (const machine of [a, b, c]) await machine.until('ss -Hlun', /:6446/);
+      await a.until('kuorum status', /no answer comes from b/);
+    };
+    await move(31);
+    t.match(
+      await a.ok(`kuorum machine find ${b.address}`),
+      /^Found b at 198.51.100.33\nFound c at 198.51.100.31\nNo answer yet from d\./,
+    );
+    t.match(await d.ok('kuorum machine find'), /All machines are connected$/, 'the port of d is closed');
+    for (const machine of [a, b, c]) machine.firewall('udp dport 6446 drop');
+    await move(41);
+    t.match(await a.ok(`kuorum machine find ${b.address}`), /^Found b at \S+\nNo answer yet from c, d\./);
+    await c.ok(`kuorum machine find ${b.address}`);
+    t.match(await d.ok(`kuorum machine find ${a.address}`), /All machines are connected$/, 'a shares its addresses');
+    for (const machine of [a, b, c]) machine.firewall();
+    t.match(await c.until('kuorum status', survives), survives);
+  });
+
   await step('commands that would harm the majority are refused, and dry runs change nothing', async (t) => {
     t.match(await d.ok('kuorum machine remove b --dry-run'), /remove the member of replica-4[^]*nothing was changed$/);
     await c.ok('kuorum down');

@@ -1,0 +1,59 @@
+/**
+ * Finds machines on the local network when nobody knows their addresses. `kuorum machine find` broadcasts the key of each missing
+ * machine by UDP, and the link with that key echoes it. An echo is only a hint: the TLS connection that follows proves the key.
+ */
+import { type Socket, createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { networkInterfaces } from 'node:os';
+import { sleep } from '../../base/clock.ts';
+
+/** Long enough for a link to notice that it is alone, and open its port. */
+const rounds = 8;
+const roundMs = 500;
+const echoesMax = 8;
+/** Questions and echoes differ, so that two links never echo each other. */
+const questionOf = (key: string): string => `kuorum? ${key}`;
+const echoOf = (key: string): string => `kuorum! ${key}`;
+/** The UDP port with the link's own number belongs to VXLAN. */
+const searchPortOf = (linkPort: number): number => (linkPort % 65_535) + 1;
+
+/** Answers searches for this key until the socket is closed. If the port is taken, only its address finds this machine. */
+export function answerSearches(key: string, linkPort: number, host?: string): Socket {
+  const socket = createSocket('udp4');
+  socket.on('error', () => {});
+  socket.on('message', (message, from) => {
+    if (from.port !== 0 && message.toString() === questionOf(key)) socket.send(echoOf(key), from.port, from.address);
+  });
+  return socket.bind(searchPortOf(linkPort), host).unref();
+}
+
+export function broadcastAddresses(interfaces = networkInterfaces()): string[] {
+  const own = Object.values(interfaces).flatMap((addresses) => addresses ?? []);
+  return own
+    .filter(({ family, internal }) => family === 'IPv4' && !internal)
+    .map(({ address, netmask }) => {
+      const mask = netmask.split('.').map(Number);
+      return address
+        .split('.')
+        .map((byte, i) => Number(byte) | (255 - (mask[i] ?? 0)))
+        .join('.');
+    });
+}
+
+/** Resolves with the addresses from which an echo of this key came. */
+export async function searchFor(key: string, linkPort: number, targets = broadcastAddresses()): Promise<string[]> {
+  const hosts = new Set<string>();
+  const socket = createSocket('udp4');
+  socket.on('error', () => {}); // a network may be down, or forbid broadcasts
+  socket.on('message', (message, { address }) => {
+    if (hosts.size < echoesMax && message.toString() === echoOf(key)) hosts.add(address);
+  });
+  await once(socket.bind(), 'listening');
+  socket.setBroadcast(true);
+  for (let round = 0; round < rounds && hosts.size === 0; round++) {
+    for (const target of targets) socket.send(questionOf(key), searchPortOf(linkPort), target);
+    await sleep(roundMs);
+  }
+  socket.close();
+  return [...hosts];
+}
