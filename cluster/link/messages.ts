@@ -56,7 +56,7 @@ export async function answerCall(socket: Duplex, work: () => unknown): Promise<v
   try {
     sendMessage(socket, { result: await work() });
   } catch (error) {
-    sendMessage(socket, { refusal: messageOf(error) });
+    sendMessage(socket, { refusal: messageOf(error), ...(error instanceof BusyError && { holder: error.holder }) });
   }
   socket.end(() => socket.destroy());
 }
@@ -64,9 +64,23 @@ export async function answerCall(socket: Duplex, work: () => unknown): Promise<v
 /** The other side has answered with an error. After other errors of a call, its outcome is unknown. */
 export class RefusalError extends UserError {}
 
+/** Another change holds the cluster's lease, so the same call may succeed later. */
+export class BusyError extends RefusalError {
+  /** such as "`kuorum upgrade` on b" */
+  readonly holder: string;
+
+  constructor(holder: string) {
+    super(`another change is under way: ${holder}`);
+    this.holder = holder;
+  }
+}
+
+const printable = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
+
 export async function readAnswer<T>(socket: Duplex, timeoutMs: number): Promise<T> {
-  const { result, refusal } = await readMessage(socket, timeoutMs);
+  const { result, refusal, holder } = await readMessage(socket, timeoutMs);
   socket.destroy();
-  if (typeof refusal === 'string') throw new RefusalError(refusal.replace(/\p{Cc}/gu, ' '));
+  if (typeof holder === 'string') throw new BusyError(printable(holder));
+  if (typeof refusal === 'string') throw new RefusalError(printable(refusal));
   return result as T;
 }

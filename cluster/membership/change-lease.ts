@@ -5,10 +5,11 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { processStartOf } from '../../base/system/process-table.ts';
 import { nameSuffix } from '../../base/random.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import type { TxnResponse } from '../../wire/proto/etcd-types.ts';
 import { ownMachine } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
+import { BusyError } from '../link/messages.ts';
 import type { Say } from './set-aside.ts';
 import { StoreAdmin } from './store-admin.ts';
 
@@ -33,8 +34,6 @@ interface Holder {
   readonly id: string;
 }
 
-const busyPrefix = 'another change is under way: ';
-
 /** Repeats `attempt` while the lease is taken, and says for whom it waits. The refusal may come from another machine. */
 export async function inTurn<T>(attempt: () => Promise<T>, say: Say, timeoutMs = turnTimeoutMs): Promise<T> {
   const endMs = systemClock.monotonicMs() + timeoutMs;
@@ -42,11 +41,10 @@ export async function inTurn<T>(attempt: () => Promise<T>, say: Say, timeoutMs =
     try {
       return await attempt();
     } catch (error) {
-      const message = messageOf(error);
-      if (!message.startsWith(busyPrefix) || timeoutMs === 0) throw error;
-      if (systemClock.monotonicMs() >= endMs) throw new UserError(`${message}. Try again when it has finished`);
-      if (message !== told) say(`Waiting for ${message.slice(busyPrefix.length)} to finish`);
-      told = message;
+      if (!(error instanceof BusyError) || timeoutMs === 0) throw error;
+      if (systemClock.monotonicMs() >= endMs) throw new UserError(`${error.message}. Try again when it has finished`);
+      if (error.holder !== told) say(`Waiting for ${error.holder} to finish`);
+      told = error.holder;
     }
   }
 }
@@ -120,7 +118,7 @@ export class ChangeLease {
     const holder = value && (JSON.parse(value.toString()) as Holder);
     if (holder !== undefined && holder.id !== this.#own.id) {
       const hasDied = holder.machine === this.#own.machine && processStartOf(holder.pid) !== holder.started;
-      if (!hasDied) throw new UserError(`${busyPrefix}${holder.what} on ${holder.machine}`);
+      if (!hasDied) throw new BusyError(`${holder.what} on ${holder.machine}`);
     }
     if (!(await this.#replace(value))) await this.#take();
   }
