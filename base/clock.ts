@@ -193,3 +193,5 @@ export function nextRound(periodMs: number, clock: Clock, signal: AbortSignal, i
     if (signal.aborted) wake();
   });
 }
+
+export const dayMs = 24 * 3_600_000;

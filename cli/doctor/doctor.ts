@@ -35,7 +35,7 @@ async function checkMachine(toStart: number): Promise<Finding[]> {
     machine.checkNode(),
     await machine.checkNativeModules(),
     await checkLoopback(),
-    machine.openFiles(),
+    machine.checkOpenFiles(),
     machine.checkMemory(toStart),
     machine.checkProxy(),
     await machine.kubectl(),

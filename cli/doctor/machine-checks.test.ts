@@ -25,11 +25,9 @@ void t.test('checkNativeModules tells how to build a module that does not load',
 });
 
 void t.test('limits of the machine', async (t) => {
-  const limits = (files: string): string =>
-    `Max processes   10 10 processes\nMax open files            ${files}  1048576  files\n`;
-  t.match(checkOpenFiles(limits('256')), { state: /^fault$/, mend: /^ulimit -n/ });
-  t.hasStrict(checkOpenFiles(limits('4096')), { state: 'warning' });
-  t.hasStrict(checkOpenFiles(limits('unlimited')), { state: 'ok' });
+  t.match(checkOpenFiles(256), { state: /^fault$/, mend: /^ulimit -n/ });
+  t.hasStrict(checkOpenFiles(4096), { state: 'warning' });
+  t.hasStrict(checkOpenFiles(Infinity), { state: 'ok' });
   t.match(checkMemory(6, 100 * 1024 * 1024), {
     state: /^warning$/,
     text: /100 MiB free, but 6 processes need about 900 MiB/,

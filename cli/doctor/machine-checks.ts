@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { freemem } from 'node:os';
 import { promisify } from 'node:util';
 import { serverVersion } from '../../apiserver/discovery/version.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
+import { openFilesLimit } from '../../base/system/descriptor-reserve.ts';
 import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
 import type { Finding } from '../../base/system/finding.ts';
 
@@ -39,21 +39,11 @@ export async function checkNativeModules(load = loaders): Promise<Finding> {
 const filesMin = 1024;
 const filesWished = 8192;
 
-/** `limits` is the text of /proc/self/limits. */
-export function checkOpenFiles(limits: string): Finding {
-  const limit = /^Max open files +(\S+)/m.exec(limits)?.[1];
-  const files = limit === 'unlimited' ? Infinity : Number(limit);
-  if (!(files < filesWished)) return ok('open files', `a process may open ${limit}`);
-  const text = `a process may open only ${limit} files, and each connection counts as one`;
+export function checkOpenFiles(files = openFilesLimit()): Finding {
+  if (files === Infinity) return ok('open files', 'this system reports no limit');
+  if (files >= filesWished) return ok('open files', `a process may open ${files}`);
+  const text = `a process may open only ${files} files, and each connection counts as one`;
   return (files < filesMin ? fault : warning)('open files', text, `ulimit -n ${filesWished}`);
-}
-
-export function openFiles(): Finding {
-  try {
-    return checkOpenFiles(readFileSync('/proc/self/limits', 'utf8'));
-  } catch {
-    return ok('open files', 'this system does not report its limit');
-  }
 }
 
 const processBytes = 150 * 1024 * 1024;

@@ -3,12 +3,11 @@ import 'reflect-metadata'; // @peculiar/x509 needs this import first
 import * as x509 from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
-import { machineTimeMs, systemClock } from '../../base/clock.ts';
+import { dayMs, machineTimeMs, systemClock } from '../../base/clock.ts';
 
 x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
-const dayMs = 24 * 3_600_000;
 /** Certificates begin earlier, because clocks may differ a little. */
 const backdateMs = 5 * 60_000;
 

@@ -2,14 +2,13 @@ import { X509Certificate, createPrivateKey, createPublicKey, generateKeyPairSync
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { machineTimeMs, systemClock } from '../../base/clock.ts';
+import { dayMs, machineTimeMs, systemClock } from '../../base/clock.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { writeWhole, writeWholeSync } from '../../base/files/write-whole.ts';
 import { type Layout, fleetName } from '../layout/layout.ts';
 import type { KeyPair, Subject, Validity } from './certificate.ts';
 
 const caDays = 3650;
-const dayMs = 24 * 3_600_000;
 
 /**
  * There are three authorities, because clients of the API server must not have access to the store, and only the API servers
