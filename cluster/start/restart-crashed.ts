@@ -1,3 +1,4 @@
+import { watch } from 'node:fs';
 import { nextRound, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { changeCluster } from '../changes/cluster-lock.ts';
@@ -21,6 +22,18 @@ export interface RestarterOptions {
   readonly say: (line: string) => void;
 }
 
+/** Resolves when a command may have turned restarts on: it has saved the settings, or started a link. Resolves at once if it cannot watch. */
+async function untilCommand({ dataDir, runDir }: Layout, isOn: () => boolean, ending: AbortSignal): Promise<void> {
+  const done = new AbortController();
+  const { signal } = done;
+  await new Promise<unknown>((resolve) => {
+    ending.addEventListener('abort', resolve, { signal });
+    for (const folder of [dataDir, runDir]) watch(folder, { signal, persistent: false }, resolve).on('error', resolve);
+    if (ending.aborted || isOn()) resolve(undefined);
+  }).catch(() => {});
+  done.abort();
+}
+
 /** Starts components again that ended by themselves. Several processes may do that, because each takes the cluster's lock. */
 export function componentRestarter(first: Layout, { covers, isService = false, say }: RestarterOptions): Part {
   const latest = latestLayout(first);
@@ -33,9 +46,10 @@ export function componentRestarter(first: Layout, { covers, isService = false, s
     const { beginStart } = await import('./start-one.ts');
     await beginStart(layout, component);
   };
+  const isOn = (): boolean => restartsComponents(latest().config, isService);
   const look = async (): Promise<void> => {
+    if (!isOn()) return untilCommand(first, isOn, ending.signal);
     const layout = latest();
-    if (!restartsComponents(layout.config, isService)) return;
     const crashed = componentsOf(layout).filter((name) => covers(name) && hasCrashed(layout, name));
     for (const component of delays.due(crashed, systemClock.monotonicMs())) {
       await changeCluster(layout.dataDir, (now) => restart(now, component), say).catch((error: unknown) =>
