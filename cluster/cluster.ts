@@ -18,7 +18,7 @@ export { notifyReady } from './lifecycle/notify-systemd.ts';
 export { exportSettingsOf } from './log-export/export-settings.ts';
 export { callMember, refuseWorker } from './membership/call-member.ts';
 export { healingText, healingsOf, isRejoining } from './membership/damage.ts';
-export { lostReplicas, noteStarted } from './membership/lost-replicas.ts';
+export { everStarted, lostReplicas, noteStarted } from './membership/lost-replicas.ts';
 export { missingMajority } from './membership/majority.ts';
 export { replicaRoles } from './membership/replica-roles.ts';
 export { keepCopy } from './membership/set-aside.ts';

@@ -98,19 +98,8 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   /** Returns the cluster if an earlier run of this command has entered it. */
   const entered = (dataDir: string): Layout | undefined => {
     const existing = findState(dataDir);
-    const table = existing?.config.machines;
-    const isInviter = ({ key }: { key: string }): boolean => key === token.key && key !== table?.own;
-    if (existing && table && ownMachine(table) && table.machines.some(isInviter)) {
-      if (!token.isReplica || existing.replicas.length > 0) return existing;
-      throw new UserError('this machine is in the cluster without a replica. Run `kuorum leave`, and then join again');
-    }
-    if (existing !== undefined) {
-      const cure = 'Delete it with `kuorum reset`, or choose another folder with --data-dir';
-      const what =
-        table && !ownMachine(table) ? 'the data of a removed machine' : `the cluster ${existing.config.name}`;
-      throw new UserError(`${place.folder} already has ${what}. ${cure}`);
-    }
-    return undefined;
+    if (existing !== undefined) machines.checkContinues(token, existing.config, place.folder);
+    return existing;
   };
   const optionsFor = (dataDir: string): machines.JoinOptions => {
     const wanted = (count?: number) => wantedFor({ dataDir: folder, file, nodes: count, runtime }, place, dataDir);
@@ -120,7 +109,7 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   if (flags.dryRun === true) {
     const layout = entered(dataDirFor(place));
     if (layout !== undefined) return printSteps(await Cluster.plan({ config: layout.config }));
-    return printDryRun(await machines.planJoin(optionsFor(dataDirFor(place)), print));
+    return printDryRun(await machines.describeJoin(optionsFor(dataDirFor(place)), print));
   }
   const start = async (dataDir: string): Promise<{ layout: Layout; faults: readonly string[] }> => {
     const layout = entered(dataDir) ?? (await machines.joinCluster(optionsFor(dataDir), print));

@@ -1,12 +1,13 @@
 import { resolve } from 'node:path';
 import { silentLog } from '../../base/log.ts';
 import { print } from '../../base/print.ts';
-import { type Survivor, forceNewCluster, holdsMember, readSurvivor } from '../../store/etcd/member/member.ts';
+import { forceNewCluster, holdsMember, readSurvivor } from '../../store/etcd/member/member.ts';
 import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster, tellLongWaits } from '../choice/change-cluster.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import {
+  everStarted,
   keepCopy,
   lostReplicas,
   noteStarted,
@@ -17,19 +18,11 @@ import {
   stepText,
   withRun,
 } from '../../cluster/cluster.ts';
-import {
-  betterPlace,
-  findState,
-  otherMachines,
-  refuseRemoved,
-  requireOwnStore,
-  ownMachine,
-} from '../../cluster/files.ts';
+import { betterPlace, findState, refuseRemoved, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/layout/store-flags.ts';
-import { askMachines, checkOthersAreLost } from '../../cluster/machines/machines.ts';
-import { planRecovery } from './recovery-plan.ts';
-import type { Finding } from './recovery-plan.ts';
+import { askMachines, chooseSurvivor, highestTermOf, planRecovery } from '../../cluster/machines/machines.ts';
+import type { Finding, ObservedForRecovery } from '../../cluster/machines/machines.ts';
 
 const unchanged = 'Nothing was changed';
 
@@ -51,65 +44,51 @@ async function confirm(yes: boolean): Promise<void> {
   if ((await ask('To continue, type "recover": ')) !== 'recover') throw new UserError(unchanged);
 }
 
-function decide(findings: readonly Finding[]): Survivor {
-  const { base, report } = planRecovery(findings);
+/** Prints the report, and throws if it ends without a choice. */
+function explained<T>(report: readonly string[], choice: T | undefined): T {
   for (const line of report) print(line);
-  if (base === undefined) throw new UserError(`${unchanged}: see above`);
+  if (choice === undefined) throw new UserError(`${unchanged}: see above`);
   print('');
-  return base;
+  return choice;
 }
 
-const highestTerm = (findings: readonly Finding[]): number =>
-  Math.max(0, ...findings.map(({ found }) => (typeof found === 'string' ? 0 : found.log.hardState.term)));
-
-/** Asks all other machines, and throws if they show that the majority is not lost. */
-async function checkOthers(layout: Layout, findings: readonly Finding[]): Promise<string[]> {
-  const { machines } = layout.config;
-  if (machines === undefined) return [];
-  const logs = findings.flatMap(({ found }) => (typeof found === 'string' ? [] : found.log.lastIndex));
-  const own = { votes: ownMachine(machines)?.isLearner === true ? 0 : logs.length, lastIndex: Math.max(0, ...logs) };
-  return checkOthersAreLost(machines, await askMachines(layout), own);
+async function observe(layout: Layout): Promise<ObservedForRecovery> {
+  const table = layout.config.machines;
+  const parts = [...layout.replicas.map(({ name }) => name), ...(table ? ['link'] : [])];
+  const running = parts.filter((name) => stateOf(layout, name).pid !== undefined);
+  const started = everStarted(layout);
+  const known = { running, table, hasStarted: started.length > 0 || lostReplicas(layout, started).length > 0 };
+  if (running.length > 0) return { ...known, findings: [], reports: new Map() };
+  const findings = await Promise.all(layout.replicas.map((replica) => findingOf(layout, replica)));
+  return { ...known, findings, reports: await askMachines(layout) };
 }
 
 async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): Promise<void> {
   requireOwnStore(layout.config, '`kuorum recover`');
   refuseRemoved(layout.config);
   refuseWorker(layout);
-  const parts = [...layout.replicas.map(({ name }) => name), ...(layout.config.machines ? ['link'] : [])];
-  const running = parts.filter((name) => stateOf(layout, name).pid !== undefined);
-  if (running.length > 0) {
-    const names = running.join(', ');
-    throw new UserError(
-      `${unchanged}, because replicas are running (${names}). Stop the cluster first with \`kuorum down\``,
-    );
-  }
-  if (noteStarted(layout).length === 0 && lostReplicas(layout).length === 0) {
-    throw new UserError(
-      `${unchanged}: no replica has ever run, so there is nothing to recover. Start the cluster with \`kuorum up\``,
-    );
-  }
-  const findings = await Promise.all(layout.replicas.map((replica) => findingOf(layout, replica)));
-  for (const line of await checkOthers(layout, findings)) print(line);
-  const base = decide(findings);
-  const { name } = layout.replicas.find(({ dir }) => dir === base.dataDir)!;
-  const lost = otherMachines(layout.config.machines).flatMap((each) => (each.replicas.length > 0 ? each.name : []));
-  const step = { do: 'continue-alone', replica: name, highestTerm: highestTerm(findings), lost } as const;
+  const observed = await observe(layout);
+  const plan = planRecovery(observed);
+  const step = explained(plan.report, plan.step);
   if (isDryRun) return printDryRun([stepText(step)]);
   await confirm(yes);
-  if (!yes) await checkOthers(layout, findings); // they may have come back while the user read the report
+  // other machines may have come back while the user read the report
+  if (!yes) planRecovery({ ...observed, reports: await askMachines(layout) });
+  noteStarted(layout);
   await withRun(layout, { say: print }, (run) => performSteps([step], run));
   print(
-    `${name} is now the only member. Run \`kuorum up\` to start it; the other replicas then copy its data and join.`,
+    `${step.replica} is now the only member. Run \`kuorum up\` to start it; the other replicas then copy its data and join.`,
   );
 }
 
 async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRun: boolean): Promise<void> {
   const findings = await Promise.all(dataDirs.map((dir) => finding(dir, dir)));
-  const base = decide(findings);
+  const choice = chooseSurvivor(findings);
+  const base = explained(choice.report, choice.base);
   if (isDryRun) return printDryRun([`keep a copy of ${base.dataDir}, and make it the only member`]);
   await confirm(yes);
   keepCopy(base.dataDir, print);
-  await forceNewCluster(base.dataDir, silentLog, highestTerm(findings));
+  await forceNewCluster(base.dataDir, silentLog, highestTermOf(findings));
   print(
     `${base.dataDir} is now a cluster with one member. Start it with its previous flags and --initial-cluster-state existing. ` +
       'Then add the other members with `etcdctl member add` and start each with an empty data directory.',

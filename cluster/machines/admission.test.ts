@@ -4,10 +4,10 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import { layoutOf } from '../layout/layout.ts';
 import { hashOf, newSecret } from '../link/identity.ts';
 import { ensurePki, leavesOf } from '../pki/cluster-pki.ts';
+import { checkClock, checkRanges, joinedConfig } from '../plan/plan-join.ts';
 import { type Host, offer, pkiFilesFor } from './admission.ts';
 import { saveInvitation } from './invitations.ts';
 import { listeningOf, machineName } from './invite.ts';
-import { checkClock, checkRanges, joinedConfig } from './join.ts';
 import { mirroredOf } from './mirror.ts';
 import { signForWorker } from './worker-certificates.ts';
 

@@ -8,15 +8,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { rfc3339, systemClock } from '../../base/clock.ts';
-import { IpBlock } from '../../base/net/ip-block.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import { valueAt, valuesOf, withValues } from '../config/config-keys.ts';
+import { valueAt } from '../config/config-keys.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { linkFileOf, linkName, saveTable } from '../config/machine-table.ts';
-import { blocksOf } from '../config/network-ranges.ts';
 import { layoutOf } from '../layout/layout.ts';
 import type { Layout } from '../layout/layout.ts';
 import { saveState } from '../layout/state.ts';
@@ -28,18 +26,18 @@ import { addressFileOf } from '../link/link.ts';
 import type { Request } from '../link/link.ts';
 import { RefusalError, readAnswer, sendMessage } from '../link/messages.ts';
 import { dialMachine, openPort } from '../link/port.ts';
+import type { Place } from '../link/port.ts';
 import { checked, isTable } from '../link/shapes.ts';
 import type { Token } from '../link/token.ts';
 import { setReplicaRole } from '../membership/replica-roles.ts';
 import type { Say } from '../membership/set-aside.ts';
 import { checkCanLink, checkConfig } from '../plan/check-config.ts';
 import { observe } from '../plan/observe.ts';
-import { plan } from '../plan/plan.ts';
-import { stepText } from '../plan/steps/steps.ts';
+import { isOwnKey, joinedConfig, planJoin } from '../plan/plan-join.ts';
+import { type Step, stepText } from '../plan/steps/steps.ts';
 import type { Wanted } from '../plan/wanted.ts';
 import { takenPorts } from '../processes/ports.ts';
 import { noteOrigin } from '../project/origin.ts';
-import { keyConflict } from '../status/disagreements.ts';
 import { configuredKeys } from '../status/shared-settings.ts';
 import { pkiFilesFor } from './admission.ts';
 import type { Admission, Offer } from './admission.ts';
@@ -58,66 +56,6 @@ export interface JoinOptions extends MachineChoices {
 const dialMs = 10_000;
 /** Longer than the inviter tries to reach a majority. */
 const answerMs = 90_000;
-/** Certificates begin five minutes early, but tokens of service accounts and Leases allow less. */
-const clockGapMsMax = 30_000;
-
-/** The keys of cluster.yaml that each machine has for itself. The others come from the cluster. */
-const isOwnKey = (key: string): boolean =>
-  /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn|vxlan)$)/.test(key);
-
-/** Returns the cluster's settings with this machine's own. A worker gets none of those that name files of replicas. */
-export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isReplica: boolean): ClusterConfig {
-  const ownValues = Object.entries(valuesOf(own)).filter(([key]) => isOwnKey(key));
-  const config = { ...withValues(cluster, Object.fromEntries(ownValues)), dataDir: own.dataDir };
-  if (isReplica) return config;
-  const flags = {
-    'kube-apiserver': {},
-    'kube-controller-manager': {},
-    'kube-scheduler': {},
-    kubelet: own.flags.kubelet,
-  };
-  return { ...config, flags, schedulerConfig: '', cloud: config.cloud === 'local' ? 'local' : 'external' };
-}
-
-/** `clusterMs` is the inviter's time at some moment between `fromMs` and `toMs` of this machine. */
-export function checkClock(clusterMs: number, fromMs: number, toMs: number): void {
-  const gapMs = Math.max(fromMs - clusterMs, clusterMs - toMs);
-  if (gapMs <= clockGapMsMax) return;
-  throw new UserError(
-    `this machine's clock is ${Math.round(gapMs / 1000)} s ${fromMs > clusterMs ? 'ahead of' : 'behind'} the cluster's, so certificates and ` +
-      'tokens would not be valid on both. Set the clocks, for example with `sudo timedatectl set-ntp true`',
-  );
-}
-
-export function checkRanges(
-  { podCidr, serviceCidr, nodeCidr }: ClusterConfig['network'],
-  hosts: readonly string[],
-): void {
-  for (const [key, ranges] of Object.entries({ podCidr, serviceCidr, nodeCidr })) {
-    const isInside = (host: string): boolean => {
-      const single = IpBlock.parse(`${host}/${host.includes(':') ? 128 : 32}`);
-      return single !== undefined && blocksOf(ranges).some((block) => block.overlaps(single));
-    };
-    const inside = hosts.find(isInside);
-    if (inside === undefined) continue;
-    throw new UserError(
-      `this machine's address ${inside} is in the cluster's network.${key} (${ranges}), so pods could not reach its network. ` +
-        'Give the machine another address, or create the cluster with other ranges',
-    );
-  }
-}
-
-async function checkPorts(layout: Layout): Promise<void> {
-  const taken = await takenPorts(layout);
-  if (taken.length === 0) return;
-  const cluster = taken.find(({ owner }) => owner?.cluster !== undefined)?.owner?.cluster;
-  throw new UserError(
-    `each machine needs the cluster's ports on its loopback, and these are in use here: ${taken.map(({ port }) => port).join(', ')}. ` +
-      (cluster === undefined
-        ? 'Stop the program that uses them'
-        : `Stop that cluster with \`kuorum down --data-dir ${cluster}\``),
-  );
-}
 
 const askInviter = <T>(identity: Identity, token: Token, request: Request): Promise<T> =>
   longWaits.during('the machine that has invited this one', callInviter<T>(identity, token, request));
@@ -143,13 +81,14 @@ interface Checked {
   readonly config: ClusterConfig;
   readonly founders: number | undefined;
   readonly listening: Listening;
+  readonly steps: readonly Step[];
 }
 
 async function checkOffer(identity: Identity, wish: Request, options: JoinOptions, say: Say): Promise<Checked> {
   const { token, own } = options;
   const fromMs = systemClock.nowMs();
   const offer = await askInviter<Offer>(identity, token, wish);
-  checkClock(offer.nowMs, fromMs, systemClock.nowMs());
+  const times = [offer.nowMs, fromMs, systemClock.nowMs()] as const;
   const table = checked(isTable, offer.table);
   const isReplica = table.machines.some(({ key, replicas }) => key === identity.key && replicas.length > 0);
   const config = joinedConfig(offer.config, own.config, isReplica);
@@ -158,15 +97,32 @@ async function checkOffer(identity: Identity, wish: Request, options: JoinOption
   );
   if (overridden.length > 0) say(`The cluster's settings override ${own.origin?.file}: ${overridden.join(', ')}`);
   const layout = layoutOf({ ...config, machines: { ...table, own: identity.key } });
-  checkRanges(config.network, interfaceHosts());
-  await checkPorts(layout);
+  const steps = planJoin({
+    config: layout.config,
+    machine: observe(layout, undefined),
+    times,
+    hosts: interfaceHosts(),
+    takenPorts: (await takenPorts(layout)).map(({ port, owner }) => ({ port, cluster: owner?.cluster })),
+    ownKeys: await configuredKeys(config),
+    invitersKeys: offer.keys,
+  });
   await checkConfig(layout, undefined, say);
   await options.check(layout);
-  const keys = await configuredKeys(config);
-  const conflict = keys && offer.keys && keyConflict(keys, 'the inviting machine', offer.keys);
-  if (conflict) throw new UserError(`${conflict}. Copy its file of --encryption-provider-config to this machine`);
-  return { layout, config, founders: offer.founders, listening: listeningOf(options, config.port) };
+  return { layout, config, founders: offer.founders, listening: listeningOf(options, config.port), steps };
 }
+
+/** Opens this machine's port during a request, because the cluster checks that it reaches the port. */
+async function withPort<T>(identity: Identity, listening: Listening, ask: (place: Place) => Promise<T>): Promise<T> {
+  const { port } = listening;
+  const probed = await openPort({ identity, port, isKnown: () => false, accept: (socket) => socket.destroy() });
+  return ask({ hosts: hostsOf(listening), port }).finally(() => probed.stop());
+}
+
+/** This file shows that the cluster may know the folder's key, by the token whose hash it has. */
+const askedFileOf = (dataDir: string): string => linkFileOf(dataDir, 'asked');
+
+const hasAsked = (dataDir: string, { secret }: Token): boolean =>
+  existsSync(askedFileOf(dataDir)) && readFileSync(askedFileOf(dataDir), 'utf8') === hashOf(secret);
 
 const wishOf = (options: JoinOptions): object => ({
   secret: options.token.secret,
@@ -175,19 +131,17 @@ const wishOf = (options: JoinOptions): object => ({
   nodeCount: options.own.config.nodes.count,
 });
 
-/** Makes all checks of a join that change nothing, and returns the texts of its steps. */
-export async function planJoin(options: JoinOptions, say: Say): Promise<string[]> {
-  checkCanLink(layoutOf(options.own.config));
+/** Makes all checks of a join, and returns the texts of its steps. Changes nothing. */
+export async function describeJoin(options: JoinOptions, say: Say): Promise<string[]> {
+  const { token, own } = options;
+  const { dataDir } = own.config;
+  checkCanLink(layoutOf(own.config));
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-join-'));
   try {
-    const { layout } = await checkOffer(
-      await ensureIdentity(folder),
-      { service: 'offer', ...wishOf(options) },
-      options,
-      say,
-    );
-    const members = Object.fromEntries(layout.replicas.map(({ name }) => [name, 'joins'] as const));
-    const { steps } = plan({ config: layout.config }, { ...observe(layout, undefined), members });
+    const identity = await ensureIdentity(hasAsked(dataDir, token) ? join(dataDir, linkName) : folder);
+    const request = { service: 'offer', ...wishOf(options) };
+    const { layout, listening, steps } = await checkOffer(identity, request, options, say);
+    await withPort(identity, listening, (place) => askInviter(identity, token, { ...request, ...place }));
     const parts = [...layout.replicas, ...layout.nodes].map(({ name }) => name).join(', ') || 'no replica or node';
     return [`enter the table of machines as ${machineName(options)}, with ${parts}`, ...steps.map(stepText)];
   } finally {
@@ -195,16 +149,15 @@ export async function planJoin(options: JoinOptions, say: Say): Promise<string[]
   }
 }
 
-async function enter(identity: Identity, options: JoinOptions, say: Say, admits: () => void): Promise<Layout> {
+async function enter(identity: Identity, options: JoinOptions, say: Say): Promise<Layout> {
   const { token, own } = options;
   const wish = wishOf(options);
   const { config, founders, listening } = await checkOffer(identity, { service: 'offer', ...wish }, options, say);
   const { dataDir } = config;
-  const { port } = listening;
-  const probed = await openPort({ identity, port, isKnown: () => false, accept: (socket) => socket.destroy() });
-  admits();
-  const request = { service: 'admit', ...wish, hosts: hostsOf(listening), port };
-  const { table, addresses, pki } = await askInviter<Admission>(identity, token, request).finally(() => probed.stop());
+  const { table, addresses, pki } = await withPort(identity, listening, (place) => {
+    writeWholeSync(askedFileOf(dataDir), hashOf(token.secret));
+    return askInviter<Admission>(identity, token, { service: 'admit', ...wish, ...place });
+  });
   const machines = { ...checked(isTable, table), own: identity.key };
   const layout = layoutOf({ ...config, machines });
   for (const file of pkiFilesFor(layout.replicas.length > 0))
@@ -224,16 +177,14 @@ export async function joinCluster(options: JoinOptions, say: Say): Promise<Layou
   checkCanLink(layout);
   listeningOf(options, layout.config.port);
   const folder = join(dataDir, linkName);
-  /** shows that the cluster may know this key, by the token whose hash it has */
-  const asked = linkFileOf(dataDir, 'asked');
-  const tokenHash = hashOf(options.token.secret);
-  const wasAsked = existsSync(asked) && readFileSync(asked, 'utf8') === tokenHash;
+  const asked = askedFileOf(dataDir);
+  const wasAsked = hasAsked(dataDir, options.token);
   // the cluster may have removed the key of a join that broke off
   if (existsSync(asked) && !wasAsked)
     for (const path of [layout.pkiDir, folder]) rmSync(path, { recursive: true, force: true });
   try {
     const identity = await ensureIdentity(folder);
-    return await enter(identity, options, say, () => writeWholeSync(asked, tokenHash));
+    return await enter(identity, options, say);
   } catch (error) {
     const isRefused = error instanceof RefusalError && !existsSync(layout.pkiDir);
     if (!wasAsked && (isRefused || !existsSync(asked))) rmSync(folder, { recursive: true, force: true });

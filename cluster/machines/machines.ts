@@ -1,11 +1,13 @@
 /** The entry for the commands `invite`, `join`, `leave`, `machine remove` and `image load`. A cluster of one machine never loads it. */
 export { parseToken } from '../link/token.ts';
 export { type MachineChoices, invite } from './invite.ts';
-export { type JoinOptions, joinCluster, planJoin } from './join.ts';
+export { type JoinOptions, describeJoin, joinCluster } from './join.ts';
+export { checkContinues } from '../plan/plan-join.ts';
 export { planLeave, planRemoval } from './remove-machine.ts';
 export { nextVoterChange } from '../membership/table-changes.ts';
 export { forgetArchives, shareArchive } from './shared-images.ts';
 export { askMachines } from '../status/machine-report.ts';
-export { checkOthersAreLost } from '../plan/plan-recovery.ts';
+export { type Finding, chooseSurvivor, highestTermOf } from '../plan/choose-survivor.ts';
+export { type ObservedForRecovery, planRecovery } from '../plan/plan-recovery.ts';
 export { findMachines } from './find-machines.ts';
 export { claimsOn } from './claims-on.ts';

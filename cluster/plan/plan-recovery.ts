@@ -1,8 +1,11 @@
+/** Plans `kuorum recover` for a cluster's folder. Pure. */
 import { UserError } from '../../base/user-error.ts';
-import { isVoting, otherMachines } from '../config/machine-table.ts';
+import { isVoting, otherMachines, ownMachine } from '../config/machine-table.ts';
 import type { Machine, Machines } from '../config/machine-table.ts';
 import { answerOf } from '../link/asked.ts';
 import type { Reports } from '../status/machine-report.ts';
+import { type Finding, chooseSurvivor, highestTermOf, survivorsOf } from './choose-survivor.ts';
+import type { Step } from './steps/steps.ts';
 
 /** The data on this machine that a recovery can use. */
 export interface OwnData {
@@ -17,7 +20,7 @@ const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }
 
 /**
  * Throws if the answers of the other machines show that a recovery is not needed, or would lose writes that they have. Otherwise
- * returns the lines that tell the user what is known about them. Pure.
+ * returns the lines that tell the user what is known about them.
  */
 export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnData): string[] {
   const others = otherMachines(table);
@@ -56,4 +59,43 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
     '  If they are only stopped or out of reach, bring them back instead.',
     '',
   ];
+}
+
+export interface ObservedForRecovery {
+  /** this machine's replicas and link that run. While there are any, nobody reads the data or asks other machines */
+  readonly running: readonly string[];
+  /** true if a replica has ever had data */
+  readonly hasStarted: boolean;
+  /** the data of this machine's replicas */
+  readonly findings: readonly Finding[];
+  /** undefined on a single machine */
+  readonly table: Machines | undefined;
+  readonly reports: Reports;
+}
+
+/** Returns the lines for the user, and the step. There is no step if the data allows or needs no recovery; the lines say why. */
+export function planRecovery(observed: ObservedForRecovery): {
+  readonly report: readonly string[];
+  readonly step: Extract<Step, { do: 'continue-alone' }> | undefined;
+} {
+  const { running, hasStarted, findings, table, reports } = observed;
+  if (running.length > 0) {
+    throw refusal(`replicas are running (${running.join(', ')}). Stop the cluster first with \`kuorum down\``);
+  }
+  if (!hasStarted) {
+    throw new UserError(
+      'Nothing was changed: no replica has ever run, so there is nothing to recover. Start the cluster with `kuorum up`',
+    );
+  }
+  const indexes = survivorsOf(findings).map(({ log }) => log.lastIndex);
+  const votes = table && ownMachine(table)?.isLearner === true ? 0 : indexes.length;
+  const others = table ? checkOthersAreLost(table, reports, { votes, lastIndex: Math.max(0, ...indexes) }) : [];
+  const { base, report } = chooseSurvivor(findings);
+  const replica = findings.find(({ found }) => found === base)?.name;
+  const lost = otherMachines(table).flatMap(({ name, replicas }) => (replicas.length > 0 ? name : []));
+  return {
+    report: [...others, ...report],
+    step:
+      replica === undefined ? undefined : { do: 'continue-alone', replica, highestTerm: highestTermOf(findings), lost },
+  };
 }

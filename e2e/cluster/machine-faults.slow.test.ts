@@ -41,7 +41,12 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     b.asRoot('ip address delete 10.244.7.1/32 dev eth0');
     b.firewall('tcp dport 6445 drop');
     t.match(await refusal(line), /a cannot reach this machine.*Open TCP port 6445/);
+    t.match(await refusal(`${line} --dry-run`), /a cannot reach this machine/);
     b.firewall();
+    t.match(
+      await b.ok(`${line} --dry-run`),
+      /enter the table of machines as b, with replica-4[^]*nothing was changed$/,
+    );
     t.equal(await filesOf(b), '');
     t.notMatch(await a.ok('kuorum status'), /^b /m);
 

@@ -6,11 +6,11 @@ import { layoutOf } from '../../layout/layout.ts';
 import { restartObstacle } from '../../membership/majority.ts';
 import { withChanged, withoutMachine } from '../../membership/table-changes.ts';
 import { type MemberWish, planMembers } from '../plan-members.ts';
-import { checkOthersAreLost } from '../plan-recovery.ts';
+import { planRecovery } from '../plan-recovery.ts';
 import { planUpgrade } from '../plan-upgrade.ts';
 import { plan } from '../plan.ts';
 import { type Step, kindOf } from '../steps/steps.ts';
-import { askMachines, configOf, damagedOn, observeHost, observeMembers } from './model-views.ts';
+import { askMachines, configOf, damagedOn, findingOf, observeHost, observeMembers } from './model-views.ts';
 import {
   type Host,
   type Member,
@@ -63,7 +63,8 @@ export class ModelCommand {
   *upgrade(build: number): Work {
     yield* this.#hold();
     const store = this.#store();
-    const wish = { leader: store.leader.name, reached: this.#healthy(), allowsOutage: false };
+    const voting = this.host.table ? votersIn(store.log).map(({ name }) => name) : [];
+    const wish = { leader: store.leader.name, reached: this.#healthy(), voting, allowsOutage: false };
     const { steps, voters } = planUpgrade(layoutOf(configOf(this.host)), observeHost(this.host, build), wish);
     this.#notePlan();
     for (const step of steps) if (step.do === 'restart') yield* this.#restart(step.component, voters, build);
@@ -72,13 +73,25 @@ export class ModelCommand {
   *recover(): Work {
     const { host } = this;
     const world = this.#world;
-    const usable = host.replicas.filter(({ log, damage }) => log !== undefined && damage === undefined);
-    const [base] = usable.toSorted((a, b) => b.log!.index - a.log!.index);
-    if (base?.log === undefined || host.table === undefined) throw new UserError('no usable data');
-    const votes = usable.filter((replica) => isVoter(replica, base.log!)).length;
-    if (votes > votersIn(base.log).length / 2) throw new UserError('a quorum survives');
-    if (!world.planted.includes('recover asks nobody')) {
-      checkOthersAreLost(host.table, askMachines(world, host), { votes, lastIndex: base.log.index });
+    const { step, report } = planRecovery({
+      running: Object.entries(observeHost(host).processes).flatMap(([name, state]) =>
+        state === 'running' ? name : [],
+      ),
+      hasStarted: true,
+      findings: host.replicas.map(findingOf),
+      table: world.planted.includes('recover asks nobody') ? undefined : host.table,
+      reports: askMachines(world, host),
+    });
+    if (step === undefined) throw new UserError(report.at(-1)!);
+    const base = this.#replica(step.replica);
+    if (base.log === undefined || host.table === undefined)
+      throw new Violation(1, `${base.name} has no data to recover`);
+    if (
+      host.replicas.some(
+        ({ log, damage }) => !damage && log?.history === base.log!.history && log.index > base.log!.index,
+      )
+    ) {
+      throw new Violation(1, `recover on ${host.name} dropped writes that another of its replicas has`);
     }
     const isAsked = (other: Host): boolean =>
       world.canDial(host, other) && otherMachines(host.table).some(({ key }) => key === other.key);

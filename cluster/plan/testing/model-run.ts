@@ -1,14 +1,15 @@
 /** One seeded run of the model: random commands and faults, then a calm. docs/internals/machines.md has the rules that it checks. */
 import { type Random, seededRandom } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { isVoting, otherMachines, ownMachine } from '../../config/machine-table.ts';
+import { isVoting, otherMachines } from '../../config/machine-table.ts';
 import { yieldsToTwin } from '../../link/conflicts.ts';
-import { nextVoterChange, withMachine } from '../../membership/table-changes.ts';
+import { nextVoterChange } from '../../membership/table-changes.ts';
 import { tableOf } from '../../membership/testing/made-up-machines.ts';
 import { lossesText, newestTable } from '../../status/losses.ts';
 import { type MemberWish, removerOf } from '../plan-members.ts';
 import { ModelCommand, StepFailure, type Work } from './model-command.ts';
-import { askMachines, configOf, damagedOn } from './model-views.ts';
+import { ModelJoins } from './model-joins.ts';
+import { askMachines, damagedOn } from './model-views.ts';
 import {
   type Host,
   type Planted,
@@ -64,6 +65,7 @@ export class ModelRun {
   readonly completed: string[] = [];
   readonly #random: Random;
   readonly #world: World;
+  readonly #joins: ModelJoins;
   #running: Running[] = [];
   #snapshot: Host | undefined;
   #build = 0;
@@ -73,6 +75,7 @@ export class ModelRun {
     const beginning = this.#pick(beginnings)!;
     this.trace.push(`begin with ${beginning}`);
     this.#world = worldOf(beginning, planted);
+    this.#joins = new ModelJoins(this.#world, this.#random);
   }
 
   /** Throws a Violation. */
@@ -229,23 +232,16 @@ export class ModelRun {
   }
 
   #join(inviter: Host): void {
-    const world = this.#world;
-    if (world.hosts.length >= 7 || inviter.replicas.length === 0 || isOut(inviter) || !world.storeOf(inviter)) return;
-    const key = `n${world.newId()}`;
-    const newcomer = { name: key, key, isReplica: true, nodeCount: 0 };
-    if (inviter.table!.machines.flatMap(({ replicas }) => replicas).length >= 7) return;
-    const command = new ModelCommand(world, inviter, () => []);
-    const table = { ...command.changeTable((now) => withMachine(now, newcomer, configOf(inviter).network)), own: key };
-    const replicas = ownMachine(table)!.replicas.map((number) => emptyReplica(`replica-${number}`, 'joins'));
-    const host = { name: key, key, table, replicas, isLinked: false, isHalted: false, side: inviter.side, servedAt: 0 };
-    world.hosts.push(host);
-    this.#begin(host, 'join', (joining) => joining.up());
+    const host = this.#joins.attempt(inviter, this.trace);
+    if (host !== undefined) this.#begin(host, 'join', (joining) => joining.up());
   }
 
   #recover(host: Host): void {
     if (isOut(host)) return;
-    this.#world.faults++; // `kuorum down` is meant to stop the machine
-    this.#stop(host);
+    if (this.#random.below(4) > 0) {
+      this.#world.faults++; // `kuorum down` is meant to stop the machine
+      this.#stop(host);
+    }
     this.#begin(host, 'recover', (command) => command.recover());
   }
 

@@ -1,13 +1,15 @@
 /** The observations of a command on a host of the model, in the types that the planner gets from real machines. */
+import type { Survivor } from '../../../store/etcd/member/member.ts';
 import { parseClusterConfig } from '../../config/cluster-config.ts';
 import type { ClusterConfig } from '../../config/config-schema.ts';
 import type { Asked } from '../../link/asked.ts';
 import type { MemberView } from '../../membership/healing-obstacle.ts';
 import type { ReplicaStatus } from '../../status/cluster-status.ts';
 import type { MachineFacts, MachineReport, Reports } from '../../status/machine-report.ts';
+import type { Finding } from '../choose-survivor.ts';
 import type { Membership, Observed } from '../observe.ts';
 import type { ObservedMembers } from '../plan-members.ts';
-import { type Host, type Replica, type Store, type World, entryOf, isVoter } from './model-world.ts';
+import { type Host, type Replica, type Store, type World, entryOf, isVoter, votersIn } from './model-world.ts';
 
 const defaults = parseClusterConfig('nodes: {count: 0}', '/');
 
@@ -71,6 +73,9 @@ export const observeHost = (host: Host, build = 0): Observed => ({
   members: Object.fromEntries(
     host.replicas.flatMap((each) => (membershipOf(each) ? [[each.name, membershipOf(each)!]] : [])),
   ),
+  halfJoined: host.replicas
+    .filter(({ role, log, damage }) => role === 'joins' && log && !damage)
+    .map(({ name }) => name),
   hasStarted: true,
   isRestored: false,
   needsRouter: false,
@@ -106,4 +111,24 @@ export function askMachines(world: World, host: Host): Reports {
     return { state: 'answered', answer: reportOf(world, other, stores) };
   };
   return new Map(host.table?.machines.map(({ key }) => [key, ask(key)]));
+}
+
+/** Reads a stopped replica's data. All entries of the model are committed, and each recovery begins a higher term. */
+export function findingOf({ name, id, log, damage }: Replica): Finding {
+  if (log === undefined || damage !== undefined) return { name, found: damage ?? 'no data' };
+  const { index, history, members } = log;
+  const confState = { voters: votersIn(log).map((each) => String(each.id)), votersOutgoing: [] };
+  const survivor = {
+    dataDir: name,
+    memberId: String(id),
+    clusterId: 'model',
+    log: { lastIndex: index, lastTerm: history, writtenAtMs: 0, hardState: { term: history } },
+    commit: index,
+    commitRevision: index,
+    lastRevision: index,
+    confState,
+    commitConfState: confState,
+    members: new Map(members.map((each) => [String(each.id), each])),
+  };
+  return { name, found: survivor as unknown as Survivor };
 }

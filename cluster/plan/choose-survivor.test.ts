@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Survivor } from '../../store/etcd/member/member.ts';
-import { planRecovery } from './recovery-plan.ts';
+import { chooseSurvivor } from './choose-survivor.ts';
 
 const idOf = (name: string): string => name.repeat(16).slice(0, 16);
 const writtenAtMs = Date.UTC(2026, 0, 2, 3, 4, 5);
@@ -46,11 +46,11 @@ function survivor(name: string, given: Given): Survivor {
 }
 
 const plan = (...survivors: (readonly [string, Given | string])[]) =>
-  planRecovery(
+  chooseSurvivor(
     survivors.map(([name, given]) => ({ name, found: typeof given === 'string' ? given : survivor(name, given) })),
   );
 
-void t.test('planRecovery: the report for one survivor of three', (t) => {
+void t.test('chooseSurvivor: the report for one survivor of three', (t) => {
   const { base, report } = plan(
     ['a', 'no data'],
     ['b', { members: 'abc', last: [12, 3], commit: 9, revisions: [7, 9] }],
@@ -76,7 +76,7 @@ void t.test('planRecovery: the report for one survivor of three', (t) => {
 const usual = { commit: 5, revisions: [4, 4] as [number, number] };
 const five = { ...usual, members: 'abcde' };
 
-void t.test('planRecovery chooses the survivor with the later term', (t) => {
+void t.test('chooseSurvivor chooses the survivor with the later term', (t) => {
   const { base, report } = plan(['a', { ...five, last: [20, 2] }], ['b', { ...five, last: [6, 3] }]);
   t.equal(base?.memberId, idOf('b'));
   const text = report.join('\n');
@@ -117,7 +117,7 @@ const refusals: readonly [string, readonly (readonly [string, Given | string])[]
 ];
 
 for (const [name, survivors, expected] of refusals) {
-  void t.test(`planRecovery does nothing where ${name}`, (t) => {
+  void t.test(`chooseSurvivor does nothing where ${name}`, (t) => {
     const { base, report } = plan(...survivors);
     t.equal(base, undefined);
     t.match(report.join('\n'), expected);
@@ -125,13 +125,13 @@ for (const [name, survivors, expected] of refusals) {
   });
 }
 
-void t.test('planRecovery refuses a survivor that is alone only because of an uncommitted entry', (t) => {
+void t.test('chooseSurvivor refuses a survivor that is alone only because of an uncommitted entry', (t) => {
   const { base } = plan(['a', { ...usual, members: 'a', committed: 'ab', last: [6, 2] }]);
   t.equal(base?.memberId, idOf('a'));
   t.end();
 });
 
-void t.test('planRecovery accepts a learner as the only survivor', (t) => {
+void t.test('chooseSurvivor accepts a learner as the only survivor', (t) => {
   const { base } = plan(['l', { ...usual, members: 'abl', learners: 'l', last: [6, 2] }]);
   t.equal(base?.memberId, idOf('l'));
   t.end();

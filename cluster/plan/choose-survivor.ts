@@ -9,7 +9,7 @@ export interface Finding {
   readonly found: Survivor | string;
 }
 
-export interface RecoveryPlan {
+export interface SurvivorChoice {
   /** undefined if recovery is impossible or not needed; the report gives the reason */
   readonly base: Survivor | undefined;
   /** lines for the user */
@@ -35,7 +35,7 @@ function describe({ name, found }: Finding): string[] {
   ];
 }
 
-const survivorsOf = (findings: readonly Finding[]): Survivor[] =>
+export const survivorsOf = (findings: readonly Finding[]): Survivor[] =>
   findings.flatMap(({ found }) => (typeof found === 'string' ? [] : [found]));
 
 /** True if the remaining members have no quorum, either in the configuration at their start or in the last one of their logs. */
@@ -83,8 +83,8 @@ const strangersTo = ({ clusterId }: Survivor, findings: readonly Finding[]): str
       : [`${name} belongs to cluster ${found.clusterId}, not to ${clusterId}: replace it with a new member.`],
   );
 
-/** Plans a recovery, with the text that `kuorum recover` prints before it changes anything. */
-export function planRecovery(findings: readonly Finding[]): RecoveryPlan {
+/** Chooses the member that continues alone, with the text that `kuorum recover` prints before it changes anything. */
+export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
   const found = ['Surviving data:', ...findings.flatMap(describe), ''];
   const all = survivorsOf(findings);
   const base = bestSurvivor(all);
@@ -104,3 +104,6 @@ export function planRecovery(findings: readonly Finding[]): RecoveryPlan {
   const name = findings.find(({ found: one }) => one === base)!.name;
   return { base, report: [...found, ...losses(base, name, left)] };
 }
+
+export const highestTermOf = (findings: readonly Finding[]): number =>
+  Math.max(0, ...survivorsOf(findings).map(({ log }) => log.hardState.term));

@@ -1,0 +1,158 @@
+/** The decisions of a join, on the inviter and on the newcomer. Pure. */
+import { rfc3339 } from '../../base/clock.ts';
+import { IpBlock } from '../../base/net/ip-block.ts';
+import { UserError } from '../../base/user-error.ts';
+import { version } from '../../base/version.ts';
+import { valuesOf, withValues } from '../config/config-keys.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { type MachineTable, ownMachine } from '../config/machine-table.ts';
+import { blocksOf } from '../config/network-ranges.ts';
+import type { Opening } from '../link/link.ts';
+import { checked, isCount, isMachineName, object } from '../link/shapes.ts';
+import type { Token } from '../link/token.ts';
+import type { Invitation } from '../machines/invitations.ts';
+import { withMachine } from '../membership/table-changes.ts';
+import { keyConflict } from '../status/disagreements.ts';
+import type { KeyHashes } from '../status/shared-settings.ts';
+import type { Observed } from './observe.ts';
+import { plan } from './plan.ts';
+import type { Step } from './steps/steps.ts';
+
+export interface ObservedByInviter {
+  /** that of the newcomer's secret */
+  readonly invitation: Invitation | undefined;
+  readonly nowMs: number;
+  readonly table: MachineTable;
+  readonly network: ClusterConfig['network'];
+  /** the first machine with a replica that has dialed the newcomer in vain */
+  readonly unreachedBy?: { readonly name: string; readonly why: string; readonly port: number } | undefined;
+}
+
+const isWish = object({ name: isMachineName, nodeCount: isCount });
+
+/** Returns the table with the newcomer, and its invitation as used. Throws if it may not join. */
+export function planAdmission(
+  key: string,
+  wish: Opening,
+  { invitation, nowMs, table, network, unreachedBy }: ObservedByInviter,
+): { readonly table: MachineTable; readonly used: Invitation } {
+  const again = 'Get a new one with `kuorum invite`';
+  if (invitation === undefined) throw new UserError(`the token is wrong, or has expired. ${again}`);
+  const { usedBy = key, untilMs, isReplica } = invitation;
+  if (usedBy !== key) throw new UserError(`the token was already used. ${again}`);
+  if (nowMs >= untilMs) throw new UserError(`the token expired at ${rfc3339(untilMs)}. ${again}`);
+  if (table.removed.includes(key)) throw new UserError(`this machine was removed from the cluster. ${again}`);
+  if (wish['version'] !== version) {
+    const theirs = JSON.stringify(wish['version'] ?? '').slice(0, 40);
+    throw new UserError(
+      `the cluster runs Kuorum ${version}, and this machine has ${theirs}. Install the same version on both`,
+    );
+  }
+  const { name, nodeCount } = checked(isWish, wish);
+  const entered = withMachine(table, { name, nodeCount, key, isReplica }, network);
+  // a replica that only some machines reach would be cut off when these are gone
+  if (unreachedBy !== undefined) {
+    throw new UserError(
+      `${unreachedBy.name} cannot reach this machine (${unreachedBy.why}). Open TCP port ${unreachedBy.port} in its firewall, ` +
+        'name an address that leads here with --address, or join with a token without --replica',
+    );
+  }
+  return { table: entered, used: { ...invitation, usedBy: key } };
+}
+
+/** Throws unless an earlier run of the same join has made the cluster that is in `folder`. */
+export function checkContinues(token: Pick<Token, 'key' | 'isReplica'>, existing: ClusterConfig, folder: string): void {
+  const table = existing.machines;
+  const own = table && ownMachine(table);
+  if (own && own.key !== token.key && table.machines.some(({ key }) => key === token.key)) {
+    if (!token.isReplica || own.replicas.length > 0) return;
+    throw new UserError('this machine is in the cluster without a replica. Run `kuorum leave`, and then join again');
+  }
+  const cure = 'Delete it with `kuorum reset`, or choose another folder with --data-dir';
+  const what = table && !own ? 'the data of a removed machine' : `the cluster ${existing.name}`;
+  throw new UserError(`${folder} already has ${what}. ${cure}`);
+}
+
+/** Certificates begin five minutes early, but tokens of service accounts and Leases allow less. */
+const clockGapMsMax = 30_000;
+
+/** The keys of cluster.yaml that each machine has for itself. The others come from the cluster. */
+export const isOwnKey = (key: string): boolean =>
+  /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn|vxlan)$)/.test(key);
+
+/** Returns the cluster's settings with this machine's own. A worker gets none of those that name files of replicas. */
+export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isReplica: boolean): ClusterConfig {
+  const ownValues = Object.entries(valuesOf(own)).filter(([key]) => isOwnKey(key));
+  const config = { ...withValues(cluster, Object.fromEntries(ownValues)), dataDir: own.dataDir };
+  if (isReplica) return config;
+  const flags = {
+    'kube-apiserver': {},
+    'kube-controller-manager': {},
+    'kube-scheduler': {},
+    kubelet: own.flags.kubelet,
+  };
+  return { ...config, flags, schedulerConfig: '', cloud: config.cloud === 'local' ? 'local' : 'external' };
+}
+
+/** `clusterMs` is the inviter's time at some moment between `fromMs` and `toMs` of this machine. */
+export function checkClock(clusterMs: number, fromMs: number, toMs: number): void {
+  const gapMs = Math.max(fromMs - clusterMs, clusterMs - toMs);
+  if (gapMs <= clockGapMsMax) return;
+  throw new UserError(
+    `this machine's clock is ${Math.round(gapMs / 1000)} s ${fromMs > clusterMs ? 'ahead of' : 'behind'} the cluster's, so certificates and ` +
+      'tokens would not be valid on both. Set the clocks, for example with `sudo timedatectl set-ntp true`',
+  );
+}
+
+export function checkRanges(
+  { podCidr, serviceCidr, nodeCidr }: ClusterConfig['network'],
+  hosts: readonly string[],
+): void {
+  for (const [key, ranges] of Object.entries({ podCidr, serviceCidr, nodeCidr })) {
+    const isInside = (host: string): boolean => {
+      const single = IpBlock.parse(`${host}/${host.includes(':') ? 128 : 32}`);
+      return single !== undefined && blocksOf(ranges).some((block) => block.overlaps(single));
+    };
+    const inside = hosts.find(isInside);
+    if (inside === undefined) continue;
+    throw new UserError(
+      `this machine's address ${inside} is in the cluster's network.${key} (${ranges}), so pods could not reach its network. ` +
+        'Give the machine another address, or create the cluster with other ranges',
+    );
+  }
+}
+
+export interface ObservedByNewcomer {
+  /** as it would be after the join */
+  readonly config: ClusterConfig;
+  readonly machine: Observed;
+  /** the arguments of `checkClock` */
+  readonly times: Readonly<Parameters<typeof checkClock>>;
+  /** the addresses of its network interfaces */
+  readonly hosts: readonly string[];
+  /** the cluster's ports that are in use here, with the folder of the cluster that has one */
+  readonly takenPorts: readonly { readonly port: number; readonly cluster: string | undefined }[];
+  readonly ownKeys: KeyHashes | undefined;
+  readonly invitersKeys: KeyHashes | undefined;
+}
+
+/** Returns the steps that follow the admission. Throws if this machine does not fit the cluster. */
+export function planJoin(observed: ObservedByNewcomer): readonly Step[] {
+  const { config, machine, takenPorts, ownKeys, invitersKeys } = observed;
+  checkClock(...observed.times);
+  checkRanges(config.network, observed.hosts);
+  if (takenPorts.length > 0) {
+    const cluster = takenPorts.find((each) => each.cluster !== undefined)?.cluster;
+    throw new UserError(
+      `each machine needs the cluster's ports on its loopback, and these are in use here: ${takenPorts.map(({ port }) => port).join(', ')}. ` +
+        (cluster === undefined
+          ? 'Stop the program that uses them'
+          : `Stop that cluster with \`kuorum down --data-dir ${cluster}\``),
+    );
+  }
+  const conflict = ownKeys && invitersKeys && keyConflict(ownKeys, 'the inviting machine', invitersKeys);
+  if (conflict) throw new UserError(`${conflict}. Copy its file of --encryption-provider-config to this machine`);
+  const replicas = ownMachine(config.machines!)?.replicas ?? [];
+  const members = Object.fromEntries(replicas.map((number) => [`replica-${number}`, 'joins'] as const));
+  return plan({ config }, { ...machine, members }).steps;
+}

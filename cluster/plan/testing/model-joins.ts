@@ -1,0 +1,95 @@
+/** Joins in the model: repeated ones, and those with used or expired tokens, names that are taken, and wrong clocks. */
+import type { Random } from '../../../base/random.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { version } from '../../../base/version.ts';
+import { type MachineTable, ownMachine } from '../../config/machine-table.ts';
+import type { Invitation } from '../../machines/invitations.ts';
+import { checkContinues, planAdmission, planJoin } from '../plan-join.ts';
+import { ModelCommand } from './model-command.ts';
+import { configOf, observeHost } from './model-views.ts';
+import { type Host, Violation, type World, emptyReplica, isOut } from './model-world.ts';
+
+const hostsMax = 7;
+const tokenLife = 30;
+
+export class ModelJoins {
+  readonly #world: World;
+  readonly #random: Random;
+  /** the last invitation of each inviter */
+  readonly #invitations = new Map<Host, Invitation>();
+
+  constructor(world: World, random: Random) {
+    this.#world = world;
+    this.#random = random;
+  }
+
+  /** Types `kuorum join` on a new machine, or again on one that has. Returns the machine if it is admitted, and must start now. */
+  attempt(inviter: Host, trace: string[]): Host | undefined {
+    const world = this.#world;
+    if (world.hosts.length >= hostsMax || inviter.replicas.length === 0 || isOut(inviter) || !world.storeOf(inviter))
+      return;
+    const last = this.#sometimes() ? this.#invitations.get(inviter) : undefined;
+    const invitation = last ?? { id: '', isReplica: !this.#sometimes(), untilMs: world.now + tokenLife };
+    const key = (this.#sometimes() ? undefined : invitation.usedBy) ?? `n${world.newId()}`;
+    try {
+      const existing = world.hosts.find((host) => host.key === key && host.table !== undefined);
+      if (existing === undefined) return this.#enter(inviter, invitation, key);
+      checkContinues({ key: inviter.key, isReplica: invitation.isReplica }, configOf(existing), key);
+      return existing;
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      trace.push(`${key}: join by ${inviter.name} fails: ${error.message}`);
+      return undefined;
+    }
+  }
+
+  #sometimes(): boolean {
+    return this.#random.below(4) === 0;
+  }
+
+  #enter(inviter: Host, invitation: Invitation, key: string): Host {
+    const world = this.#world;
+    const wish = { version, name: this.#sometimes() ? inviter.name : key, nodeCount: 0 };
+    const admission = (table: MachineTable) =>
+      planAdmission(key, wish, { invitation, nowMs: world.now, table, network: configOf(inviter).network });
+    const hostIn = (table: MachineTable): Host => {
+      const own = { ...table, own: key };
+      const replicas = ownMachine(own)!.replicas.map((number) => emptyReplica(`replica-${number}`, 'joins'));
+      return {
+        name: key,
+        key,
+        table: own,
+        replicas,
+        isLinked: false,
+        isHalted: false,
+        side: inviter.side,
+        servedAt: 0,
+      };
+    };
+    const offer = admission(inviter.table!);
+    const offered = hostIn(offer.table);
+    const clockMs = this.#random.below(8) === 0 ? 3_600_000 : 0;
+    const steps = planJoin({
+      config: configOf(offered),
+      machine: { ...observeHost(offered), stored: undefined, places: 0, hasStarted: false },
+      times: [0, clockMs, clockMs],
+      hosts: [],
+      takenPorts: [],
+      ownKeys: {},
+      invitersKeys: {},
+    });
+    if (steps.some((step) => step.do === 'add-learner') !== invitation.isReplica) {
+      throw new Violation(2, `the dry run of the join of ${key} has the steps of another role`);
+    }
+    const table = new ModelCommand(world, inviter, () => []).changeTable((now) => admission(now).table);
+    if (clockMs > 0 || (invitation.usedBy ?? key) !== key || world.now >= invitation.untilMs) {
+      throw new Violation(2, `${key} has entered the table, although its clock or its token is wrong`);
+    }
+    const taken = table.machines.flatMap(({ name, replicas }) => [name, ...replicas]);
+    if (new Set(taken).size < taken.length) throw new Violation(1, `${key} has a name or a replica of another machine`);
+    this.#invitations.set(inviter, offer.used);
+    const host = hostIn(table);
+    world.hosts.push(host);
+    return host;
+  }
+}
