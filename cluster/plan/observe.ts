@@ -8,12 +8,12 @@ import { hasNodeNetwork } from '../layout/node-network.ts';
 import { ownBuild } from '../layout/own-program.ts';
 import { isRestored } from '../layout/state.ts';
 import { isRejoining } from '../membership/damage.ts';
-import { everStarted, lostReplicas } from '../membership/lost-replicas.ts';
+import { everStarted, hasLog, lostReplicas } from '../membership/lost-replicas.ts';
 import { replicaRoles } from '../membership/replica-roles.ts';
 import type { ReplicaRole } from '../membership/replica-roles.ts';
 import { dueCertificates } from '../pki/cluster-pki.ts';
 import { hasRouter } from '../processes/own-components.ts';
-import { buildOf, everyComponent, runningComponents, stateOf } from '../processes/processes.ts';
+import { buildOf, everyComponent, notedDamageOf, runningComponents, stateOf } from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
 
 /** `lost`: a voter whose log is gone. `heals`: its damaged member was removed, and the new one does not vote yet. `left`: its removal is complete. */
@@ -34,6 +34,8 @@ export interface Observed {
   readonly outdated: readonly string[];
   /** by replica. Absent replicas are ordinary voters */
   readonly members: Readonly<Record<string, Membership>>;
+  /** the replicas whose join was interrupted after they got a log. They may vote already */
+  readonly halfJoined?: readonly string[];
   /** true if a replica has ever had a log */
   readonly hasStarted: boolean;
   /** true if the stores come from a backup */
@@ -64,6 +66,11 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
     outdated: running.filter((name) => buildOf(layout, name) !== ownBuild()),
     older: running.filter((name) => buildOf(layout, name) === undefined),
     members: hasOwnStore(layout.config) ? members : {},
+    halfJoined: layout.replicas
+      .filter(
+        (each) => replicaRoles(layout)[each.name] === 'joins' && hasLog(each) && !notedDamageOf(layout, each.name),
+      )
+      .map(({ name }) => name),
     hasStarted: hasOwnStore(layout.config) ? started.length > 0 : existing !== undefined,
     isRestored: isRestored(layout.dataDir),
     needsRouter: hasRouter(layout),

@@ -159,6 +159,17 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     ],
     { config: sized(1) },
   ],
+  'an interrupted join, whose replica may have a vote already': [
+    { members: { 'replica-3': 'joins' }, halfJoined: ['replica-3'] },
+    [
+      ...unchanged,
+      ...start([...except('replica-3'), 'replica-3']),
+      wait(except('replica-3')),
+      healAny,
+      ...join('replica-3'),
+      ...inApi,
+    ],
+  ],
   'an interrupted removal that the user takes back': [
     { stored: sized(1), processes: run(except('replica-3')), members: { 'replica-3': 'left', 'replica-2': 'leaves' } },
     [

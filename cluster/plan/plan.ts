@@ -49,14 +49,16 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
   const mayStartRouter = observed.mayNeedRouter && !observed.needsRouter && stateIn(observed, routerName) === 'stopped';
   const opener = mayStartRouter ? layout.nodes.find(({ name }) => starts.includes(name))?.name : undefined;
   // the others may need their votes
-  const leaving = replicasThat(layout, observed, 'leaves').filter((name) => stateIn(observed, name) === 'stopped');
+  const changing = [...replicasThat(layout, observed, 'leaves'), ...(observed.halfJoined ?? [])].filter(
+    (name) => stateIn(observed, name) === 'stopped',
+  );
   const known = canHeal(layout)
     ? replicasThat(layout, observed, 'lost', 'heals')
     : replicasThat(layout, observed, 'heals');
   const mayFindDamage =
     canHeal(layout) && observed.hasStarted && layout.replicas.some(({ name }) => starts.includes(name));
   return [
-    ...[...starts, ...leaving].map((component): Step => ({
+    ...[...starts, ...changing].map((component): Step => ({
       do: 'start',
       component,
       mayStartRouter: component === opener,
