@@ -25,7 +25,7 @@ import { planUpgrade } from '../plan/plan-upgrade.ts';
 import type { Wanted } from '../plan/wanted.ts';
 import { changeMembers, performSteps, runPlan, withRun } from '../plan/run.ts';
 import type { RunOptions } from '../plan/steps/step-kind.ts';
-import { checkNodesSeeProgram, healthyOf } from '../start/restart-component.ts';
+import { checkNodesSeeProgram, healthyOf, votingInStore } from '../start/restart-component.ts';
 import { startOne } from '../start/start-one.ts';
 import { clusterStatus, findLeader } from '../status/cluster-status.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
@@ -69,7 +69,12 @@ export class Cluster {
     if (layout.config.machines) await (await import('../plan/check-keys.ts')).checkKeys(layout);
     const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
     const reached = await healthyOf(layout, allReplicas(layout).slice(layout.replicas.length));
-    return planUpgrade(layout, observe(layout, layout), { leader, reached, allowsOutage });
+    return planUpgrade(layout, observe(layout, layout), {
+      leader,
+      reached,
+      voting: await votingInStore(layout),
+      allowsOutage,
+    });
   }
 
   /** Waits for changes on other machines, and then plans and performs an upgrade. Resolves with false if there is nothing to do. */

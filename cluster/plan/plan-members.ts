@@ -13,7 +13,7 @@ import type { Step } from './steps/steps.ts';
 export type MemberWish =
   | { readonly do: 'add' | 'promote' | 'remove' | 'replace'; readonly replica: string }
   | { readonly do: 'remove-machine'; readonly key: string }
-  /** `tidy` removes the members that no machine has, and `choose-voters` keeps the number of voting machines odd */
+  /** `tidy` makes the members and the table agree, and `choose-voters` keeps the number of voting machines odd */
   | { readonly do: 'heal' | 'tidy' | 'choose-voters' };
 
 export interface StoreMember {
@@ -175,7 +175,12 @@ function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
   const left = observed.members
     .map(({ name }) => name)
     .filter((name) => /^replica-\d$/.test(name) && !known.includes(name));
-  return orderOfRemoval(observed, left).map(removeElsewhere);
+  // a promotion was interrupted before it reached the table
+  const promoted = machines.filter(
+    (each) => each.isLearner && replicasOf(each).some((name) => votersIn(observed).includes(name)),
+  );
+  const record: Step = { do: 'change-machines', machines: promoted, change: { isLearner: false } };
+  return [...orderOfRemoval(observed, left).map(removeElsewhere), ...(promoted.length > 0 ? [record] : [])];
 }
 
 /** Several votes on one machine would make the cluster depend on it. */

@@ -13,6 +13,8 @@ export interface UpgradeWish {
   readonly leader: string | undefined;
   /** the healthy replicas of other machines */
   readonly reached?: readonly string[];
+  /** the replicas that vote according to the store. After an interrupted promotion, the table of machines lacks some */
+  readonly voting?: readonly string[];
   /** restarts replicas even if the others are no majority */
   readonly allowsOutage: boolean;
 }
@@ -22,7 +24,7 @@ export interface UpgradeWish {
  * API servers, and their leader is the last of them, so that the leadership moves once. Stopped components stay down.
  */
 export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradeWish): Plan {
-  const { leader, reached = [], allowsOutage } = wish;
+  const { leader, reached = [], voting = [], allowsOutage } = wish;
   const { processes, members, outdated, dueCertificates } = observed;
   const paused = Object.keys(processes).filter((name) => processes[name] === 'paused');
   if (paused.length > 0) {
@@ -32,7 +34,7 @@ export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradeWis
   const leaving = replicas.find((name) => members[name] === 'leaves');
   if (leaving !== undefined) throw new UserError(`the removal of ${leaving} was interrupted. First run \`kuorum up\``);
   const isVoter = (name: string): boolean => !staysLearner(layout) && [undefined, 'lost'].includes(members[name]);
-  const voters = [...replicas.filter(isVoter), ...votersElsewhere(layout)];
+  const voters = [...new Set([...replicas.filter(isVoter), ...votersElsewhere(layout), ...voting])];
   const running = voters.filter((name) => processes[name] === 'running' || reached.includes(name));
   const leaderLast = replicas.toSorted((a, b) => Number(a === leader) - Number(b === leader));
   const first = [...leaderLast, linkName, 'front', routerName];

@@ -9,6 +9,7 @@ import { programFolders } from '../layout/own-program.ts';
 import type { ChangeLease } from '../membership/change-lease.ts';
 import { outageAdvice, restartObstacle } from '../membership/majority.ts';
 import { votersOf } from '../membership/replica-roles.ts';
+import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
 import { endClients, killComponent } from '../processes/component-signals.ts';
 import { mayAnswer } from '../processes/other-machines.ts';
 import { stopProcesses } from '../processes/processes.ts';
@@ -38,10 +39,17 @@ export async function healthyOf(layout: Layout, replicas: readonly ReplicaPlace[
   return asked.filter((_, i) => answers[i]).map(({ name }) => name);
 }
 
+/** Returns the replicas that vote according to the store. None on a single machine, whose roles say that, and without a majority. */
+export async function votingInStore(layout: Layout): Promise<string[]> {
+  if (layout.config.machines === undefined || layout.replicas.length === 0) return [];
+  const members = await new StoreAdmin(layout, askTimeoutMs).list().catch(() => []);
+  return allReplicas(layout).flatMap((place) => (memberOf(members, place)?.isLearner === false ? place.name : []));
+}
+
 /** Waits until the other replicas can serve without this component. */
 async function untilDispensable(layout: Layout, name: string): Promise<void> {
   const deadlineMs = systemClock.monotonicMs() + healthyWithinMs;
-  const voters = votersOf(layout);
+  const voters = [...new Set([...votersOf(layout), ...(await votingInStore(layout))])];
   const others = allReplicas(layout).filter((each) => each.name !== name);
   for (;;) {
     const obstacle = restartObstacle(layout, name, voters, await healthyOf(layout, others));
