@@ -1,5 +1,6 @@
 /** How Kuorum's processes start and end. Every command and the library load this entry, so it must stay light. */
 export {
+  type AdmitKeys,
   type ComponentOptions,
   type ComponentSettings,
   type FlagReader,

@@ -2,12 +2,13 @@ import { readYamlFile } from '../../api/codec/yaml.ts';
 import { readEncryptionConfiguration } from '../../apiserver/storage/encryption/encryption-configuration.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
+import type { AdmitKeys } from '../../cluster/process.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 
 const flag = 'encryption-provider-config';
 
-export function encryptionFrom(values: FlagValues, log: Log): ApiServerOptions['encryption'] {
+export function encryptionFrom(values: FlagValues, log: Log, admit?: AdmitKeys): ApiServerOptions['encryption'] {
   const path = values.optional(flag);
   if (path === undefined) return undefined;
   const file = new ReloadedFile({
@@ -15,6 +16,7 @@ export function encryptionFrom(values: FlagValues, log: Log): ApiServerOptions['
     path,
     parse: (text) => readEncryptionConfiguration(readYamlFile(text)),
     log,
+    admit,
     reloads: values.boolean(`${flag}-automatic-reload`),
   });
   return () => file.value;

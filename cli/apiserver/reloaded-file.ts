@@ -16,6 +16,8 @@ export interface ReloadedFileOptions<T> {
   readonly log: Log;
   /** false if the file is read only once */
   readonly reloads?: boolean;
+  /** rejects if a changed text must not take effect yet. It is asked again in each period */
+  readonly admit?: ((text: string) => Promise<void>) | undefined;
   /** default 5 s */
   readonly periodMs?: number;
 }
@@ -30,6 +32,9 @@ export class ReloadedFile<T> {
   readonly #read: (path: string) => string;
   #text: string;
   #value: T;
+  /** the changed content that `admit` has not accepted yet, with the last reason */
+  #waiting: { readonly text: string; readonly value: T; obstacle?: string } | undefined;
+  #isAsking = false;
 
   constructor(options: ReloadedFileOptions<T>) {
     const { flag, path, parse, read, reloads = true, periodMs = lookPeriodMs } = options;
@@ -56,15 +61,37 @@ export class ReloadedFile<T> {
     const { flag, path, parse, log } = this.#options;
     try {
       const text = this.#read(path);
-      if (text === this.#text) return;
-      this.#text = text;
-      this.#value = parse(text);
-      log.info({ flag, path }, 'reloaded the configuration');
+      if (text !== this.#text) {
+        this.#text = text;
+        this.#waiting = undefined;
+        this.#waiting = { text, value: parse(text) };
+      }
+      void this.#takeWaiting();
     } catch (error) {
       log.error(
         { flag, path, error: messageOf(error) },
         'the changed configuration is invalid; keeping the previous one',
       );
+    }
+  }
+
+  async #takeWaiting(): Promise<void> {
+    const { flag, path, admit, log } = this.#options;
+    const waiting = this.#waiting;
+    if (waiting === undefined || this.#isAsking) return;
+    this.#isAsking = true;
+    try {
+      if (admit !== undefined) await admit(waiting.text);
+      this.#value = waiting.value;
+      if (this.#waiting === waiting) this.#waiting = undefined;
+      log.info({ flag, path }, 'reloaded the configuration');
+    } catch (error) {
+      const obstacle = messageOf(error);
+      if (obstacle !== waiting.obstacle)
+        log.warn({ flag, path, error: obstacle }, 'the changed configuration must wait');
+      waiting.obstacle = obstacle;
+    } finally {
+      this.#isAsking = false;
     }
   }
 }

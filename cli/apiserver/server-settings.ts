@@ -12,6 +12,7 @@ import { admissionFrom } from './admission-settings.ts';
 import { auditFrom } from './audit-settings.ts';
 import { egressFrom } from './egress-settings.ts';
 import { readFeatureGates } from './feature-gates.ts';
+import type { AdmitKeys } from '../../cluster/process.ts';
 import { encryptionFrom } from './encryption-settings.ts';
 import type { ApiserverSettings } from './read-flags.ts';
 
@@ -149,6 +150,7 @@ function checkAddress(values: FlagValues, flag: string): string | undefined {
 export function serverSettings(
   { values, given }: ApiserverSettings,
   log: Log = silentLog,
+  admitKeys?: AdmitKeys,
 ): Omit<ApiServerOptions, 'tls' | 'log'> {
   const tokenFile = values.optional('token-auth-file');
   const egress = egressFrom(values);
@@ -156,7 +158,7 @@ export function serverSettings(
     etcdServers: values.list('etcd-servers'),
     etcdTls: etcdTlsFrom(values),
     etcdPrefix: values.text('etcd-prefix'),
-    encryption: encryptionFrom(values, log),
+    encryption: encryptionFrom(values, log, admitKeys),
     bindAddress: checkAddress(values, 'bind-address'),
     securePort: values.number('secure-port'),
     streamsPerConnection: values.number('http2-max-streams-per-connection') || undefined,

@@ -7,7 +7,7 @@ import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { readSchedulerFile } from '../../cluster/layout/scheduler-configuration.ts';
 import type { Layout } from '../../cluster/files.ts';
-import type { ComponentOptions, ComponentSettings, Flags } from '../../cluster/process.ts';
+import type { AdmitKeys, ComponentOptions, ComponentSettings, Flags } from '../../cluster/process.ts';
 import { readApiserverFlags } from '../apiserver/read-flags.ts';
 import type { ApiserverSettings } from '../apiserver/read-flags.ts';
 import { serverSettings } from '../apiserver/server-settings.ts';
@@ -64,12 +64,17 @@ function apiserverFlagsOf(layout: Layout, options: ComponentOptions): ApiserverS
   return readApiserverFlags([...ownFlags(layout, options), ...wordsOf(flags)]);
 }
 
-function apiserverOptions(layout: Layout, options: ComponentOptions, log: Log): Partial<ApiServerOptions> {
+function apiserverOptions(
+  layout: Layout,
+  options: ComponentOptions,
+  log: Log,
+  admitKeys?: AdmitKeys,
+): Partial<ApiServerOptions> {
   const own = ownFlags(layout, options);
   const settings = apiserverFlagsOf(layout, options);
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
-  const changed = Object.entries(serverSettings(settings, log)).filter(([name, value]) =>
+  const changed = Object.entries(serverSettings(settings, log, admitKeys)).filter(([name, value]) =>
     // two of these never compare equal, and the cluster's own reaches the nodes
     name === 'egress' ? settings.given.has('egress-selector-config-file') : !isDeepStrictEqual(value, before[name]),
   );
@@ -120,7 +125,12 @@ export async function checkClusterFlags(layout: Layout, options: ComponentOption
   return notices.map(({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`);
 }
 
-export function readClusterFlags(layout: Layout, options: ComponentOptions, log: Log): ComponentSettings {
+export function readClusterFlags(
+  layout: Layout,
+  options: ComponentOptions,
+  log: Log,
+  admitKeys?: AdmitKeys,
+): ComponentSettings {
   const { flags = {} } = options;
   const managed = valuesOf('kube-controller-manager', controllerManagerFlags, flags['kube-controller-manager'] ?? {});
   const scheduled = valuesOf('kube-scheduler', schedulerFlags, flags['kube-scheduler'] ?? {});
@@ -128,7 +138,7 @@ export function readClusterFlags(layout: Layout, options: ComponentOptions, log:
   const given = <T>(name: string, key: string, value: T): Record<string, T> =>
     managed.isGiven(name) ? { [key]: value } : {};
   return {
-    ...(flags['kube-apiserver'] && { apiServer: apiserverOptions(layout, options, log) }),
+    ...(flags['kube-apiserver'] && { apiServer: apiserverOptions(layout, options, log, admitKeys) }),
     loops: {
       ...(managed.isGiven('controllers') && { controllers: managed.list('controllers') }),
       ...(scheduled.isGiven('scheduler-name') && { schedulerName: scheduled.text('scheduler-name') }),

@@ -26,8 +26,16 @@ export interface ComponentSettings {
   readonly loops?: LoopSettings;
 }
 
+/** Gets the changed text of the encryption configuration, and rejects if an API server must not use it yet. */
+export type AdmitKeys = (text: string) => Promise<void>;
+
 /** Reads flags like the real components. Throws a UserError that names an invalid one. */
-export type FlagReader = (layout: Layout, options: ComponentOptions, log: Log) => Promise<ComponentSettings>;
+export type FlagReader = (
+  layout: Layout,
+  options: ComponentOptions,
+  log: Log,
+  admitKeys?: AdmitKeys,
+) => Promise<ComponentSettings>;
 
 /** Processes of their own read the choices from this variable, as JSON. */
 export const componentOptionsVariable = 'KUORUM_COMPONENT_OPTIONS';

@@ -184,7 +184,9 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   releaseMemoryWhenIdle();
   const { startReplica } = await import('./replica.ts');
   const options = componentOptionsOf(layout.config, process.env);
-  const settings = options.flags && (await readFlags(layout, options, log));
+  const admitKeys = async (text: string): Promise<void> =>
+    (await import('../plan/check-keys.ts')).admitReloadedKeys(loadState(layout.dataDir), text);
+  const settings = options.flags && (await readFlags(layout, options, log, admitKeys));
   if (layout.config.machines ?? options.flags) await (await import('../plan/check-keys.ts')).adoptKeys(layout);
   const exportsAudit = exportedKinds(layout.config.otlp, process.env).includes('audit');
   const audit = exportsAudit ? (await import('../log-export/audit-log.ts')).auditToFile(layout, name, log) : undefined;

@@ -1,11 +1,13 @@
 /** Keeps a machine from writing Secrets that another one cannot read. */
 import { isDeepStrictEqual } from 'node:util';
+import { systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { otherMachines } from '../config/machine-table.ts';
 import type { Layout } from '../layout/layout.ts';
+import { ChangeLease } from '../membership/change-lease.ts';
 import { keyAdvice, keyChangeObstacle } from '../status/disagreements.ts';
 import { askMachines } from '../status/machine-report.ts';
-import { type KeyHashes, configuredKeys, noteKeysInUse, notedKeys } from '../status/shared-settings.ts';
+import { type KeyHashes, configuredKeys, keysInText, noteKeysInUse, notedKeys } from '../status/shared-settings.ts';
 
 /** Throws if the keys of `layout` do not fit those of the other machines. It asks them only if the keys have changed. */
 export async function checkKeys(layout: Layout, existing = layout): Promise<KeyHashes | undefined> {
@@ -24,4 +26,38 @@ export async function adoptKeys(layout: Layout): Promise<void> {
   const keys = await checkKeys(layout);
   const noted = notedKeys(layout) ?? (layout.config.machines ? undefined : {}); // a single machine may invite others later
   if (keys !== undefined && !isDeepStrictEqual(keys, noted)) noteKeysInUse(layout, keys);
+}
+
+/** In this time, the other replicas of a machine look at the file twice. */
+const siblingsMs = 10_000;
+/** Short, because a replica that waits here does not notice that another one has admitted the keys. */
+const turnMs = 2000;
+
+/**
+ * Runs in a replica before its API server reloads the keys, and rejects while they do not fit those of the other machines. Two edits can
+ * each fit the other machine's former keys and not its new ones, so the deciding check runs under the lease.
+ */
+export async function admitReloadedKeys(layout: Layout, text: string): Promise<void> {
+  const wanted = await keysInText(text);
+  const others = otherMachines(layout.config.machines).filter(({ replicas }) => replicas.length > 0);
+  const before = notedKeys(layout) ?? {};
+  if (isDeepStrictEqual(before, wanted)) return;
+  if (others.length === 0) return noteKeysInUse(layout, wanted);
+  const check = async (): Promise<void> => {
+    const obstacle = keyChangeObstacle(before, wanted, others, await askMachines(layout, others), true);
+    if (obstacle !== undefined) throw new UserError(`${obstacle}. ${keyAdvice}`);
+  };
+  await check(); // an edit that must wait does not keep the lease from others
+  const lease = new ChangeLease(layout, { what: 'a change of encryption keys', say: () => {}, timeoutMs: turnMs });
+  try {
+    await lease.hold();
+    await check();
+    await lease.hold();
+    noteKeysInUse(layout, wanted);
+  } catch (error) {
+    await lease.release();
+    throw error;
+  }
+  // other machines must not rely on the new keys before all replicas here have them
+  systemClock.after(layout.replicas.length > 1 ? siblingsMs : 0, () => void lease.release());
 }

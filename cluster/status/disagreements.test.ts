@@ -57,6 +57,7 @@ void t.test('status names each difference of versions, clocks, settings and keys
     warnings({}, { settings: settingsOf('timeouts: {election: 2s}') }),
     /timeouts.election differs: 1000ms on a; 2000ms on b/,
   );
+  t.match(warnings({}, { hasWaitingKeys: true }), /^b does not use its edited encryption keys until/);
   t.match(warnings({}, { keys: keysOf('x-') }), /^a cannot read the secrets that b writes\. [^\n]*$/);
   t.end();
 });
@@ -79,6 +80,10 @@ void t.test('a machine changes its keys only so that all machines read what each
     const obstacle = keyChangeObstacle(keysOf(before), keysOf(wanted), [machines[1]!], reports);
     t.match(obstacle ?? 'none', expected ?? /^none$/, `${before} to ${wanted} beside ${other}`);
   }
+  const reload = (before: string, wanted: string) =>
+    keyChangeObstacle(keysOf(before), keysOf(wanted), [machines[1]!], reportsOf({}, 'silent'), true);
+  t.match(reload('xy', 'x'), /^b does not answer, so it is unknown whether it still writes with a key/);
+  t.equal(reload('x', 'xy'), undefined);
   const beside = (resource: string) =>
     keyChangeObstacle({}, keysOf('x-'), [machines[1]!], reportsOf({}, { keys: keysOf('-x', resource) }));
   t.strictSame(

@@ -21,7 +21,7 @@ const unreadable = (writer: KeyHashes, reader: KeyHashes): string | undefined =>
 
 export const keyAdvice =
   'Change the keys in two rounds: first add the new key after the present provider on every machine with a replica, and restart ' +
-  'these one by one. Then move it to the front in the same way';
+  'these one by one unless they reload it. Then move it to the front in the same way';
 
 /** Tells why two machines cannot share a store with these keys; undefined if they can. */
 export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): string | undefined {
@@ -31,21 +31,31 @@ export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): st
   return read && `this machine could not read the ${read} that ${name} writes`;
 }
 
-/** Tells why this machine must not change its keys from `before` to `wanted` now; undefined if it may. */
+/**
+ * Tells why this machine must not change its keys from `before` to `wanted` now; undefined if it may. A reload can wait for a silent machine
+ * before it drops a key. A start cannot, because all machines may be down.
+ */
 export function keyChangeObstacle(
   before: KeyHashes,
   wanted: KeyHashes,
   others: readonly Machine[],
   reports: Reports,
+  canWait = false,
 ): string | undefined {
+  const dropsKey = resourcesOf(before, wanted).some((each) =>
+    keysFor(before, each).some((key) => !keysFor(wanted, each).includes(key)),
+  );
   const writesAsBefore = resourcesOf(before, wanted).every(
     (each) => keysFor(before, each)[0] === keysFor(wanted, each)[0],
   );
   const obstacles = others.map(({ key, name }) => {
     const report = answerOf(reports.get(key));
     if (report?.facts?.keys !== undefined) return keyConflict(wanted, name, report.facts.keys);
-    if (writesAsBefore) return undefined;
-    return `${name} ${report ? 'does not report its keys' : 'does not answer'}, so it is unknown whether it could read what this machine writes`;
+    if (writesAsBefore && !(canWait && dropsKey)) return undefined;
+    const doubt = writesAsBefore
+      ? 'still writes with a key that this machine drops'
+      : 'could read what this machine writes';
+    return `${name} ${report ? 'does not report its keys' : 'does not answer'}, so it is unknown whether it ${doubt}`;
   });
   return obstacles.find((obstacle) => obstacle !== undefined);
 }
@@ -86,8 +96,13 @@ export function disagreements(machines: readonly Machine[], reports: Reports): s
     });
     return conflicts.slice(0, 1);
   });
+  const waiting = all.flatMap(({ name, facts }) =>
+    facts?.hasWaitingKeys === true
+      ? `${name} does not use its edited encryption keys until they fit those of all other machines. ${keyAdvice}`
+      : [],
+  );
   const upgrade = versions
     ? [`The versions of Kuorum differ: ${versions}. Run \`kuorum upgrade\` on the machines that are behind`]
     : [];
-  return [...upgrade, ...clocks, ...settings, ...keys];
+  return [...upgrade, ...clocks, ...settings, ...keys, ...waiting];
 }

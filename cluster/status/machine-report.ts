@@ -19,7 +19,7 @@ import type { RefusedCopy } from '../link/twins.ts';
 import { answeringMachines } from '../processes/other-machines.ts';
 import { apiReadiness, nodeStatus, replicaStatus } from './cluster-status.ts';
 import type { NodeStatus, ReplicaStatus } from './cluster-status.ts';
-import { type KeyHashes, keysInUse, sharedSettingsOf } from './shared-settings.ts';
+import { type KeyHashes, hasWaitingKeys, keysInUse, sharedSettingsOf } from './shared-settings.ts';
 
 export interface MachineReport {
   readonly replicas: readonly ReplicaStatus[];
@@ -40,6 +40,7 @@ export interface MachineFacts {
   readonly settings: Readonly<Record<string, string>>;
   /** undefined on a worker */
   readonly keys: KeyHashes | undefined;
+  readonly hasWaitingKeys?: boolean;
 }
 
 /** The answers of the other machines, by their keys. */
@@ -61,6 +62,7 @@ export const ownFacts = async (layout: Layout, isServed: boolean): Promise<Machi
   copies: refusedCopies(layout.dataDir),
   settings: sharedSettingsOf(layout),
   keys: layout.replicas.length > 0 ? await keysInUse(layout) : undefined,
+  hasWaitingKeys: await hasWaitingKeys(layout),
   nowMs: systemClock.nowMs(),
 });
 

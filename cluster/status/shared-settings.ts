@@ -1,6 +1,7 @@
 /** The settings that all machines of a cluster must agree on, in a form that they can send and compare. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { type FlagMap, namesPath } from '../config/component-flags.ts';
@@ -64,13 +65,17 @@ export function keyHashesIn(file: EncryptionFile): KeyHashes {
 
 const flag = 'encryption-provider-config';
 
+export async function keysInText(text: string): Promise<KeyHashes> {
+  const { readYamlFile } = await import('../../api/codec/yaml.ts');
+  return keyHashesIn(readYamlFile(text) as EncryptionFile);
+}
+
 /** Reads the keys that an API server would get now. Undefined if the file is unusable, which its start reports. */
 export async function configuredKeys({ flags }: ClusterConfig): Promise<KeyHashes | undefined> {
   const path = [flags['kube-apiserver'][flag] ?? []].flat().at(-1);
   if (path === undefined) return {};
-  const { readYamlFile } = await import('../../api/codec/yaml.ts');
   try {
-    return keyHashesIn(readYamlFile(yamlText(readFileSync(path))) as EncryptionFile);
+    return await keysInText(yamlText(readFileSync(path)));
   } catch {
     return undefined;
   }
@@ -83,8 +88,13 @@ export const noteKeysInUse = (layout: Layout, keys: KeyHashes): void =>
 
 export const notedKeys = (layout: Layout): KeyHashes | undefined => readLinkFile<KeyHashes>(fileOf(layout));
 
-/** Returns the keys with which this machine's API servers last started, or that they reload. */
-export async function keysInUse(layout: Layout): Promise<KeyHashes | undefined> {
-  const reloads = layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`] === 'true';
-  return (reloads ? undefined : notedKeys(layout)) ?? configuredKeys(layout.config);
+/** Returns the keys that this machine's API servers last took, at their start or by a reload. */
+export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> =>
+  notedKeys(layout) ?? configuredKeys(layout.config);
+
+/** True if the API servers reload their keys, and have not taken those of the file yet. */
+export async function hasWaitingKeys(layout: Layout): Promise<boolean> {
+  if (layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`] !== 'true') return false;
+  const configured = await configuredKeys(layout.config);
+  return configured !== undefined && !isDeepStrictEqual(configured, await keysInUse(layout));
 }
