@@ -42,3 +42,14 @@ export function parseToken(text: string): Token {
     `this is not a whole token. Copy the line that \`kuorum invite\` prints; its token begins with ${prefix}`,
   );
 }
+
+/** The inviter's record of a token. */
+export interface Invitation {
+  readonly id: string;
+  readonly isReplica: boolean;
+  readonly untilMs: number;
+  /** the key of the machine that has used it. Only that machine may use it again, to continue its join */
+  readonly usedBy?: string;
+  /** true once that machine has connected, so that it has all that it needs */
+  readonly hasArrived?: boolean;
+}

@@ -5,16 +5,7 @@ import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { linkFileOf, readLinkFile } from '../config/machine-table.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { hashOf } from '../link/identity.ts';
-
-export interface Invitation {
-  readonly id: string;
-  readonly isReplica: boolean;
-  readonly untilMs: number;
-  /** the key of the machine that has used it. Only that machine may use it again, to continue its join */
-  readonly usedBy?: string;
-  /** true once that machine has connected, so that it has all that it needs */
-  readonly hasArrived?: boolean;
-}
+import type { Invitation } from '../link/token.ts';
 
 const folderOf = (dataDir: string): string => linkFileOf(dataDir, 'invitations');
 const fileOf = (dataDir: string, id: string): string => join(folderOf(dataDir), `${id}.json`);

@@ -3,7 +3,7 @@ import type { Random } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { version } from '../../../base/version.ts';
 import { type MachineTable, ownMachine } from '../../config/machine-table.ts';
-import type { Invitation } from '../../machines/invitations.ts';
+import type { Invitation } from '../../link/token.ts';
 import { checkContinues, planAdmission, planJoin } from '../plan-join.ts';
 import { ModelCommand } from './model-command.ts';
 import { configOf, observeHost } from './model-views.ts';
@@ -27,7 +27,7 @@ export class ModelJoins {
   attempt(inviter: Host, trace: string[]): Host | undefined {
     const world = this.#world;
     if (world.hosts.length >= hostsMax || inviter.replicas.length === 0 || isOut(inviter) || !world.storeOf(inviter))
-      return;
+      return undefined;
     const last = this.#sometimes() ? this.#invitations.get(inviter) : undefined;
     const invitation = last ?? { id: '', isReplica: !this.#sometimes(), untilMs: world.now + tokenLife };
     const key = (this.#sometimes() ? undefined : invitation.usedBy) ?? `n${world.newId()}`;
