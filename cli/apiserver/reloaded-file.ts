@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { systemClock } from '../../base/clock.ts';
+import { inBackground } from '../../base/clock.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -18,7 +18,7 @@ export interface ReloadedFileOptions<T> {
   readonly reloads?: boolean;
   /** rejects if a changed text must not take effect yet. It is asked again in each period */
   readonly admit?: ((text: string) => Promise<void>) | undefined;
-  /** default 5 s */
+  /** a multiple of 100 ms; default 5 s */
   readonly periodMs?: number;
 }
 
@@ -46,7 +46,7 @@ export class ReloadedFile<T> {
     } catch (error) {
       throw new UserError(`--${flag} ${path}: ${messageOf(error)}`);
     }
-    this.#cancel = reloads ? systemClock.every(periodMs, () => this.look()) : () => {};
+    this.#cancel = reloads ? inBackground(periodMs, () => this.look()) : () => {};
   }
 
   get value(): T {
