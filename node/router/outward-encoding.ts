@@ -128,7 +128,7 @@ export function iptablesRules(family: IpFamily, inside: readonly string[]): stri
 export const routesToListener = (inside: readonly string[]): string[] => [
   'rule add pref 1 lookup local suppress_prefixlength 0',
   'rule add pref 2 lookup main suppress_prefixlength 0',
-  'rule add pref 3 ipproto tcp lookup local',
+  'rule add pref 3 ipproto 6 lookup local', // TCP. Its name needs /etc/protocols, which minimal systems lack
   'rule delete pref 0',
   // the kernel has routes of its own for loopback
   ...inside

@@ -42,7 +42,7 @@ const programs = {
 async function hasRoutes(family: IpFamily): Promise<boolean> {
   const { ipOption, stranger } = programs[family];
   // no machine has this address. If it counts as the node's own, so do all addresses outside
-  const ended = await run('sh', ['-c', `ip ${ipOption} route get ${stranger} ipproto tcp | grep -q "^local"`], '');
+  const ended = await run('sh', ['-c', `ip ${ipOption} route get ${stranger} ipproto 6 | grep -q "^local"`], '');
   return ended?.code === 0;
 }
 
