@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
+import { patientTimeouts } from '../testing/machine-session.ts';
 import { findPeer } from '../testing/peers.ts';
 import { Machine } from './machine.ts';
 import { onOtherMachine } from './other-machine.ts';
@@ -91,7 +92,10 @@ const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
 
 /** Root types these. The user has no session, and the package that notifies systemd is missing. */
 const unitSession: readonly Step[] = [
-  { command: 'rm -r /home/user/kuorum/node_modules/node-unix-socket* && install -d -o user /home/user/served' },
+  {
+    command: 'cd /home/user && rm -rf kuorum/node_modules/node-unix-socket* served .local && install -d -o user served',
+  },
+  { command: `echo '${patientTimeouts}' >served/cluster.yaml` },
   { command: 'systemctl set-environment KUORUM_NO_BUILD=1' },
   { command: `cd /home/user/served && ${asUser} up --detach --replicas 1 --nodes 1 --runtime oci`, minutes: 20 },
   { command: `${asUser} down && ${kuorum} service install --system`, minutes: 10 },
