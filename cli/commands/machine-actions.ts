@@ -48,8 +48,8 @@ export interface RemovalFlags extends ClusterPlace {
 
 const lifeMsMax = 168 * 3_600_000;
 const pollMs = 200;
-/** Longer than a dial to a former address, and the pause after it. */
-const connectMs = 10_000;
+/** Two dials to former addresses may have to end first: that of a found machine, and that of one whose address it shares. */
+const connectMs = 15_000;
 const undoMs = 5000;
 const settleMs = 120_000;
 

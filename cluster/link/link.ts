@@ -193,6 +193,7 @@ export class Link {
     const keys = this.#table.machines.map(({ key }) => key);
     const addresses = mergeAddresses([...this.#file.addresses, ...heard], keys, own);
     if (isDeepStrictEqual(addresses, this.#file.addresses)) return;
+    for (const each of addresses) if (!this.#file.addresses.includes(each)) this.#peers.get(each.key)?.noteNewAddress();
     this.#file = { ...this.#file, addresses };
     for (const peer of this.#peers.values()) peer.tell();
     try {

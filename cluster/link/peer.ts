@@ -76,6 +76,7 @@ export class Peer {
   #downTicks = 0;
   #dialAtTick = 0;
   #isDialing = false;
+  #hasNewAddress = false;
   #isStopped = false;
   #trouble = '';
   #challenges = 0;
@@ -104,7 +105,12 @@ export class Peer {
       this.#endStreams();
       for (const { socket } of this.#channels) socket.destroy();
     }
-    if (this.#downTicks >= this.#dialAtTick && !this.#isDialing) void this.#dial();
+    if ((this.#hasNewAddress || this.#downTicks >= this.#dialAtTick) && !this.#isDialing) void this.#dial();
+  }
+
+  /** Ends the pause before the next dial. */
+  noteNewAddress(): void {
+    this.#hasNewAddress = true;
   }
 
   /** Sends the table and the addresses. */
@@ -188,6 +194,7 @@ export class Peer {
 
   async #dial(): Promise<void> {
     this.#isDialing = true;
+    this.#hasNewAddress = false;
     try {
       const socket = await this.#options.dial();
       sendMessage(socket, this.#hello());
