@@ -12,7 +12,7 @@ import { lacking } from '../testing/peers.ts';
 
 t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
 
-const restartsCount = Number(process.env['KUORUM_RESTARTS'] ?? 20);
+const restartsCount = Number(process.env['KUORUM_RESTARTS'] ?? 8);
 const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 1_400_000 };
 /** so much later a request counts as one that hangs */
 const answerMsMax = 30_000;

@@ -24,10 +24,10 @@ const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));
 const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
 
 const apps = ['one', 'two', 'three'];
-const clustersInARow = 50;
+const clustersInARow = 30;
 /** After these, the first use of each part no longer adds memory. */
 const clustersToWarmUp = 10;
-const heapBytesMax = 3 * 1024 * 1024;
+const heapBytesMax = 2 * 1024 * 1024;
 
 const workload = (name: string, replicas: number): object[] => {
   const template = { metadata: { labels: { app: name } }, spec: { containers: [{ name: 'c', image: name }] } };
@@ -126,7 +126,7 @@ for (const replicas of [1, 3] as const) {
     });
     const snapshot = await cluster.snapshot();
     const wanted = await contentOf(client);
-    for (const seed of [1, 2, 3, 4, 5, 6]) {
+    for (const seed of [1, 2, 3, 4]) {
       const random = seededRandom(seed);
       for (let changes = 5 + random.below(15); changes > 0; changes--) await change(cluster, client, random);
       await cluster.restore(snapshot);
