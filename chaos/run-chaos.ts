@@ -145,7 +145,9 @@ class ChaosRun {
       const unhealed = await this.#heal(runner, faults);
       const problems = runner.records.flatMap(({ fault, problem }) => (problem ? [`${fault}: ${problem}`] : []));
       if (scenario.faults.length > 0) this.checks.push(checkFaultsHappened(scenario, runner, ending));
-      this.checks.push(checkOf('the cluster recovers', [...problems, ...unhealed]));
+      const recovery = checkOf('the cluster recovers', [...problems, ...unhealed]);
+      // an interruption leaves too little time to call that a failure
+      this.checks.push(signal.aborted && problems.length === 0 ? { ...recovery, outcome: 'not tried' } : recovery);
     }
   }
 

@@ -37,6 +37,8 @@ export interface FaultRunnerOptions extends Pick<Strike, 'load' | 'web'> {
 
 /** The most time that replicas get to recover before the next fault, and that a fault waits for its target. */
 const recoveryMs = 20_000;
+const attemptsMax = 3;
+const againMs = 2000;
 
 /** The loop of a run: it carries out the faults of a plan, one by one unless they overlap. */
 export class FaultRunner {
@@ -90,7 +92,7 @@ export class FaultRunner {
         await pause(100, signal); // a plan without gaps must not spin
         continue;
       }
-      const strike = this.#strike(planned, victims).finally(() => this.#inFlight.delete(strike));
+      const strike = this.#attempt(planned, victims).finally(() => this.#inFlight.delete(strike));
       this.#inFlight.add(strike);
       if (alone) await strike;
     }
@@ -133,6 +135,17 @@ export class FaultRunner {
   #skip({ fault, entry }: PlannedFault, reason: string): void {
     this.skipped.set(entry, reason);
     this.#run.tell('fault', `${fault} left out: ${reason}`);
+  }
+
+  /** A listed fault that is impossible for the moment gets more attempts, because the run is incomplete without it. */
+  async #attempt(planned: PlannedFault, victims: readonly string[], number = 1): Promise<void> {
+    await this.#strike(planned, victims);
+    const { signal } = this.#options;
+    const isLeftOut = this.skipped.has(planned.entry) && !this.happened.has(planned.entry);
+    if (!isLeftOut || this.#run.scenario.isRandom || number === attemptsMax) return;
+    await pause(againMs, signal);
+    const next = await this.#victims(planned);
+    if (typeof next !== 'string' && !signal.aborted) await this.#attempt(planned, next, number + 1);
   }
 
   async #strike(planned: PlannedFault, victims: readonly string[]): Promise<void> {

@@ -64,8 +64,9 @@ function checkLines({ name, place, outcome, problems, measured }: Check): string
   const more = problems.length - problemsShownMax;
   const details = [...problems.slice(0, problemsShownMax), ...(more > 0 ? [`… and ${more} more`] : [])];
   const remark = outcome === 'passed' ? measured : place;
+  const mark = outcome === 'not tried' && problems.length > 0 ? 'INCOMPLETE' : marks[outcome];
   return [
-    `  ${marks[outcome].padEnd(11)}${name}${remark === undefined ? '' : ` (${remark})`}`,
+    `  ${mark.padEnd(11)}${name}${remark === undefined ? '' : ` (${remark})`}`,
     ...details.flatMap((text) => text.split('\n')).map((line) => indent + line),
   ];
 }
