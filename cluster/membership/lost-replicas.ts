@@ -6,7 +6,7 @@ import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { notedDamageOf, stateOf } from '../processes/processes.ts';
 import { isRestored, startedReplicas, updateState } from '../layout/state.ts';
 import { canHeal } from './damage.ts';
-import { replicaRoles, votersOf } from './replica-roles.ts';
+import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 
 /** True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and which a restored one has before its log. */
 export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
@@ -58,11 +58,14 @@ const recoveryAdvice =
   'Bring the data back, recover what survives (`kuorum recover`), restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)';
 
 /** Throws if the remaining replicas are no majority. */
-export function checkMajorityLeft({ dataDir }: Layout, lost: readonly string[], voters: readonly string[]): void {
+export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
   if (!costsMajority(lost, voters)) return;
+  // an interrupted removal has taken the member out of the store, but not yet out of the table
+  const ifServing =
+    '. If another machine still serves, remove this one there with `kuorum machine remove`, and join again';
   throw new UserError(
-    `${lost.join(', ')} of ${voters.length} replicas in ${dataDir} lost their data. The others are no ` +
-      `majority, so nothing was started. ${recoveryAdvice}`,
+    `${lost.join(', ')} of ${voters.length} replicas in ${layout.dataDir} lost their data. The others are no ` +
+      `majority, so nothing was started. ${recoveryAdvice}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
   );
 }
 

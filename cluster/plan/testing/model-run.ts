@@ -1,7 +1,7 @@
 /** One seeded run of the model: random commands and faults, then a calm. docs/internals/machines.md has the rules that it checks. */
 import { type Random, seededRandom } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { isVoting, otherMachines } from '../../config/machine-table.ts';
+import { isVoting, otherMachines, ownMachine } from '../../config/machine-table.ts';
 import { yieldsToTwin } from '../../link/conflicts.ts';
 import { nextVoterChange } from '../../membership/table-changes.ts';
 import { tableOf } from '../../membership/testing/made-up-machines.ts';
@@ -308,7 +308,7 @@ export class ModelRun {
     }
   }
 
-  /** Rule 4: the faults end, and the user types only what `kuorum status` names. */
+  /** Rule 4: the faults end, and the user types only what `kuorum status` or a refusal names. */
   #calm(): void {
     const world = this.#world;
     this.trace.push('the faults end');
@@ -341,6 +341,9 @@ export class ModelRun {
     if (broken && world.storeOf(host)) this.#change(host, { do: 'replace', replica: broken.name });
     else if (isStopped || (host.table && !host.isLinked)) this.#begin(host, 'up', (command) => command.up());
     this.#finishCommands();
+    const serving = world.stores()[0]?.host;
+    const isToBeRemoved = this.trace.at(-1)!.includes('remove this one there');
+    if (isToBeRemoved && serving) this.#remove(serving, ownMachine(host.table!));
     if (gone && world.storeOf(host)) this.#remove(host, gone);
   }
 
