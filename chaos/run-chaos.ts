@@ -12,7 +12,7 @@ import type { ChaosCluster } from './cluster/chaos-cluster.ts';
 import { followReadiness } from './cluster/follow-readiness.ts';
 import { prepare } from './parts/prepare.ts';
 import { FaultRunner } from './faults/fault-runner.ts';
-import type { FaultRecord } from './faults/fault-runner.ts';
+import type { FaultRecord } from './faults/fault-record.ts';
 import { ClientLoad, plainViolation } from './parts/client-load.ts';
 import type { ClientOptions } from './parts/client-load.ts';
 import { startCommand } from './parts/command-load.ts';

@@ -3,7 +3,7 @@ import type { KubeClient } from '../client/types.ts';
 import { adminClient } from '../cluster/cluster.ts';
 import type { ChaosCluster } from './cluster/chaos-cluster.ts';
 import { Sampler } from './cluster/sampler.ts';
-import type { FaultRecord } from './faults/fault-runner.ts';
+import type { FaultRecord } from './faults/fault-record.ts';
 import { KubeRest } from './load/kube-rest.ts';
 import type { Check, Entry } from './report/run-result.ts';
 import type { Scenario } from './scenario/scenario.ts';

@@ -27,7 +27,7 @@ export { ensureWantedNodes } from './objects/wanted-nodes.ts';
 export { adminClient } from './pki/admin-client.ts';
 export { ensurePki, readPair } from './pki/cluster-pki.ts';
 export type { Plan } from './plan/plan.ts';
-export { replicasToHeal } from './plan/observe-members.ts';
+export { replicasToHeal } from './membership/lost-replicas.ts';
 export type { MemberWish } from './plan/plan-members.ts';
 export { changeMembers, healReplicas, performSteps, planWish, withRun } from './plan/run.ts';
 export type { RunOptions } from './plan/steps/step-kind.ts';

@@ -3,30 +3,12 @@ import type { Run } from '../run.ts';
 import { pause, until } from '../waits.ts';
 import { chooseVictims, isTimedAndHarmless } from './choose-victims.ts';
 import { faultKindOf } from './fault-table.ts';
-import type { FaultName } from './fault-table.ts';
 import { NotNowError } from './injector.ts';
 import type { Strike } from './injector.ts';
 import type { FaultEntry, PlannedFault } from './planned-fault.ts';
 import { allPods, runningPods } from './pod-faults.ts';
 import { mayLeave } from './pod-moves.ts';
-
-export interface FaultRecord {
-  readonly number: number;
-  readonly fault: FaultName;
-  readonly victims: readonly string[];
-  readonly leaderHit: boolean;
-  readonly detail: string;
-  readonly fromMs: number;
-  readonly toMs: number;
-  /** for a fault of a node: which pods have moved, and why others could not */
-  readonly note?: string;
-  /** the cluster's wrong reaction, if any */
-  readonly problem?: string;
-}
-
-/** `fault 2 (kill replica-1)` */
-export const faultText = ({ number, fault, victims }: FaultRecord): string =>
-  `fault ${number} (${fault} ${victims.join(', ')})`;
+import type { FaultRecord } from './fault-record.ts';
 
 export interface FaultRunnerOptions extends Pick<Strike, 'load' | 'web'> {
   /** ends the faults that last, and the plan */

@@ -1,4 +1,4 @@
-import type { TimeRange } from './planned-fault.ts';
+import type { TimeRange } from './fault-settings.ts';
 import { flippedLog, flippedSnapshot, lastingDamage, tornLog, tornSnapshot } from './corruption-faults.ts';
 import { crashAt, failingDisk, fullDisk, slowDisk } from './disk-faults.ts';
 import type { Inject } from './injector.ts';

@@ -2,7 +2,7 @@ import type { KubeClient } from '../../client/types.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { Load } from '../load/load.ts';
 import type { WebLoad } from '../load/web-load.ts';
-import type { PlannedFault } from './planned-fault.ts';
+import type { FaultDraw } from './fault-settings.ts';
 
 export interface Injected {
   /** the details of the fault */
@@ -21,7 +21,7 @@ export interface Strike {
   readonly web?: WebLoad;
   /** the targets, at least one */
   readonly victims: readonly string[];
-  readonly planned: PlannedFault;
+  readonly planned: FaultDraw;
   /** aborts when the fault must end early */
   readonly signal: AbortSignal;
 }

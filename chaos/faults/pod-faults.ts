@@ -3,7 +3,7 @@ import { ifFound } from '../../client/api-errors.ts';
 import { pods } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { NodeShell } from '../cluster/node-shell.ts';
-import type { FaultEntry } from './planned-fault.ts';
+import type { FaultSettings } from './fault-settings.ts';
 import { unlessAborted } from '../waits.ts';
 import { NotNowError } from './injector.ts';
 import type { Inject, Strike } from './injector.ts';
@@ -20,7 +20,7 @@ export const allPods = (client: KubeClient): Promise<Pod[] | undefined> =>
 /** Returns the names of the running pods that a fault selects. */
 export async function runningPods(
   client: KubeClient,
-  { target, namespace = 'default' }: FaultEntry,
+  { target, namespace = 'default' }: FaultSettings,
 ): Promise<string[]> {
   const { items } = await client.resource(pods).list({ namespace, labelSelector: target });
   return items

@@ -4,7 +4,7 @@ import type { Violation } from '../../sim/check/index.ts';
 import { checkRun } from '../check/check-run.ts';
 import { checkMemberHistories, memberStates } from '../check/member-histories.ts';
 import { checkNodeRules } from '../check/node-rules.ts';
-import type { FaultRecord } from '../faults/fault-runner.ts';
+import type { FaultRecord } from '../faults/fault-record.ts';
 import { availabilityOf, outagesByFault, throughputOf, tooLong } from '../report/availability.ts';
 import { checkOf } from '../report/run-result.ts';
 import type { Check, ClientFigures } from '../report/run-result.ts';

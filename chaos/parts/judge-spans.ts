@@ -1,5 +1,5 @@
-import { faultText } from '../faults/fault-runner.ts';
-import type { FaultRecord } from '../faults/fault-runner.ts';
+import { faultText } from '../faults/fault-record.ts';
+import type { FaultRecord } from '../faults/fault-record.ts';
 import { causeOf } from '../report/availability.ts';
 import type { Outage } from '../report/availability.ts';
 import { secondsText } from '../waits.ts';

@@ -5,7 +5,7 @@ import { adminClient } from '../../cluster/cluster.ts';
 import { applyObjects } from '../../library/apply-objects.ts';
 import { readManifests } from '../../library/read-manifests.ts';
 import { runScript } from '../command/run-program.ts';
-import { faultText } from '../faults/fault-runner.ts';
+import { faultText } from '../faults/fault-record.ts';
 import { checkOf } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
 import { workloadPattern } from '../scenario/scenario.ts';

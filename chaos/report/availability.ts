@@ -1,4 +1,4 @@
-import type { FaultRecord } from '../faults/fault-runner.ts';
+import type { FaultRecord } from '../faults/fault-record.ts';
 import type { Done } from '../load/activity.ts';
 
 export interface Outage {

@@ -1,6 +1,6 @@
 import type { Violation } from '../../sim/check/index.ts';
 import type { Span } from '../cluster/sampler.ts';
-import type { FaultRecord } from '../faults/fault-runner.ts';
+import type { FaultRecord } from '../faults/fault-record.ts';
 import type { Availability, FaultSummary, Throughput } from './availability.ts';
 
 /** A line of the timeline. */

@@ -1,7 +1,7 @@
 import { counted } from '../../base/text/counted.ts';
 import { escapeText } from '../../base/text/html-page.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { faultText } from '../faults/fault-runner.ts';
+import { faultText } from '../faults/fault-record.ts';
 import type { FaultRunner } from '../faults/fault-runner.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { secondsText } from '../waits.ts';

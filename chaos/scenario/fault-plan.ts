@@ -1,7 +1,8 @@
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import { faultKindOf } from '../faults/fault-table.ts';
-import type { FaultEntry, PlannedFault, TimeRange } from '../faults/planned-fault.ts';
+import type { FaultEntry, PlannedFault } from '../faults/planned-fault.ts';
+import type { TimeRange } from '../faults/fault-settings.ts';
 import { secondsText } from '../waits.ts';
 import type { Scenario } from './scenario.ts';
 

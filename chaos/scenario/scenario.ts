@@ -1,6 +1,7 @@
 import { faultKindOf } from '../faults/fault-table.ts';
 import type { Need } from '../faults/fault-table.ts';
-import type { FaultEntry, Placed, TimeRange } from '../faults/planned-fault.ts';
+import type { FaultEntry } from '../faults/planned-fault.ts';
+import type { Placed, TimeRange } from '../faults/fault-settings.ts';
 import { UserError } from '../../base/user-error.ts';
 
 export type SetUpStep = Placed & ({ readonly apply: string } | { readonly run: string });

@@ -5,7 +5,7 @@ import { hasOwnStore } from '../config/external-store.ts';
 import type { Layout, ReplicaPlace } from '../layout/layout.ts';
 import { notedDamageOf, stateOf } from '../processes/processes.ts';
 import { isRestored, startedReplicas, updateState } from '../layout/state.ts';
-import { canHeal } from './damage.ts';
+import { canHeal, damageToHeal, isRejoining } from './damage.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 
 /** True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and which a restored one has before its log. */
@@ -92,4 +92,20 @@ export function checkDamage(layout: Layout): void {
   throw new UserError(
     `${lines.join('')}The other replicas are no majority, so none can be replaced. ${recoveryAdvice}`,
   );
+}
+
+/** Returns the causes, by the names of the stopped replicas that need a new member. */
+export function damagedReplicas(layout: Layout): Record<string, string> {
+  const damaged = new Map(canHeal(layout) ? lostReplicas(layout).map(({ name }) => [name, 'its data was lost']) : []);
+  for (const { name } of layout.replicas) {
+    const damage = isRejoining(layout, name) ? notedDamageOf(layout, name) : damageToHeal(layout, name);
+    if (damage !== undefined) damaged.set(name, damage);
+  }
+  return Object.fromEntries(damaged);
+}
+
+/** Returns the names of the replicas that are damaged, or whose healing is unfinished. */
+export function replicasToHeal(layout: Layout): string[] {
+  const damaged = damagedReplicas(layout);
+  return layout.replicas.map(({ name }) => name).filter((name) => name in damaged || isRejoining(layout, name));
 }

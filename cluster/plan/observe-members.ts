@@ -4,37 +4,21 @@ import { type Machines, otherMachines } from '../config/machine-table.ts';
 import { type Layout, type ReplicaPlace, allReplicas, everyPlace, layoutOf } from '../layout/layout.ts';
 import { findState } from '../layout/state.ts';
 import { type Asked, answerOf } from '../link/asked.ts';
-import { canHeal, damageToHeal, isRejoining } from '../membership/damage.ts';
+import { isRejoining } from '../membership/damage.ts';
 import type { MemberView } from '../membership/healing-obstacle.ts';
-import { lostReplicas } from '../membership/lost-replicas.ts';
 import { replicaRoles } from '../membership/replica-roles.ts';
 import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
 import { answeringMachines, mayAnswer } from '../processes/other-machines.ts';
-import { notedDamageOf, stateOf } from '../processes/processes.ts';
+import { stateOf } from '../processes/processes.ts';
 import { describeMember } from '../status/describe.ts';
 import { askMachines } from '../status/machine-report.ts';
 import type { ObservedMembers } from './plan-members.ts';
+import { damagedReplicas } from '../membership/lost-replicas.ts';
 
 const askTimeoutMs = 5000;
 /** The time that a replica gets to open its port and find the leader, if its process runs here. */
 const startMs = 10_000;
 const pauseMs = 200;
-
-/** Returns the causes, by the names of the stopped replicas that need a new member. */
-export function damagedReplicas(layout: Layout): Record<string, string> {
-  const damaged = new Map(canHeal(layout) ? lostReplicas(layout).map(({ name }) => [name, 'its data was lost']) : []);
-  for (const { name } of layout.replicas) {
-    const damage = isRejoining(layout, name) ? notedDamageOf(layout, name) : damageToHeal(layout, name);
-    if (damage !== undefined) damaged.set(name, damage);
-  }
-  return Object.fromEntries(damaged);
-}
-
-/** Returns the names of the replicas that are damaged, or whose healing is unfinished. */
-export function replicasToHeal(layout: Layout): string[] {
-  const damaged = damagedReplicas(layout);
-  return layout.replicas.map(({ name }) => name).filter((name) => name in damaged || isRejoining(layout, name));
-}
 
 async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Asked<MemberView>> {
   const endMs = systemClock.monotonicMs() + startMs;

@@ -1,5 +1,5 @@
 /** An example result for tests: a run of ten seconds with two faults. */
-import type { FaultRecord } from '../../faults/fault-runner.ts';
+import type { FaultRecord } from '../../faults/fault-record.ts';
 import type { Done } from '../../load/activity.ts';
 import { availabilityOf, outagesByFault, throughputOf } from '../availability.ts';
 import type { RunResult } from '../run-result.ts';

@@ -22,7 +22,7 @@ import { endClients } from '../../processes/component-signals.ts';
 import { stateOf } from '../../processes/processes.ts';
 import { stopComponents } from '../../processes/stop-components.ts';
 import { beginStart, endStart, runningStart } from '../../start/start-one.ts';
-import { replicasToHeal } from '../observe-members.ts';
+import { replicasToHeal } from '../../membership/lost-replicas.ts';
 import { type Run, type StepKind, list } from './step-kind.ts';
 
 const now = (): string => rfc3339(systemClock.nowMs());

@@ -1,0 +1,19 @@
+import type { FaultName } from './fault-table.ts';
+
+export interface FaultRecord {
+  readonly number: number;
+  readonly fault: FaultName;
+  readonly victims: readonly string[];
+  readonly leaderHit: boolean;
+  readonly detail: string;
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** for a fault of a node: which pods have moved, and why others could not */
+  readonly note?: string;
+  /** the cluster's wrong reaction, if any */
+  readonly problem?: string;
+}
+
+/** `fault 2 (kill replica-1)` */
+export const faultText = ({ number, fault, victims }: FaultRecord): string =>
+  `fault ${number} (${fault} ${victims.join(', ')})`;

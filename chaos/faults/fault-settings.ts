@@ -1,0 +1,38 @@
+/** The least and the most milliseconds. The seed chooses between them. */
+export type TimeRange = readonly [number, number];
+
+export interface Placed {
+  /** `file:line` */
+  readonly place: string;
+}
+
+/** What a scenario says about a fault, besides its name. */
+export interface FaultSettings extends Placed {
+  /** `leader`, `follower`, the name of a replica or node, or a label selector of pods; absent: the seed chooses */
+  readonly target?: string;
+  readonly namespace?: string;
+  /** the number of pods, by default 1 */
+  readonly count?: number | 'all';
+  /** since the start of the run */
+  readonly atMs?: number;
+  readonly durationMs?: TimeRange;
+  readonly weight: number;
+  /** true if it only accompanies the scenario's own faults. It never comes first, and a run with it alone is incomplete */
+  readonly isExtra: boolean;
+}
+
+/** What the seed decides about a fault. That is everything, except for the leader and the pods at its time. */
+export interface FaultDraw {
+  readonly number: number;
+  readonly entry: FaultSettings;
+  /** true if a fault of a replica without a target prefers the leader */
+  readonly prefersLeader: boolean;
+  /** a number in [0, 1) that chooses among the possible targets */
+  readonly pick: number;
+  /** a number in [0, 1) for the strength, if the fault has one */
+  readonly strength: number;
+  readonly gapMs: number;
+  readonly durationMs: number;
+  /** starts after its gap, even if the fault before has not ended */
+  readonly overlaps: boolean;
+}
