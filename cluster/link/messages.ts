@@ -35,7 +35,10 @@ export async function readMessage(
   bytesMax = messageBytesMax,
 ): Promise<Record<string, unknown>> {
   let isLate = false;
-  const giveUp = (): void => void ((isLate = true), socket.destroy());
+  const giveUp = (): void => {
+    isLate = true;
+    socket.destroy();
+  };
   const cancel = timeoutMs === undefined ? undefined : systemClock.after(timeoutMs, giveUp);
   try {
     const length = (await readBytes(socket, 4)).readUInt32BE();

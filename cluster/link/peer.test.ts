@@ -1,11 +1,11 @@
 import { PassThrough, Duplex } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { sendMessage } from './messages.ts';
 import { Peer } from './peer.ts';
 
-void t.test('a machine gets more time after short silences, and less again after a calm', async (t) => {
+async function connectedPeer(t: Test, onChange: (trouble: string | undefined) => void = () => {}) {
   const arriving = new PassThrough();
   const socket = Duplex.from({ readable: arriving, writable: new PassThrough().resume() }).on('error', () => {});
   const peer = new Peer({
@@ -16,11 +16,24 @@ void t.test('a machine gets more time after short silences, and less again after
     news: () => ({}),
     onNews: () => {},
     serve: () => {},
-    onChange: () => {},
+    onChange,
   });
   t.teardown(() => peer.stop());
   peer.accept(socket as TLSSocket, { service: 'channel', epoch: 'e' });
   await turn();
+  return { peer, arriving };
+}
+
+void t.test('an invalid message is named as the reason why the connection ended', async (t) => {
+  const troubles: (string | undefined)[] = [];
+  const { peer, arriving } = await connectedPeer(t, (trouble) => troubles.push(trouble));
+  arriving.write(Buffer.alloc(4));
+  while (peer.isUp) await turn();
+  t.strictSame(troubles, [undefined, 'a message of 0 bytes is not allowed']);
+});
+
+void t.test('a machine gets more time after short silences, and less again after a calm', async (t) => {
+  const { peer, arriving } = await connectedPeer(t);
   const ping = async (): Promise<void> => {
     sendMessage(arriving, {});
     for (let i = 0; i < 5; i++) await turn();

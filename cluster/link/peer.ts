@@ -5,14 +5,10 @@ import { messageOf } from '../../base/message-of.ts';
 import { newSecret } from './identity.ts';
 import { messageBytesMax, readMessage, sendMessage } from './messages.ts';
 import { openingMs } from './port.ts';
+import { Presence, silentTicks } from './presence.ts';
 
-/** A machine is silent after this many ticks without a message. Ticks, unlike time, do not pass while this process is held up. */
-export const silentTicks = 5;
-/** Each silence costs new handshakes, which would keep a busy machine silent. So the limit doubles after each short one, up to this. */
-const silentTicksMax = 4 * silentTicks;
 /** Streams outlast shorter silences. client-go gives a silent connection up after the same time. */
 const giveUpMs = 30_000;
-const pauseTicksMax = 10;
 const callBacksMax = 1000;
 
 /** A connection for pings and news. One in either direction is enough. */
@@ -69,12 +65,7 @@ export class Peer {
   /** changes when this side gives the streams up, so that the other side does the same */
   #epoch = newSecret();
   #otherEpoch: unknown;
-  #isUp = false;
-  #silentTicks = silentTicks;
-  #isSilent = false;
-  #upTicks = 0;
-  #downTicks = 0;
-  #dialAtTick = 0;
+  readonly #presence = new Presence();
   #isDialing = false;
   #hasNewAddress = false;
   #isStopped = false;
@@ -86,7 +77,7 @@ export class Peer {
   }
 
   get isUp(): boolean {
-    return this.#isUp;
+    return this.#presence.state === 'up';
   }
 
   tick(): void {
@@ -96,16 +87,14 @@ export class Peer {
       else this.#send(channel, {});
     }
     this.#review();
-    if (this.#isUp) {
-      if (++this.#upTicks % giveUpTicks === 0) this.#silentTicks = Math.max(silentTicks, this.#silentTicks / 2);
-      return;
-    }
-    if (++this.#downTicks === giveUpTicks) {
+    this.#presence.tick(giveUpTicks);
+    if (this.isUp) return;
+    if (this.#presence.ticks === giveUpTicks) {
       this.#epoch = newSecret();
       this.#endStreams();
       for (const { socket } of this.#channels) socket.destroy();
     }
-    if ((this.#hasNewAddress || this.#downTicks >= this.#dialAtTick) && !this.#isDialing) void this.#dial();
+    if ((this.#hasNewAddress || this.#presence.isDialDue) && !this.#isDialing) void this.#dial();
   }
 
   /** Ends the pause before the next dial. */
@@ -152,7 +141,7 @@ export class Peer {
   }
 
   #live(): Channel[] {
-    return [...this.#channels].filter(({ missedTicks }) => missedTicks < this.#silentTicks);
+    return [...this.#channels].filter(({ missedTicks }) => missedTicks < this.#presence.silentTicks);
   }
 
   #send({ socket }: Channel, message: object): void {
@@ -173,21 +162,19 @@ export class Peer {
     for (const [socket, path] of this.#streams) if (!isKept(path)) socket.destroy();
   }
 
-  #review(): void {
-    const isUp = this.#live().length > 0;
-    if (isUp === this.#isUp) return;
-    if (this.#isSilent && this.#downTicks < 2 * this.#silentTicks) {
-      this.#silentTicks = Math.min(silentTicksMax, 2 * this.#silentTicks);
-    }
-    this.#isSilent = !isUp && this.#channels.size > 0;
-    [this.#isUp, this.#upTicks, this.#downTicks, this.#dialAtTick, this.#trouble] = [isUp, 0, 0, 0, ''];
-    if (!isUp) for (const waiting of this.#callBacks.values()) waiting(undefined);
-    this.#options.onChange(isUp ? undefined : this.#isSilent ? 'it is silent' : 'it has closed the connection');
+  /** `ending` tells why the last channel has ended. */
+  #review(ending = 'the connection has ended'): void {
+    const stateWithoutAnswer = this.#channels.size > 0 ? 'silent' : 'closed';
+    const state = this.#live().length > 0 ? 'up' : stateWithoutAnswer;
+    if (!this.#presence.enter(state)) return;
+    this.#trouble = '';
+    if (state !== 'up') for (const waiting of this.#callBacks.values()) waiting(undefined);
+    this.#options.onChange({ up: undefined, silent: 'it is silent', closed: ending }[state]);
   }
 
   /** Reports each new reason why no channel comes about. */
   #noteTrouble(error: unknown): void {
-    if (this.#isUp || this.#isStopped || messageOf(error) === this.#trouble) return;
+    if (this.isUp || this.#isStopped || messageOf(error) === this.#trouble) return;
     this.#trouble = messageOf(error);
     this.#options.onChange(this.#trouble);
   }
@@ -202,11 +189,11 @@ export class Peer {
     } catch (error) {
       this.#noteTrouble(error);
     }
-    this.#dialAtTick = this.#downTicks + Math.min(this.#downTicks, pauseTicksMax);
+    this.#presence.noteDial();
     this.#isDialing = false;
   }
 
-  /** Adds a channel. It replaces the silent ones, and the streams that went their way or that the other side has forgotten. */
+  /** Adds a channel, and ends the silent ones. Streams end if no channel has their path, or if the other side has given them up. */
   #add(channel: Channel, epoch: unknown): void {
     for (const old of this.#channels) {
       if (old.isDialed !== channel.isDialed && old.missedTicks < silentTicks) continue;
@@ -269,10 +256,12 @@ export class Peer {
         if ('challenge' in message) this.#send(channel, { echo: message['challenge'] });
         if ('echo' in message) channel.echoed = Number(message['echo']);
         if ('table' in message || 'twin' in message) this.#options.onNews(message);
+        // if this fails, the other side's wait ends with an error
         if ('callBack' in message && isDialed) this.#answerCallBack(socket, message['callBack']).catch(() => {});
       }
     } catch (error) {
-      if (!this.#channels.has(channel)) this.#noteTrouble(error);
+      if (this.#channels.delete(channel)) this.#review(messageOf(error));
+      else this.#noteTrouble(error);
     } finally {
       socket.destroy();
       this.#channels.delete(channel);

@@ -1,0 +1,46 @@
+/** A machine is silent after this many ticks without a message. Ticks, unlike time, do not pass while this process is held up. */
+export const silentTicks = 5;
+/** Each silence costs new handshakes, which would keep a busy machine silent. So the limit doubles after each short one, up to this. */
+const silentTicksMax = 4 * silentTicks;
+const pauseTicksMax = 10;
+
+/** `silent`: its channels are open, but carry nothing. `closed`: it has no channel. */
+export type PresenceState = 'up' | 'silent' | 'closed';
+
+/** Whether another machine answers, since when, and when to dial it. Pure. */
+export class Presence {
+  state: PresenceState = 'closed';
+  /** since the machine has begun or ceased to answer */
+  ticks = 0;
+  /** the ticks without a message after which a channel counts as silent */
+  silentTicks = silentTicks;
+  #dialAtTick = 0;
+
+  get isDialDue(): boolean {
+    return this.state !== 'up' && this.ticks >= this.#dialAtTick;
+  }
+
+  /** Every `calmTicks` without a silence halve the limit again. */
+  tick(calmTicks: number): void {
+    this.ticks++;
+    if (this.state === 'up' && this.ticks % calmTicks === 0) {
+      this.silentTicks = Math.max(silentTicks, this.silentTicks / 2);
+    }
+  }
+
+  /** Returns true if the machine has begun or ceased to answer. */
+  enter(state: PresenceState): boolean {
+    if ((state === 'up') === (this.state === 'up')) return false;
+    const endsShortSilence = this.state === 'silent' && this.ticks < 2 * this.silentTicks;
+    if (endsShortSilence) this.silentTicks = Math.min(silentTicksMax, 2 * this.silentTicks);
+    this.state = state;
+    this.ticks = 0;
+    this.#dialAtTick = 0;
+    return true;
+  }
+
+  /** The pause before the next dial grows with the time without an answer. */
+  noteDial(): void {
+    this.#dialAtTick = this.ticks + Math.min(this.ticks, pauseTicksMax);
+  }
+}
