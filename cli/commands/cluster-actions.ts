@@ -21,6 +21,7 @@ import {
   replicasToHeal,
 } from '../../cluster/cluster.ts';
 import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
+import { plainName, releasedName } from '../component-names.ts';
 import { statusText } from '../status/status-text.ts';
 
 /** Returns a component's name: for `leader` the replica that leads, for `2` replica-2. */
@@ -30,12 +31,12 @@ async function componentNamed(cluster: Cluster, target: string): Promise<string>
     if (leader === undefined) throw new UserError('the cluster has no leader at the moment; see `kuorum status`');
     return componentNamed(cluster, leader);
   }
-  const name = /^\d+$/.test(target) ? `replica-${target}` : target;
+  const name = /^\d+$/.test(target) ? `replica-${target}` : releasedName(target);
   const { layout } = cluster;
   refuseElsewhere(layout, name);
   const components = ownComponents(layout);
   if (!components.includes(name) && !isInFleet(layout, name)) {
-    throw new UserError(`unknown component "${target}". Choose one of leader, ${components.join(', ')}`);
+    throw new UserError(`unknown component "${target}". Choose one of leader, ${components.map(plainName).join(', ')}`);
   }
   return name;
 }
@@ -46,21 +47,23 @@ export async function kill(dataDir: string, target: string, kubeletOnly: boolean
   const cluster = Cluster.open(dataDir);
   const component = await componentNamed(cluster, target);
   const pid = await cluster.kill(component, kubeletOnly);
-  print(`${component} killed${pid === undefined ? '' : processText(pid, 'SIGKILL')}`);
+  print(`${plainName(component)} killed${pid === undefined ? '' : processText(pid, 'SIGKILL')}`);
 }
 
 export async function pause(dataDir: string, target: string): Promise<void> {
   const cluster = Cluster.open(dataDir);
   const component = await componentNamed(cluster, target);
   const pid = await cluster.pause(component);
-  print(`${component} paused${pid === undefined ? '' : processText(pid, 'SIGSTOP')}`);
+  print(`${plainName(component)} paused${pid === undefined ? '' : processText(pid, 'SIGSTOP')}`);
 }
 
 export async function resume(dataDir: string, target: string): Promise<void> {
   const cluster = Cluster.open(dataDir);
   const component = await componentNamed(cluster, target);
   const pid = await cluster.resume(component);
-  print(pid === undefined ? `${component} works again` : `${component} resumed${processText(pid, 'SIGCONT')}`);
+  print(
+    pid === undefined ? `${component} works again` : `${plainName(component)} resumed${processText(pid, 'SIGCONT')}`,
+  );
 }
 
 export async function stop(dataDir: string, target: string): Promise<void> {
@@ -70,7 +73,7 @@ export async function stop(dataDir: string, target: string): Promise<void> {
     await longWaits.during(`${named} to stop`, cluster.stop([named]));
     return named;
   });
-  print(`${component} stopped`);
+  print(`${plainName(component)} stopped`);
 }
 
 /** Starts a component. A replica whose data is damaged or lost heals. */
@@ -109,7 +112,7 @@ async function startAsItIs(dataDir: string, component: string): Promise<void> {
   const ms = await endStart(layout, begun);
   // note a first start, so that a missing log is noticed from now on
   await changeCluster(dataDir, (now) => Promise.resolve(noteStarted(now)));
-  print(`${begun.component} ready after ${(ms / 1000).toFixed(2)} s`);
+  print(`${plainName(begun.component)} ready after ${(ms / 1000).toFixed(2)} s`);
 }
 
 export async function down(dataDir: string): Promise<void> {

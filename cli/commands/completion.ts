@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { plainName } from '../component-names.ts';
 
 /** Each script asks `kuorum __complete WORDS…` for the words that can follow, and offers files if there are none. */
 export const completionScripts: Readonly<Record<string, string>> = {
@@ -35,7 +36,7 @@ function candidates(command: Command, before: string, word: string, components: 
   if (word.startsWith('-')) return help.visibleOptions(command).flatMap(({ long }) => long ?? []);
   if (command.commands.length > 0) return help.visibleCommands(command).map((inner) => inner.name());
   const [argument] = command.registeredArguments;
-  if (argument?.name() === 'component') return ['leader', ...components()];
+  if (argument?.name() === 'component') return ['leader', ...components().map(plainName)];
   if (argument?.name() === 'replica') return components().filter((name) => name.startsWith('replica-'));
   return command.name() === 'logs' ? components() : (argument?.argChoices ?? []);
 }

@@ -4,6 +4,7 @@ import { stepText } from '../../cluster/cluster.ts';
 import type { Plan } from '../../cluster/cluster.ts';
 import { type ClusterConfig, ownMachine } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
+import { plainName } from '../component-names.ts';
 import { printDryRun } from '../print-dry-run.ts';
 
 export function sizeText({ replicas, nodes, machines }: ClusterConfig): string {
@@ -17,7 +18,9 @@ export function printHeading({ config }: Plan['wanted']): void {
 }
 
 export function printProgress(component: string, what: string, ms: number): void {
-  print(`  ${pc.green('✓')} ${component.padEnd(14)}${what.padEnd(12)}${pc.dim(`${(ms / 1000).toFixed(2)} s`)}`);
+  print(
+    `  ${pc.green('✓')} ${plainName(component).padEnd(14)}${what.padEnd(12)}${pc.dim(`${(ms / 1000).toFixed(2)} s`)}`,
+  );
 }
 
 export function printSteps({ wanted, steps }: Plan): void {

@@ -3,6 +3,7 @@ import { grouped } from '../../base/grouped.ts';
 import { healingText, nodeNotes } from '../../cluster/cluster.ts';
 import type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { colors as pc } from '../colors.ts';
+import { plainName } from '../component-names.ts';
 import { pullLine } from './image-text.ts';
 
 const mebibytes = (bytes: number): string => `${(bytes / 1048576).toFixed(bytes < 10_485_760 ? 1 : 0)} MiB`;
@@ -75,11 +76,13 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
   // a start does not help these, and `damageLines` has their advice
   const startable = stopped.filter(({ name }) => !replicas.find((each) => each.name === name)?.damage?.repair);
   const isChanging = replicas.some(({ name, change }) => name === startable[0]?.name && change !== undefined);
-  const again = startable.length === 1 && !isChanging ? `kuorum start ${startable[0]?.name}` : 'kuorum up';
+  const again = startable.length === 1 && !isChanging ? `kuorum start ${plainName(startable[0]!.name)}` : 'kuorum up';
   const whom = startable.length < stopped.length ? 'the undamaged ones' : stopped.length === 1 ? 'it' : 'them';
   return [
     stopped.length === all.length ? 'All components are stopped:' : 'Stopped components:',
-    ...[...byReason].map(([reason, parts]) => pc.yellow(`  ${parts.map(({ name }) => name).join(', ')}: ${reason}`)),
+    ...[...byReason].map(([reason, parts]) =>
+      pc.yellow(`  ${parts.map(({ name }) => plainName(name)).join(', ')}: ${reason}`),
+    ),
     ...(startable.length > 0 ? [`To start ${whom} again: \`${again}\``] : []),
     '',
   ];
@@ -139,7 +142,7 @@ export function statusText(status: ClusterStatus): string {
   const otherRows = [status.front, status.boundary ?? [], status.link ?? []]
     .flat()
     .map(({ name, state, pid, residentBytes }) => [
-      name,
+      plainName(name),
       state,
       orDash(pid),
       residentBytes === 0 ? '-' : mebibytes(residentBytes),
@@ -148,7 +151,7 @@ export function statusText(status: ClusterStatus): string {
   const change = status.lastLeaderChange;
   const leaders = Object.entries(status.leaders ?? {}).map(([name, holder]) => `  ${name}: ${holder || 'none'}`);
   return [
-    `${pc.bold(status.name)}  ${status.server}  (front ${status.front.state})`,
+    `${pc.bold(status.name)}  ${status.server}  (balancer ${status.front.state})`,
     ...(status.serviceUrl === null ? [] : [`Services: ${status.serviceUrl}`]),
     ...(status.externalStore ? [`Store: the etcd at ${status.externalStore.join(', ')}`] : []),
     '',

@@ -191,7 +191,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       [
         'an unknown replica',
         ['kill', 'replica-9'],
-        /unknown component "replica-9"\. Choose one of leader, replica-1, front/,
+        /unknown component "replica-9"\. Choose one of leader, replica-1, balancer/,
       ],
       ['an unknown number', ['pause', '7'], /unknown component "7"/],
       ['an unknown log', ['logs', 'nobody'], /no container that has run matches .*"nobody" is no component/],

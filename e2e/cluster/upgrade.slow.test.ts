@@ -55,7 +55,7 @@ else {
     t.teardown(() => Promise.allSettled([writer.stop()]));
     const leader = (await cluster.status()).replicas.find(({ role }) => role === 'leader')?.name;
     const restarted = [...(await cluster.run('upgrade')).matchAll(/(\S+) +restarted/g)].map(([, name]) => name);
-    t.strictSame(restarted.slice(2), [leader, 'front', 'boundary', 'node-1']);
+    t.strictSame(restarted.slice(2), [leader, 'balancer', 'router', 'node-1']);
     await writer.stop();
     t.strictSame(await writer.faults(), []);
     const [pod = ''] = (await cluster.kubectl(['get', 'pods', '-o', 'jsonpath={.items[*].metadata.name}'])).split(' ');

@@ -134,7 +134,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
     const now = await boundary();
     return now?.state === 'running' && now.pid !== before;
   });
-  await kuorum('kill', 'boundary', ...at);
+  await kuorum('kill', 'router', ...at);
   t.match(await boundary(), { state: /^stopped$/, stopReason: /kuorum kill/ }, 'unless it was killed by a command');
   await kuorum('start', 'boundary', ...at);
   t.hasStrict(await boundary(), { state: 'running' });

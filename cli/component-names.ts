@@ -1,0 +1,9 @@
+/** The balancer and the router keep their released names in files and in JSON. Commands say the plain ones, and take both. */
+const plainNames = new Map([
+  ['front', 'balancer'],
+  ['boundary', 'router'],
+]);
+
+export const plainName = (component: string): string => plainNames.get(component) ?? component;
+
+export const releasedName = (word: string): string => [...plainNames].find(([, plain]) => plain === word)?.[0] ?? word;
