@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { AppsV1Api, CoreV1Api, KubeConfig, Watch, type V1ConfigMap } from '@kubernetes/client-node';
 import t from 'tap';
-import { eventually } from '../client/testing/eventually.ts';
+import { eventually } from '../testing/eventually.ts';
 import { startTestServer, type TestServer } from './testing/test-server.ts';
 
 const run = promisify(execFile);

@@ -1,11 +1,11 @@
 import t from 'tap';
 import { silentLog } from '../base/log.ts';
-import { eventually } from '../client/testing/eventually.ts';
-import { freePort } from '../e2e/testing/ports.ts';
+import { eventually } from '../testing/eventually.ts';
+import { freePort } from '../testing/ports.ts';
 import type { KubeObject } from '../api/meta/kube-object.ts';
 import { startApiServer } from './server.ts';
 import { MemoryEtcd } from './storage/memory-etcd.ts';
-import { TestCa } from './testing/certificates.ts';
+import { TestCa } from '../testing/certificates.ts';
 import { startTestServer, type TestClient } from './testing/test-server.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../client/testing/eventually.ts';
+import { eventually } from '../testing/eventually.ts';
 import { createLog } from './log.ts';
 import type { LogFormat } from './log.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { kuorum, startCluster } from '../e2e/testing/local-cluster.ts';
+import { kuorum, startCluster } from '../testing/local-cluster.ts';
 import type { ChaosResult } from './report/run-result.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

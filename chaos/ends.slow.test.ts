@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { processStateOf } from '../base/system/process-table.ts';
-import { eventually } from '../client/testing/eventually.ts';
+import { eventually } from '../testing/eventually.ts';
 import { Cluster, runningComponents } from '../cluster/cluster.ts';
-import { kuorum, startKuorum } from '../e2e/testing/local-cluster.ts';
+import { kuorum, startKuorum } from '../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

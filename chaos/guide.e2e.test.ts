@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { shellQuote } from '../base/text/shell-quote.ts';
 import { playSession, sessionOf } from '../e2e/testing/documented-session.ts';
-import { execute, kuorumProgram } from '../e2e/testing/local-cluster.ts';
+import { execute, kuorumProgram } from '../testing/local-cluster.ts';
 import { guide, guideFiles } from './testing/guide-files.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

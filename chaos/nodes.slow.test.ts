@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { kuorum } from '../e2e/testing/local-cluster.ts';
+import { kuorum } from '../testing/local-cluster.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../node/runtime/testing/busybox.ts';
 import type { RunResult } from './report/run-result.ts';

@@ -6,7 +6,7 @@ import { shellQuote } from '../base/text/shell-quote.ts';
 import { messageOf } from '../base/user-error.ts';
 import { version } from '../base/version.ts';
 import { saveRecording } from '../library/testkit/save-recording.ts';
-import type { History } from '../sim/check/history.ts';
+import type { History } from '../check/history.ts';
 import { leftBehind } from './check/left-behind.ts';
 import type { ChaosCluster } from './cluster/chaos-cluster.ts';
 import { followReadiness } from './cluster/follow-readiness.ts';

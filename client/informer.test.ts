@@ -6,7 +6,7 @@ import { InformerFactory, ResourceInformer } from './informer.ts';
 import type { InformerEnvironment } from './informer.ts';
 import { createKubeClient } from './kube-client.ts';
 import { configMaps, podGroups } from './resources.ts';
-import { eventually } from './testing/eventually.ts';
+import { eventually } from '../testing/eventually.ts';
 import { FakeApiServer, FakeStatus } from './testing/fake-api-server.ts';
 import type { KubeObject } from './types.ts';
 

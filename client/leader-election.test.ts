@@ -5,7 +5,7 @@ import { createKubeClient } from './kube-client.ts';
 import { startLeaderElection } from './leader-election.ts';
 import type { LeaderElector } from './leader-election.ts';
 import { leases } from './resources.ts';
-import { eventually } from './testing/eventually.ts';
+import { eventually } from '../testing/eventually.ts';
 import { FakeApiServer, FakeStatus } from './testing/fake-api-server.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import type { KubeClient } from './types.ts';

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { sleep, systemClock } from '../base/clock.ts';
-import { eventually } from './testing/eventually.ts';
+import { eventually } from '../testing/eventually.ts';
 import { WorkQueue } from './work-queue.ts';
 
 void t.test('work queue returns a key once, even if it was added several times', async (test) => {

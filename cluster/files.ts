@@ -1,10 +1,10 @@
 /** Finds a cluster and reads its configuration. Every command loads this entry, so it must stay light. */
-export { parseClusterConfig } from './config/cluster-config.ts';
-export type { ClusterConfig } from './config/config-schema.ts';
-export { hasOwnStore, requireOwnStore } from './config/external-store.ts';
-export { homePath } from './config/home-path.ts';
-export { etcdFolderOf } from './folders/folder-content.ts';
-export { dataBehind, hasCluster, linkTarget } from './folders/linked-folder.ts';
+export { parseClusterConfig } from './state/config/cluster-config.ts';
+export type { ClusterConfig } from './state/config/config-schema.ts';
+export { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
+export { homePath } from './state/config/home-path.ts';
+export { etcdFolderOf } from './state/folders/folder-content.ts';
+export { dataBehind, hasCluster, linkTarget } from './state/folders/linked-folder.ts';
 export {
   betterPlace,
   checkBackupFile,
@@ -13,12 +13,19 @@ export {
   memberFolderFault,
   refuse,
   unusedData,
-} from './folders/refuse-folder.ts';
-export { kubeconfigPaths } from './kubeconfig/kubeconfig-place.ts';
-export { type Layout, type ReplicaPlace, allReplicas, componentsOf, everyPlace, layoutOf } from './layout/layout.ts';
-export { findState, loadState, loadStateOrDefaults, saveState } from './layout/state.ts';
-export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './project/find-folder.ts';
-export { hasLostProject, noteOrigin, originOf, originalOf } from './project/origin.ts';
+} from './state/folders/refuse-folder.ts';
+export { kubeconfigPaths } from './state/kubeconfig/kubeconfig-place.ts';
+export {
+  type Layout,
+  type ReplicaPlace,
+  allReplicas,
+  componentsOf,
+  everyPlace,
+  layoutOf,
+} from './state/layout/layout.ts';
+export { findState, loadState, loadStateOrDefaults, saveState } from './state/layout/state.ts';
+export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './state/project/find-folder.ts';
+export { hasLostProject, noteOrigin, originOf, originalOf } from './state/project/origin.ts';
 export {
   dismissalOf,
   haltOf,
@@ -26,5 +33,5 @@ export {
   ownMachine,
   refuseOnMachines,
   refuseRemoved,
-} from './config/machine-table.ts';
-export { linkedClusters } from './project/state-home.ts';
+} from './state/config/machine-table.ts';
+export { linkedClusters } from './state/project/state-home.ts';

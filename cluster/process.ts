@@ -8,9 +8,9 @@ export {
   componentOptionsOf,
   componentOptionsVariable,
 } from './components/component-options.ts';
-export { newIdentity } from './control-loops/new-identity.ts';
-export { ownProgram } from './layout/own-program.ts';
-export { errorForPeople, machineErrorText } from './lifecycle/machine-error.ts';
-export { type Part, dieLoudly, liveUntilSignal } from './lifecycle/process-life.ts';
+export { newIdentity } from './components/control-loops/new-identity.ts';
+export { ownProgram } from './state/layout/own-program.ts';
+export { errorForPeople, machineErrorText } from './processes/lifecycle/machine-error.ts';
+export { type Part, dieLoudly, liveUntilSignal } from './processes/lifecycle/process-life.ts';
 export { componentEnvironment } from './processes/component-environment.ts';
 export { exitMessage } from './processes/exit-message.ts';

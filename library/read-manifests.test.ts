@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import t from 'tap';
-import { lacking } from '../e2e/testing/peers.ts';
+import { lacking } from '../testing/peers.ts';
 import { readManifests } from './read-manifests.ts';
 
 const namesOf = async (...manifests: readonly (string | object)[]): Promise<string[]> =>

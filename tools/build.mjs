@@ -21,7 +21,7 @@ const { nodeProgram, loopsProgram } = runBundle;
 const parts = {
   'boundary.cjs': 'cluster/components/router-main.ts',
   'apiserver-thread.cjs': 'apiserver/thread-program/thread-main.ts',
-  'log-export.cjs': 'cluster/log-export/thread.ts',
+  'log-export.cjs': 'cluster/components/log-export/thread.ts',
   'library.cjs': 'library/library.ts',
 };
 /** The types of the package's library: these files as one. */
@@ -48,7 +48,7 @@ const sourceFolders = [
   'dashboard',
   'library',
   'cli',
-  'sim/check',
+  'check',
   'chaos',
   'bench',
 ];
@@ -229,7 +229,9 @@ async function bundleAll(wanted) {
   ]) {
     files.push(...(await bundleProgram(esbuild, 'cli/main.ts', program, wanted, plugins)).files);
   }
-  files.push(...(await bundleProgram(esbuild, 'cluster/control-loops/thread.ts', loopsProgram, wanted, [])).files);
+  files.push(
+    ...(await bundleProgram(esbuild, 'cluster/components/control-loops/thread.ts', loopsProgram, wanted, [])).files,
+  );
   const help = await bundleProgram(esbuild, 'cli/help-main.ts', helpProgram, wanted, [onlyHelp]);
   const ownInputs = help.inputs.filter((file) => !/^(node_modules|empty:)/.test(file));
   const helpSources = fingerprint([...ownInputs, 'package-lock.json'].map((file) => join(root, file)));

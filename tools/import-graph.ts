@@ -13,7 +13,7 @@ export interface Import {
 }
 
 /** Integration tests and their tools may reach into the parts that they join. */
-export const isTestFile = (file: string): boolean => /\.test\.ts$|\/test(ing|data)\/|\/test-[^/]+$/.test(file);
+export const isTestFile = (file: string): boolean => /\.test\.ts$|(^|\/)test(ing|data)\/|\/test-[^/]+$/.test(file);
 
 export function* sources(folder: string): Generator<string> {
   if (!existsSync(folder)) return;

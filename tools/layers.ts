@@ -1,9 +1,9 @@
 /** Checks that folders import each other in the order of layer-table.ts, and nothing in a circle. Run: npm run ok layers */
 import { readFileSync } from 'node:fs';
 import { fileCircles, folderCircles, importsOf, isTestFile, sources, type Import } from './import-graph.ts';
-import { clusterEntries, mayImport, pure, rooms } from './layer-table.ts';
+import { clusterEntries, mayImport, pure, rooms, unshipped } from './layer-table.ts';
 
-const folders = Object.keys(mayImport).sort((a, b) => b.length - a.length);
+const folders = [...Object.keys(mayImport), ...unshipped].sort((a, b) => b.length - a.length);
 const folderOf = (file: string): string | undefined => folders.find((folder) => file.startsWith(`${folder}/`));
 
 /** Why a file may not import that room, or the files that connect the rooms. */
@@ -29,13 +29,14 @@ function problemOf({ file, specifier, target }: Import): string | undefined {
   if (target === undefined) return undefined; // a package, or prose that reads like an import
   const folder = folderOf(target);
   if (folder === undefined) return `imports ${specifier}, which is in no known folder`;
-  if (isTestFile(file)) return undefined;
+  if (isTestFile(file) || unshipped.includes(home)) return undefined;
+  if (target.includes('/testing/') && !['sim', 'tools'].includes(home)) return `imports test code (${specifier})`;
   const allowed = mayImport[home] ?? [];
   if (folder === home) return roomProblemOf(file, target);
-  const needsEntry = folder === 'cluster' && !['bench', 'e2e', 'tools'].includes(home);
+  const needsEntry = folder === 'cluster' && !['bench', 'tools'].includes(home);
   if (needsEntry && !clusterEntries.includes(target.slice('cluster/'.length)))
     return `${target} is no entry of cluster/; import it through cluster/cluster.ts`;
-  if (folder === 'base' || allowed.includes('*') || allowed.includes(folder)) return undefined;
+  if (folder === 'base' || allowed.includes(folder)) return undefined;
   return `${home}/ may not import ${folder}/ (${specifier})`;
 }
 
@@ -50,7 +51,7 @@ function documented(heading: string): string[] {
 function documentationProblems(): string[] {
   const top = documented('## Folders and their imports');
   const problems = Object.keys(mayImport)
-    .filter((folder) => !top.includes(folder) && !['base', 'bench', 'e2e', 'tools'].includes(folder))
+    .filter((folder) => !top.includes(folder) && !['base', 'tools'].includes(folder))
     .map((folder) => `docs/internals/architecture.md: the table of folders lacks ${folder}`);
   for (const [folder, order] of Object.entries(rooms)) {
     const shown = documented(`### Inside \`${folder}\``);
@@ -66,7 +67,7 @@ function documentationProblems(): string[] {
 function circleProblems(imports: readonly Import[]): string[] {
   const problems = fileCircles(imports)
     // the simulated members, network and disk know each other's classes
-    .filter(([first]) => !first?.startsWith('sim/simulator/') && !first?.startsWith('cluster/plan/'))
+    .filter(([first]) => !first?.startsWith('sim/simulator/'))
     .map((files) => `these files import each other: ${files.join(', ')}`);
   for (const [parent, circles] of folderCircles(imports)) {
     for (const circle of circles) {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import t from 'tap';
-import { lacking } from '../e2e/testing/peers.ts';
+import { lacking } from '../testing/peers.ts';
 
 void t.test('shellcheck accepts the shell programs of nodes', { skip: lacking('shellcheck') }, (t) => {
   const files = readdirSync('node', { recursive: true, encoding: 'utf8' }).filter(

@@ -22,7 +22,7 @@ const isSlow = (file) => suiteOf(file) === 'slow';
 // a file or a group that hangs; how long one takes on a busy machine says nothing
 const timeoutMsOf = (files) => (files.some(isSlow) ? 1_800_000 : files.length > 1 ? 1_200_000 : 720_000);
 const startsClusters = (file) => isEndToEnd(file) || isSlow(file);
-// as many as e2e/testing/ports.ts keeps apart
+// as many as testing/ports.ts keeps apart
 const jobsMax = 8;
 // another file starts when the CPUs were idle for this share of this time
 const idleShareMin = 0.15;
@@ -46,7 +46,7 @@ const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 const authoritiesFor = (files) =>
   files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined };
 
-/** Tells a test file apart from those that run beside it: see freePortBlock in e2e/testing/local-cluster.ts. */
+/** Tells a test file apart from those that run beside it: see freePortBlock in testing/local-cluster.ts. */
 const forJob = (job) => ({ KUORUM_TEST_JOB: String(job) });
 
 /** the processes of each test file that runs */

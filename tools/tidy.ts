@@ -15,10 +15,10 @@ interface Rule {
   readonly except: (file: string) => boolean;
 }
 
-const isTest = (file: string): boolean => file.endsWith('.test.ts') || file.includes('/testing/');
-const outsideProduct = (file: string): boolean => isTest(file) || /^(base|tools|bench|e2e|sim|chaos)\//.test(file);
-const isShipped = (file: string): boolean =>
-  !isTest(file) && !/^(tools|e2e|sim(?!\/check)|bench\/compare)\//.test(file);
+const isTest = (file: string): boolean => file.endsWith('.test.ts') || /(^|\/)testing\//.test(file);
+const outsideProduct = (file: string): boolean =>
+  isTest(file) || /^(base|tools|bench|e2e|sim|check|chaos)\//.test(file);
+const isShipped = (file: string): boolean => !isTest(file) && !/^(tools|e2e|sim|bench\/compare)\//.test(file);
 /** The browser's only access to its clock, like base/clock.ts for Node.js. */
 const browserClock = 'dashboard/page/now.ts';
 

@@ -6,13 +6,13 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import t from 'tap';
 import { sleep } from '../../base/clock.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { APIServiceCondition } from '../../api/types/apiregistration-v1.ts';
 import { encodeForStore } from '../storage/stored-json.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { dialUpgrade } from '../../base/http/upgrade-tunnel.ts';
-import { TestCa } from '../testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer, type TestServer } from '../testing/test-server.ts';
 
 const group = 'wardle.example.com';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { systemClock, type Clock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { fakeContext, requestInfo } from '../testing/fake-context.ts';
 import { startTestServer } from '../testing/test-server.ts';
 import { readAuditPolicy } from './audit-policy.ts';

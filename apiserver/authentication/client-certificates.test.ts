@@ -1,6 +1,6 @@
 /** Client certificates as TLS brings them: who is known by which, and that a bad one is not taken for none. */
 import t from 'tap';
-import { TestCa, type KeyPair } from '../testing/certificates.ts';
+import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { startTestServer, TestClient } from '../testing/test-server.ts';
 
 const serverAuth = '1.3.6.1.5.5.7.3.1';

@@ -6,7 +6,7 @@ import { exportJWK, SignJWT } from 'jose';
 import t from 'tap';
 import { Egress } from '../egress/egress.ts';
 import { startConnectProxy } from '../egress/testing/connect-proxy.ts';
-import { TestCa } from '../testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { IssuerKeys, type IssuerPlace } from './issuer-keys.ts';
 
 const discovery = '/.well-known/openid-configuration';

@@ -3,7 +3,7 @@ import { createServer, connect, type DetailedPeerCertificate, type TLSSocket } f
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
-import { TestCa, type KeyPair } from '../testing/certificates.ts';
+import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { fakeContext } from '../testing/fake-context.ts';
 import { authoritiesOf } from './certificate-chain.ts';
 import { RequestHeaderAuthenticator } from './request-header-authenticator.ts';

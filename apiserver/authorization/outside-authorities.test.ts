@@ -8,7 +8,7 @@ import { silentLog } from '../../base/log.ts';
 import { systemClock } from '../../base/clock.ts';
 import { Egress } from '../egress/egress.ts';
 import { fakeContext, FakeStore, requestInfo } from '../testing/fake-context.ts';
-import { TestCa } from '../testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { readAuthenticationConfiguration } from '../authentication/authentication-configuration.ts';
 import { readAuthorizationConfiguration } from './authorization-configuration.ts';
 import { ConfiguredAuthorizer, type AuthorizerSetting } from './authorizers.ts';

@@ -1,7 +1,7 @@
 /** Users with some rights try to get more. Each attempt fails and changes nothing. */
 import t from 'tap';
 import type { Test } from 'tap';
-import { TestCa } from '../testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer, type TestClient, type TestServer } from '../testing/test-server.ts';
 
 const rbac = '/apis/rbac.authorization.k8s.io/v1';

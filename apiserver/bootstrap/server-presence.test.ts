@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Endpoints } from '../../api/types/core-v1.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { startTestServer, type TestServer } from '../testing/test-server.ts';
 

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { startTestServer } from '../testing/test-server.ts';
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { parse } from 'yaml';
-import { TestCa } from '../testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { readEgressConfiguration } from './egress-configuration.ts';
 import type { EgressSelector } from './egress-selector.ts';
 

@@ -11,7 +11,7 @@ import { targetOfClientConfig } from '../admission/webhook/target-of-client-conf
 import { RemoteConnections } from '../aggregation/remote-connections.ts';
 import { KubeletConnections } from '../kubelet/kubelet-connections.ts';
 import { FakeStore } from '../testing/fake-context.ts';
-import { TestCa } from '../testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { WebhookClient } from './webhook-client.ts';
 import type { ConnectProxy } from './egress-selector.ts';
 import { Egress } from './egress.ts';

@@ -1,6 +1,6 @@
 /** Simulated pods have made-up addresses: no connection may go there, whichever way it is asked for. */
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { cronTabs, definitionsPath } from '../testing/custom-definitions.ts';
 import { startTestServer, type Answer, type TestServer } from '../testing/test-server.ts';
 

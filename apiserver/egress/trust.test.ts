@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { targetOfClientConfig } from '../admission/webhook/target-of-client-config.ts';
 import { FakeStore } from '../testing/fake-context.ts';
-import { TestCa } from '../testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { requestPath, requestUrl } from './request-path.ts';
 import { WebhookClient } from './webhook-client.ts';
 import { Egress } from './egress.ts';

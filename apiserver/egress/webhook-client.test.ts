@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type RequestListener } from 'node:h
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import t, { type Test } from 'tap';
-import { TestCa } from '../testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { Egress } from './egress.ts';
 import { WebhookClient } from './webhook-client.ts';
 

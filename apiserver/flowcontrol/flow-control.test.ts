@@ -6,7 +6,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { fakeContext, FakeStore, requestInfo } from '../testing/fake-context.ts';
 import { startTestServer } from '../testing/test-server.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { allocateSeats, seatLimits } from './concurrency.ts';
 import { FlowController, type LiveObjects } from './flow-controller.ts';
 import { inOrder, schemaFor } from './flow-schemas.ts';

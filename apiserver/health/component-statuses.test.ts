@@ -1,6 +1,6 @@
 import t from 'tap';
 import { rfc3339Micro, systemClock } from '../../base/clock.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startTestServer } from '../testing/test-server.ts';
 
 void t.test('component statuses show the store, and the leaders of controllers and scheduler', async (t) => {

@@ -1,12 +1,12 @@
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { InProcessPort } from '../../wire/grpc/in-process.ts';
 import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';
 import { startConnectProxy } from '../egress/testing/connect-proxy.ts';
-import { startEtcd } from '../../e2e/testing/etcd-process.ts';
-import { findPeer } from '../../e2e/testing/peers.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import { findPeer } from '../../testing/peers.ts';
 import type { EtcdError } from './etcd-client.ts';
 import { prefixEnd, type EtcdClient, type StoreEvent } from './etcd-client.ts';
 import { GrpcEtcdClient } from './grpc-etcd-client.ts';

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { etcdWire } from './etcd-channel.ts';
 import { EtcdEndpoints } from './etcd-endpoints.ts';
 import type { EtcdTransport } from './etcd-transport.ts';

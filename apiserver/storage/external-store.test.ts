@@ -5,7 +5,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';

@@ -1,4 +1,4 @@
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { customEntries } from '../custom/custom-entries.ts';
 import { nameConverter } from '../custom/stored-form.ts';

@@ -7,7 +7,7 @@ import { silentLog } from '../../base/log.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { startApiServer, type ApiServer, type ApiServerOptions } from '../server.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
-import { TestCa, type KeyPair } from './certificates.ts';
+import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 
 /** Long enough for a busy machine. */
 const timeoutMs = 60_000;

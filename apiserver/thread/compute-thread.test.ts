@@ -1,6 +1,6 @@
 import t from 'tap';
 import { sleep } from '../../base/clock.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { ComputeThread, ThreadEnded } from './compute-thread.ts';
 
 interface Input {

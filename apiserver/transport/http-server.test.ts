@@ -6,8 +6,8 @@ import { connect as connectTls } from 'node:tls';
 import t from 'tap';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { TestCa, type KeyPair } from '../testing/certificates.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { HttpServer } from './http-server.ts';
 
 const shortTimeoutMs = 300;

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../base/clock.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { ApiCaller } from '../targets/api-target.ts';
 import { apiWorkloads } from '../workloads/api-workloads.ts';
 import { BenchRun } from './bench-run.ts';

@@ -1,5 +1,5 @@
 import { addToGroup } from '../../base/grouped.ts';
-import type { Violation } from '../../sim/check/index.ts';
+import type { Violation } from '../../check/index.ts';
 import type { KubeEvent, KubeHistory, KubeRead, KubeWatchLog, KubeWrite } from '../load/kube-history.ts';
 
 const violation = (checker: string, text: string): Violation => ({ checker, text, operations: [] });

@@ -1,6 +1,6 @@
-import { checkHistory } from '../../sim/check/index.ts';
-import type { History, MemberState, RevisionRecord, Watch } from '../../sim/check/history.ts';
-import type { Violation } from '../../sim/check/index.ts';
+import { checkHistory } from '../../check/index.ts';
+import type { History, MemberState, RevisionRecord, Watch } from '../../check/history.ts';
+import type { Violation } from '../../check/index.ts';
 import type { Load } from '../load/load.ts';
 import { unitsPerSecond } from '../load/recorder.ts';
 import type { RunResult } from '../report/run-result.ts';

@@ -1,6 +1,6 @@
-import { eventsDifference } from '../../sim/check/difference.ts';
-import type { Event, MemberState, RevisionRecord } from '../../sim/check/history.ts';
-import type { Violation } from '../../sim/check/index.ts';
+import { eventsDifference } from '../../check/difference.ts';
+import type { Event, MemberState, RevisionRecord } from '../../check/history.ts';
+import type { Violation } from '../../check/index.ts';
 import type { HashKVResponse, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { sleep } from '../../base/clock.ts';
 import { grouped } from '../../base/grouped.ts';

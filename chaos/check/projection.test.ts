@@ -1,6 +1,6 @@
 import t from 'tap';
-import { checkHistory } from '../../sim/check/index.ts';
-import type { Event, History, Kv, Operation } from '../../sim/check/history.ts';
+import { checkHistory } from '../../check/index.ts';
+import type { Event, History, Kv, Operation } from '../../check/history.ts';
 import { withTimes } from './check-run.ts';
 import { Projection } from './projection.ts';
 

@@ -10,7 +10,7 @@ import type {
   TxnStepResult,
   Watch,
   WatchResponse,
-} from '../../sim/check/history.ts';
+} from '../../check/history.ts';
 
 /**
  * The store as if it held only the keys of the load. It leaves out other writers (the API servers)

@@ -13,7 +13,7 @@ import {
 import type { Plan, RunState } from '../../cluster/cluster.ts';
 import { componentsOf, layoutOf, parseClusterConfig } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';
-import { addressFile } from '../../cluster/faults/fault-server.ts';
+import { addressFile } from '../../cluster/processes/faults/fault-server.ts';
 import { unlessAborted } from '../waits.ts';
 import { LoopDisk } from './loop-disk.ts';
 import { NodeShell } from './node-shell.ts';

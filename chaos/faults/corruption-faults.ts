@@ -18,7 +18,7 @@ import { recordHeaderBytes, segmentHeaderBytes } from '../../raft/runtime/wal/re
 import { recordsEnd } from '../../raft/runtime/wal/segment-scan.ts';
 import { snapshotCount } from '../cluster/chaos-cluster.ts';
 import { StoreClient } from '../cluster/store-client.ts';
-import { bytesOf } from '../../sim/check/wire.ts';
+import { bytesOf } from '../../check/wire.ts';
 import { arm } from './disk-faults.ts';
 import { NotNowError, othersThan, victimOf } from './injector.ts';
 import type { Inject, Injected, Strike } from './injector.ts';

@@ -4,7 +4,7 @@ import { callMember } from '../../cluster/cluster.ts';
 import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
-import { bytesOf } from '../../sim/check/wire.ts';
+import { bytesOf } from '../../check/wire.ts';
 import { KubeRest } from '../load/kube-rest.ts';
 import { NotNowError } from './injector.ts';
 import type { Inject } from './injector.ts';

@@ -4,7 +4,7 @@ import type { Random } from '../../base/random.ts';
 import { describeMember } from '../../cluster/cluster.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { StoreClient } from '../cluster/store-client.ts';
-import { bytesOf } from '../../sim/check/wire.ts';
+import { bytesOf } from '../../check/wire.ts';
 
 const callTimeoutMs = 2000;
 const setUpTimeoutMs = 30_000;

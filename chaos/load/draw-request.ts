@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
-import { noLease } from '../../sim/check/history.ts';
-import type { Compare, Key, LeaseName, Request, TxnRequest } from '../../sim/check/history.ts';
+import { noLease } from '../../check/history.ts';
+import type { Compare, Key, LeaseName, Request, TxnRequest } from '../../check/history.ts';
 
 /** The common beginning of the load's keys. The history contains only these. */
 export const prefix = 'chaos/';

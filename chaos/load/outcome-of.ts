@@ -1,4 +1,4 @@
-import type { Outcome, StateError } from '../../sim/check/history.ts';
+import type { Outcome, StateError } from '../../check/history.ts';
 
 /** The error texts that reveal the store's state. */
 const stateErrors: Readonly<Record<string, StateError>> = {

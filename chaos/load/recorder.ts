@@ -1,4 +1,4 @@
-import type { Operation, Outcome, Request, Watch, WatchRequest, WatchResponse } from '../../sim/check/history.ts';
+import type { Operation, Outcome, Request, Watch, WatchRequest, WatchResponse } from '../../check/history.ts';
 
 /** All times of a recorded history are in microseconds. */
 export const unitsPerSecond = 1_000_000;

@@ -1,5 +1,5 @@
 import { sleep } from '../../base/clock.ts';
-import type { Event, RevisionRecord } from '../../sim/check/history.ts';
+import type { Event, RevisionRecord } from '../../check/history.ts';
 import type { LoadedCluster } from '../cluster/chaos-cluster.ts';
 import { prefix, prefixEnd } from './draw-request.ts';
 import { StoreClient } from '../cluster/store-client.ts';

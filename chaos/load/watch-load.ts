@@ -1,6 +1,6 @@
 import { sleep } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
-import type { Watch, WatchRequest } from '../../sim/check/history.ts';
+import type { Watch, WatchRequest } from '../../check/history.ts';
 import { prefix, prefixEnd } from './draw-request.ts';
 import type { LoadContext } from './etcd-load.ts';
 import { StoreClient } from '../cluster/store-client.ts';

@@ -1,7 +1,7 @@
 import type { WatchRequest as WireRequest, WatchResponse as WireResponse } from '../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../wire/proto/load.ts';
-import type { WatchRequest, WatchResponse } from '../../sim/check/history.ts';
-import { bytesOf, eventOf } from '../../sim/check/wire.ts';
+import type { WatchRequest, WatchResponse } from '../../check/history.ts';
+import { bytesOf, eventOf } from '../../check/wire.ts';
 import type { StoreClient } from '../cluster/store-client.ts';
 
 export type WatchMessage = Omit<WatchResponse, 'time'>;

@@ -1,6 +1,6 @@
 import { seededRandom } from '../../base/random.ts';
-import type { History } from '../../sim/check/history.ts';
-import type { Violation } from '../../sim/check/index.ts';
+import type { History } from '../../check/history.ts';
+import type { Violation } from '../../check/index.ts';
 import { checkRun } from '../check/check-run.ts';
 import { checkMemberHistories, memberStates } from '../check/member-histories.ts';
 import { checkNodeRules } from '../check/node-rules.ts';

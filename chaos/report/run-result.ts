@@ -1,4 +1,4 @@
-import type { Violation } from '../../sim/check/index.ts';
+import type { Violation } from '../../check/index.ts';
 import type { Span } from '../cluster/sampler.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import type { Availability, FaultSummary, Throughput } from './availability.ts';

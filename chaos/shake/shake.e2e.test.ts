@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { kuorum } from '../../e2e/testing/local-cluster.ts';
+import { kuorum } from '../../testing/local-cluster.ts';
 import { shakeOperator, testingFile } from './testing/shake-operator.ts';
 
 t.setTimeout(900_000); // for a file that hangs; busy machines are slow

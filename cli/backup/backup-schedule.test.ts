@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { backUp, backUpEvery } from './backup-schedule.ts';

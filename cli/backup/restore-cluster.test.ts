@@ -10,7 +10,7 @@ import type { MetaRecord } from '../../store/etcd/machine/store-state.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { takeSnapshot } from '../../store/etcd/testing/test-snapshot.ts';
-import { withClusterLock } from '../../cluster/changes/cluster-lock.ts';
+import { withClusterLock } from '../../cluster/members/changes/cluster-lock.ts';
 import { restoreCluster } from './restore-cluster.ts';
 
 t.setTimeout(300_000);

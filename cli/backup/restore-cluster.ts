@@ -24,7 +24,7 @@ import {
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
-import { storeFlagsOf } from '../../cluster/layout/store-flags.ts';
+import { storeFlagsOf } from '../../cluster/state/layout/store-flags.ts';
 import { fromLogText, inWords } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {

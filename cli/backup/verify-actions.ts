@@ -12,7 +12,7 @@ import { colors as pc } from '../colors.ts';
 import { replicaRoles } from '../../cluster/cluster.ts';
 import { betterPlace, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
-import { foreignData } from '../../cluster/layout/store-flags.ts';
+import { foreignData } from '../../cluster/state/layout/store-flags.ts';
 import { inWords } from './snapshot-actions.ts';
 
 interface Place {

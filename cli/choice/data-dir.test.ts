@@ -3,7 +3,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { createProgram } from '../program.ts';
-import { dataDirOf } from '../../cluster/project/find-folder.ts';
+import { dataDirOf } from '../../cluster/state/project/find-folder.ts';
 
 void t.test('--data-dir selects the cluster, else its configuration file does', (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'kuorum-place-'));

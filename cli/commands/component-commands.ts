@@ -156,7 +156,7 @@ async function loadComponents(): Promise<void> {
   await import('../../cluster/components/local-component.ts');
   await import('../../cluster/components/replica.ts');
   await import('../../library/host.ts');
-  await import('../../cluster/pki/certificate.ts');
+  await import('../../cluster/state/pki/certificate.ts');
   await import('../components/kubelet.ts');
   await import('../components/apiserver.ts');
   await import('../components/etcd.ts');
@@ -194,7 +194,7 @@ export function registerComponentCommands(program: Command): void {
     .command('try-node <families...>', { hidden: true })
     .description('report what works in the node around this process, which must be one for a trial')
     .action(async (families: IpFamily[]) => {
-      const { runNodeTrial } = await import('../../cluster/runtime/node-trial.ts');
+      const { runNodeTrial } = await import('../../cluster/processes/runtime/node-trial.ts');
       print(JSON.stringify(await runNodeTrial(families)));
     });
   program

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { Resolver } from 'node:dns/promises';
 import t from 'tap';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { kuorum, startKuorum } from '../../e2e/testing/local-cluster.ts';
-import { freePorts } from '../../e2e/testing/ports.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
+import { freePorts } from '../../testing/ports.ts';
 
 void t.test('kuorum dns answers a cluster’s names, and has metrics', async (t) => {
   const server = await startTestServer();

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import type { ComponentFlags } from '../../cluster/components/component-options.ts';
-import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
-import { layoutOf } from '../../cluster/layout/layout.ts';
-import { ensurePki } from '../../cluster/pki/cluster-pki.ts';
+import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
+import { layoutOf } from '../../cluster/state/layout/layout.ts';
+import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
 import { checkClusterFlags, readClusterFlags } from './cluster-flags.ts';
 
 const read = (flags: ComponentFlags): object =>

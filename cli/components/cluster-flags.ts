@@ -5,7 +5,7 @@ import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { readSchedulerFile } from '../../cluster/layout/scheduler-configuration.ts';
+import { readSchedulerFile } from '../../cluster/state/layout/scheduler-configuration.ts';
 import type { Layout } from '../../cluster/files.ts';
 import type { AdmitKeys, ComponentOptions, ComponentSettings, Flags } from '../../cluster/process.ts';
 import { readApiserverFlags } from '../apiserver/read-flags.ts';

@@ -11,7 +11,7 @@ import { tlsFrom } from '../etcd/tls-settings.ts';
 import { placeLog } from '../etcd/wal-dir.ts';
 import { memberFolderFault, refuse, unusedData } from '../../cluster/files.ts';
 import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
-import { memberPlatformWithFaults } from '../../cluster/faults/fault-server.ts';
+import { memberPlatformWithFaults } from '../../cluster/processes/faults/fault-server.ts';
 import { logFormatOf } from '../log-format.ts';
 
 /** etcd's levels that Kuorum does not distinguish. */

@@ -7,7 +7,7 @@ import {
   checkOpenFiles,
   checkProxy,
 } from './machine-checks.ts';
-import { checkLoopback } from '../../cluster/start/loopback.ts';
+import { checkLoopback } from '../../cluster/plan/start/loopback.ts';
 
 void t.test('checkNode requires 20.18.1 or later', (t) => {
   const states = ['18.20.0', '20.9.0', '20.18.0', '20.18.1', '20.19.0', '22.0.0'].map((v) => checkNode(v).state);

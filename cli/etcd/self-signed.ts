@@ -19,7 +19,7 @@ export async function selfSigned(
   const paths = { cert: join(dir, names.cert), key: join(dir, names.key) };
   // older versions left empty files after a power failure
   if (Object.values(paths).every((path) => statSync(path, { throwIfNoEntry: false })?.size)) return paths;
-  const { createCa, issueCertificate } = await import('../../cluster/pki/certificate.ts');
+  const { createCa, issueCertificate } = await import('../../cluster/state/pki/certificate.ts');
   const days = years * daysPerYear;
   const ca = await createCa('kuorum self-signed', days);
   const subject = { commonName: 'kuorum', names: [...new Set(hosts)], usages: ['client', 'server'] as const };

@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { execute, kuorumProgram } from '../../e2e/testing/local-cluster.ts';
-import type { Outcome } from '../../e2e/testing/local-cluster.ts';
-import { saveState } from '../../cluster/layout/state.ts';
-import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
+import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
+import { saveState } from '../../cluster/state/layout/state.ts';
+import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

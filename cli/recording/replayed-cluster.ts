@@ -10,7 +10,7 @@ import { adminClient, ensurePki, onReservedPorts } from '../../cluster/cluster.t
 import { parseClusterConfig, saveState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { runWholeCluster } from '../../cluster/host.ts';
-import { storeFlagsOf } from '../../cluster/layout/store-flags.ts';
+import { storeFlagsOf } from '../../cluster/state/layout/store-flags.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';

@@ -8,9 +8,9 @@ import { readSurvivor } from '../../store/etcd/member/member.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { withClusterLock } from '../../cluster/changes/cluster-lock.ts';
-import { saveState } from '../../cluster/layout/state.ts';
-import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
+import { withClusterLock } from '../../cluster/members/changes/cluster-lock.ts';
+import { saveState } from '../../cluster/state/layout/state.ts';
+import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { recover } from './recover.ts';
 
 t.setTimeout(300_000); // busy machines are slow

@@ -20,7 +20,7 @@ import {
 } from '../../cluster/cluster.ts';
 import { betterPlace, findState, refuseRemoved, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
-import { foreignData } from '../../cluster/layout/store-flags.ts';
+import { foreignData } from '../../cluster/state/layout/store-flags.ts';
 import { askMachines, chooseSurvivor, highestTermOf, planRecovery } from '../../cluster/machines/machines.ts';
 import type { Finding, ObservedForRecovery } from '../../cluster/machines/machines.ts';
 

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import t from 'tap';
-import type { ClusterStatus } from '../../cluster/status/cluster-status.ts';
+import type { ClusterStatus } from '../../cluster/members/status/cluster-status.ts';
 import { statusLine } from './status-line.ts';
 
 const replica = { health: 'healthy', revision: 123456, term: 12 };

@@ -7,11 +7,11 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
-import { createCa, issueCertificate } from '../../cluster/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
 import { NotSentError } from './http-exchange.ts';
 import { Http2Connections } from './http2-connections.ts';
 import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
-import { eventually } from '../testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 
 type OnStream = (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders) => void;
 

@@ -14,9 +14,9 @@ import type { Test } from 'tap';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
-import { createCa, issueCertificate } from '../pki/certificate.ts';
+import { createCa, issueCertificate } from '../state/pki/certificate.ts';
 import { startBalancer } from './balancer.ts';
 
 const timeoutMs = 60_000;

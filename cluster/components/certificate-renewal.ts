@@ -1,12 +1,12 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { changeCluster } from '../changes/cluster-lock.ts';
-import type { Layout } from '../layout/layout.ts';
-import { noteStarted } from '../membership/lost-replicas.ts';
-import { ensurePki } from '../pki/cluster-pki.ts';
-import { renewKubeconfigs } from '../kubeconfig/merged-contexts.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import { changeCluster } from '../members/changes/cluster-lock.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { noteStarted } from '../members/lost-replicas.ts';
+import { ensurePki } from '../state/pki/cluster-pki.ts';
+import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 
 /** The shortest life is a day, and renewal begins when a third of it remains. That leaves eight periods. */
 const periodMs = 3_600_000;

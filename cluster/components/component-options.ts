@@ -1,8 +1,8 @@
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
-import type { ClusterConfig } from '../config/config-schema.ts';
-import type { LoopSettings } from '../control-loops/campaign.ts';
-import type { Layout } from '../layout/layout.ts';
+import type { ClusterConfig } from '../state/config/config-schema.ts';
+import type { LoopSettings } from './control-loops/campaign.ts';
+import type { Layout } from '../state/layout/layout.ts';
 
 /** Flags without `--`, such as `{ 'runtime-config': 'api/all=true' }`. */
 export type Flags = Readonly<Record<string, string | number | boolean | readonly string[]>>;

@@ -4,11 +4,11 @@ import type { Log } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { startFleet } from '../../node/fleet/fleet.ts';
 import { haltsFile, haltsOf } from '../processes/fleet.ts';
-import { type Layout, fleetName } from '../layout/layout.ts';
-import { loopbacksFor } from '../layout/loopbacks.ts';
-import { renewedPair } from '../pki/renewed-pair.ts';
+import { type Layout, fleetName } from '../state/layout/layout.ts';
+import { loopbacksFor } from '../state/layout/loopbacks.ts';
+import { renewedPair } from '../state/pki/renewed-pair.ts';
 import { kubeletServerOf } from './kubelet-server-of.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 
 /** The renewals in a grace period, after which a node counts as lost. */
 const leasesInGrace = 2;

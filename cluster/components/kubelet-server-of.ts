@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';
 import type { KubeletServerSettings } from '../../node/kubelet/server/kubelet-request.ts';
-import type { Layout } from '../layout/layout.ts';
-import { servingPair } from '../pki/renewed-pair.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { servingPair } from '../state/pki/renewed-pair.ts';
 
 /** Returns settings with any free port, which the node's status shows. Undefined if an older version created the cluster. */
 export async function kubeletServerOf(

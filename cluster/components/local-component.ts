@@ -7,31 +7,31 @@ import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { linkName } from '../config/machine-table.ts';
-import { allReplicas, fleetName } from '../layout/layout.ts';
-import type { Layout, NodePlace } from '../layout/layout.ts';
-import { hasNodeNetwork } from '../layout/node-network.ts';
-import { damageIn } from '../membership/damage.ts';
+import { linkName } from '../state/config/machine-table.ts';
+import { allReplicas, fleetName } from '../state/layout/layout.ts';
+import type { Layout, NodePlace } from '../state/layout/layout.ts';
+import { hasNodeNetwork } from '../state/layout/node-network.ts';
+import { damageIn } from '../members/damage.ts';
 import { onEndClients } from '../processes/component-signals.ts';
 import { restoreAuthorities } from '../processes/component-environment.ts';
 import { machineWith, mayAnswer } from '../processes/other-machines.ts';
 import { noteEnd, stateOf } from '../processes/processes.ts';
 import { hasProc } from '../../base/system/process-table.ts';
-import { latestLayout, loadState } from '../layout/state.ts';
-import { machineErrorText } from '../lifecycle/machine-error.ts';
-import { installClockFault } from '../faults/clock-fault.ts';
+import { latestLayout, loadState } from '../state/layout/state.ts';
+import { machineErrorText } from '../processes/lifecycle/machine-error.ts';
+import { installClockFault } from '../processes/faults/clock-fault.ts';
 import type { NamedServices } from '../balancer/names/serve-names.ts';
-import { exportedKinds } from '../log-export/export-settings.ts';
-import { auditLogOf } from '../log-export/log-names.ts';
-import { componentRestarter } from '../start/restart-crashed.ts';
+import { exportedKinds } from './log-export/export-settings.ts';
+import { auditLogOf } from './log-export/log-names.ts';
+import { componentRestarter } from '../plan/start/restart-crashed.ts';
 import { certificateRenewal } from './certificate-renewal.ts';
 import { componentOptionsOf } from './component-options.ts';
 import type { FlagReader } from './component-options.ts';
 import { replicaHealer } from './replica-healer.ts';
 import { logBound } from './log-bound.ts';
 import { projectGuard } from './project-guard.ts';
-import { dieLoudly, liveUntilSignal } from '../lifecycle/process-life.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../processes/lifecycle/process-life.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const folderCheckMs = 2000;
 
@@ -144,7 +144,7 @@ async function runBalancer(layout: Layout): Promise<void> {
     ca: readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'),
     log,
   });
-  const { startLogExport } = await import('../log-export/start-log-export.ts');
+  const { startLogExport } = await import('./log-export/start-log-export.ts');
   const parts = [
     folderGuard(layout),
     projectGuard(layout),
@@ -189,7 +189,7 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   const settings = options.flags && (await readFlags(layout, options, log, admitKeys));
   if (layout.config.machines ?? options.flags) await (await import('../plan/check-keys.ts')).adoptKeys(layout);
   const exportsAudit = exportedKinds(layout.config.otlp, process.env).includes('audit');
-  const audit = exportsAudit ? (await import('../log-export/audit-log.ts')).auditToFile(layout, name, log) : undefined;
+  const audit = exportsAudit ? (await import('./log-export/audit-log.ts')).auditToFile(layout, name, log) : undefined;
   const noteDamage = (error: unknown): void => {
     const damage = damageIn(error, layout.config.machines !== undefined);
     if (damage !== undefined) noteEnd(layout, name, { damage });

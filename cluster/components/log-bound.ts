@@ -1,9 +1,9 @@
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import type { Layout } from '../layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { logBytesMax, logFileOf } from '../processes/processes.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 import { setLogAside } from './set-log-aside.ts';
 
 const logCheckMs = 10_000;

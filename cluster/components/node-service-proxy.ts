@@ -3,12 +3,12 @@ import { familyItems } from '../../base/net/ip-block.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeletOptions } from '../../node/kubelet/kubelet-options.ts';
 import type { ServiceProxy } from '../../node/proxy/service-proxy.ts';
-import { familiesOf } from '../config/network-ranges.ts';
-import type { Layout, NodePlace } from '../layout/layout.ts';
-import { machineRangeOf } from '../layout/machine-range.ts';
-import { renewedPair } from '../pki/renewed-pair.ts';
+import { familiesOf } from '../state/config/network-ranges.ts';
+import type { Layout, NodePlace } from '../state/layout/layout.ts';
+import { machineRangeOf } from '../state/layout/machine-range.ts';
+import { renewedPair } from '../state/pki/renewed-pair.ts';
 import { onceNftIsInstalled } from './once-nft-is-installed.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 
 /**
  * Serves Services and enforces NetworkPolicies in this process' network, which is a node's. With an external proxy, only enforces

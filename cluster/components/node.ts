@@ -5,25 +5,25 @@ import { socketIn } from '../../base/net/unix-socket.ts';
 import type { KubeletSettings } from '../../node/kubelet/configuration/fields.ts';
 import { shutdownMs } from '../../node/kubelet/shutdown/plan-shutdown.ts';
 import { withoutDelays } from '../../node/simulator/without-delays.ts';
-import { machineLabel, ownMachine } from '../config/machine-table.ts';
-import { familiesOf } from '../config/network-ranges.ts';
-import { marksOf } from '../config/node-groups.ts';
-import { kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
-import { clusterDomain } from '../layout/layout.ts';
-import type { Layout, NodePlace } from '../layout/layout.ts';
-import { loopbacksFor } from '../layout/loopbacks.ts';
-import { machineAddresses } from '../layout/machine-addresses.ts';
-import { renewedPair } from '../pki/renewed-pair.ts';
+import { machineLabel, ownMachine } from '../state/config/machine-table.ts';
+import { familiesOf } from '../state/config/network-ranges.ts';
+import { marksOf } from '../state/config/node-groups.ts';
+import { kubeletConfigurationOf } from '../state/layout/kubelet-configuration.ts';
+import { clusterDomain } from '../state/layout/layout.ts';
+import type { Layout, NodePlace } from '../state/layout/layout.ts';
+import { loopbacksFor } from '../state/layout/loopbacks.ts';
+import { machineAddresses } from '../state/layout/machine-addresses.ts';
+import { renewedPair } from '../state/pki/renewed-pair.ts';
 import { kubeletServerOf } from './kubelet-server-of.ts';
 import { serviceProxyOf } from './node-service-proxy.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 
 /** For `kuorum shake`: all pods fit, and none makes a run wait. */
 const instantNode = { capacity: { cpu: '1000', memory: '10Ti', pods: '250' }, adaptPod: withoutDelays };
 
 /** Starts a node as a process in this machine's network: one with simulated pods, or with another runtime's containers. */
 async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletSettings, log: Log) {
-  const { runtimeForNode } = await import('../runtime/choose-runtime.ts');
+  const { runtimeForNode } = await import('../processes/runtime/choose-runtime.ts');
   const runtime = await runtimeForNode(layout, node);
   if (runtime.note !== undefined) log.warn({}, runtime.note);
   const own = runtime.endpoint.startsWith('unix:') ? machineAddresses(node.podCidr) : [];

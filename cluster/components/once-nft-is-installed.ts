@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
 import { hasNft } from '../../node/proxy/nftables/nft.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const checkMs = 5000;
 

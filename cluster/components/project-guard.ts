@@ -1,11 +1,11 @@
 import { systemClock } from '../../base/clock.ts';
-import { withClusterLock } from '../changes/cluster-lock.ts';
-import type { Layout } from '../layout/layout.ts';
-import { loadState } from '../layout/state.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import { withClusterLock } from '../members/changes/cluster-lock.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { loadState } from '../state/layout/state.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 import { everyComponent } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
-import { hasLostProject } from '../project/origin.ts';
+import { hasLostProject } from '../state/project/origin.ts';
 
 const checkMs = 2000;
 

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { changeCluster } from '../changes/cluster-lock.ts';
-import type { Layout } from '../layout/layout.ts';
-import { latestLayout, loadState } from '../layout/state.ts';
-import type { Part } from '../lifecycle/process-life.ts';
-import { damageToHeal, isRejoining } from '../membership/damage.ts';
+import { changeCluster } from '../members/changes/cluster-lock.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { latestLayout, loadState } from '../state/layout/state.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
+import { damageToHeal, isRejoining } from '../members/damage.ts';
 import { notedDamageOf, stateOf } from '../processes/processes.ts';
 
 const periodMs = 3000;

@@ -9,13 +9,13 @@ import { startClusterRouter } from '../../node/router/cluster-router.ts';
 import { clusterDns } from '../../node/dns/cluster-dns.ts';
 import { KnownNames } from '../../node/dns/known-names.ts';
 import { HostPorts } from '../../node/ports/host-ports.ts';
-import { routerName, clusterDomain } from '../layout/layout.ts';
-import { latestLayout, loadState } from '../layout/state.ts';
-import { relayMetrics } from '../monitoring/relay-metrics.ts';
-import { renewedPair } from '../pki/renewed-pair.ts';
+import { routerName, clusterDomain } from '../state/layout/layout.ts';
+import { latestLayout, loadState } from '../state/layout/state.ts';
+import { relayMetrics } from './monitoring/relay-metrics.ts';
+import { renewedPair } from '../state/pki/renewed-pair.ts';
 import { logBound } from './log-bound.ts';
 import { onceNftIsInstalled } from './once-nft-is-installed.ts';
-import { dieLoudly, liveUntilSignal } from '../lifecycle/process-life.ts';
+import { dieLoudly, liveUntilSignal } from '../processes/lifecycle/process-life.ts';
 
 /** Runs the process that connects the pods of real nodes with the API, names and addresses outside. It runs in the network around all nodes. */
 export async function runRouter(dataDir: string): Promise<void> {

@@ -12,11 +12,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { startKuorum } from '../../e2e/testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startKuorum } from '../../testing/local-cluster.ts';
 import { logFileOf } from '../processes/processes.ts';
-import { saveState } from '../layout/state.ts';
-import { parseClusterConfig } from '../config/cluster-config.ts';
+import { saveState } from '../state/layout/state.ts';
+import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { setLogAside } from './set-log-aside.ts';
 
 void t.test('setLogAside limits an open log without losing a line', async (t) => {

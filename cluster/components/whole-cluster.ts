@@ -1,9 +1,9 @@
 import { createLog } from '../../base/log.ts';
-import type { Layout } from '../layout/layout.ts';
-import { writeKubeconfig } from '../pki/kubeconfig-file.ts';
-import { adminClient } from '../pki/admin-client.ts';
-import { ensurePki } from '../pki/cluster-pki.ts';
-import { ensureFirstObjects } from '../objects/first-objects.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { writeKubeconfig } from '../state/pki/kubeconfig-file.ts';
+import { adminClient } from '../state/pki/admin-client.ts';
+import { ensurePki } from '../state/pki/cluster-pki.ts';
+import { ensureFirstObjects } from '../plan/objects/first-objects.ts';
 import { startNode } from './node.ts';
 import { startReplica } from './replica.ts';
 import type { ReplicaOptions } from './replica.ts';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
-import { readLinkFile } from '../config/machine-table.ts';
+import { readLinkFile } from '../state/config/machine-table.ts';
 import type { Place } from './port.ts';
 import { hostsMax, isCount, isHost, isKey, isPort, list, machinesMax, object } from './shapes.ts';
 

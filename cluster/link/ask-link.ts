@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { connectUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { UserError } from '../../base/user-error.ts';
-import { linkName } from '../config/machine-table.ts';
-import type { Machine } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
+import { linkName } from '../state/config/machine-table.ts';
+import type { Machine } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import type { Request } from './link.ts';
 import { readAnswer, sendMessage } from './messages.ts';
 

@@ -1,6 +1,6 @@
 /** Decides which side continues when two sides claim to be the cluster, or the same machine. Pure. */
-import { isMajority } from '../config/machine-table.ts';
-import type { Machine, MachineTable } from '../config/machine-table.ts';
+import { isMajority } from '../state/config/machine-table.ts';
+import type { Machine, MachineTable } from '../state/config/machine-table.ts';
 
 export interface RecoveryNews {
   /** the time since another machine has recovered alone */

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import type { KeyPair } from '../pki/certificate.ts';
-import { readPair } from '../pki/cluster-pki.ts';
+import type { KeyPair } from '../state/pki/certificate.ts';
+import { readPair } from '../state/pki/cluster-pki.ts';
 
 /** A machine's key. Its certificate only carries the key through TLS, so neither names nor clocks matter. */
 export interface Identity {
@@ -34,7 +34,7 @@ export function keyOfPeer(socket: TLSSocket): string {
 /** Reads the machine's key from this folder, or makes it there. */
 export async function ensureIdentity(folder: string): Promise<Identity> {
   if (!existsSync(join(folder, 'machine.crt'))) {
-    const { cert, key } = await (await import('../pki/certificate.ts')).createCa('kuorum-machine', 36_500);
+    const { cert, key } = await (await import('../state/pki/certificate.ts')).createCa('kuorum-machine', 36_500);
     writeWholeSync(join(folder, 'machine.key'), key);
     writeWholeSync(join(folder, 'machine.crt'), cert);
   }

@@ -14,8 +14,8 @@ import {
   ownMachine,
   removedText,
   saveTable,
-} from '../config/machine-table.ts';
-import type { Machine, MachineTable, Machines } from '../config/machine-table.ts';
+} from '../state/config/machine-table.ts';
+import type { Machine, MachineTable, Machines } from '../state/config/machine-table.ts';
 import {
   hostsOf,
   interfaceHosts,

@@ -1,5 +1,5 @@
 /** Checks the JSON that other machines and strangers send. Each text and list has a bound. */
-import { type Machine, type MachineTable, type Recovery, removedKeysMax } from '../config/machine-table.ts';
+import { type Machine, type MachineTable, type Recovery, removedKeysMax } from '../state/config/machine-table.ts';
 
 export type Shape<T> = (value: unknown) => value is T;
 

@@ -1,7 +1,7 @@
 /** Finds and records twins: two machines that run with the same key, because one is a copy of the other. */
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { systemClock } from '../../base/clock.ts';
-import { linkFileOf, readLinkFile } from '../config/machine-table.ts';
+import { linkFileOf, readLinkFile } from '../state/config/machine-table.ts';
 import { interfaceHosts } from './addresses.ts';
 import type { AddressFile } from './addresses.ts';
 import type { Identity } from './identity.ts';

@@ -1,9 +1,9 @@
 import t from 'tap';
 import { version } from '../../base/version.ts';
-import { parseClusterConfig } from '../config/cluster-config.ts';
-import { layoutOf } from '../layout/layout.ts';
+import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { layoutOf } from '../state/layout/layout.ts';
 import { hashOf, newSecret } from '../link/identity.ts';
-import { ensurePki, leavesOf } from '../pki/cluster-pki.ts';
+import { ensurePki, leavesOf } from '../state/pki/cluster-pki.ts';
 import { checkClock, checkRanges, joinedConfig } from '../plan/plan-join.ts';
 import { type Host, offer, pkiFilesFor } from './admission.ts';
 import { saveInvitation } from './invitations.ts';

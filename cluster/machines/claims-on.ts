@@ -1,9 +1,9 @@
 import type { Node, PersistentVolume } from '../../api/types/core-v1.ts';
 import { sharedVolumesLabel } from '../../api/volumes/local-volumes.ts';
 import { nodes, persistentVolumes } from '../../client/resources.ts';
-import { machineLabel } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
-import { adminClient } from '../pki/admin-client.ts';
+import { machineLabel } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { adminClient } from '../state/pki/admin-client.ts';
 import { awaitedMachines } from '../processes/other-machines.ts';
 
 /** Returns the claims whose volumes are folders of this machine, as `namespace/name`. None if the API does not answer. */

@@ -1,11 +1,11 @@
 /** Handles a `kuorum recover` that ran beside a majority that was only out of reach. link/conflicts.ts decides. */
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import { haltFileOf, isVoting, linkFileOf, otherMachines, readLinkFile } from '../config/machine-table.ts';
-import type { Machine } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
+import { haltFileOf, isVoting, linkFileOf, otherMachines, readLinkFile } from '../state/config/machine-table.ts';
+import type { Machine } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { answerToRecovery } from '../link/conflicts.ts';
-import { isServing } from '../status/machine-report.ts';
+import { isServing } from '../members/status/machine-report.ts';
 import type { Host } from './admission.ts';
 
 const servedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'served');

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { hostPort } from '../../base/net/host-port.ts';
 import { UserError } from '../../base/user-error.ts';
-import { linkName, otherMachines, ownMachine, refuseRemoved } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
+import { linkName, otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { type Address, readAddressFile, writeAddressFile } from '../link/addresses.ts';
 import { askLink } from '../link/ask-link.ts';
 import { ensureIdentity } from '../link/identity.ts';

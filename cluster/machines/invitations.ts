@@ -2,8 +2,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import { linkFileOf, readLinkFile } from '../config/machine-table.ts';
-import { namesIn } from '../folders/folder-content.ts';
+import { linkFileOf, readLinkFile } from '../state/config/machine-table.ts';
+import { namesIn } from '../state/folders/folder-content.ts';
 import { hashOf } from '../link/identity.ts';
 import type { Invitation } from '../link/token.ts';
 

@@ -8,7 +8,7 @@
  */
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
-import { nodesApartMax } from '../config/network-ranges.ts';
+import { nodesApartMax } from '../state/config/network-ranges.ts';
 import { ip } from './pod-device.ts';
 
 /** One end of a pair. */

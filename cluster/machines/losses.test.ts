@@ -1,7 +1,7 @@
 import t from 'tap';
 import { checkOthersAreLost } from '../plan/plan-recovery.ts';
-import { lossesText } from '../status/losses.ts';
-import { reportsOf, tableOf } from '../membership/testing/made-up-machines.ts';
+import { lossesText } from '../members/status/losses.ts';
+import { reportsOf, tableOf } from '../members/testing/made-up-machines.ts';
 
 const serve = (names: string): string =>
   names

@@ -1,18 +1,18 @@
 import { rfc3339 } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
-import { dismissalOf, isVoting, linkName } from '../config/machine-table.ts';
-import type { Machine } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
+import { dismissalOf, isVoting, linkName } from '../state/config/machine-table.ts';
+import type { Machine } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { readAddressFile } from '../link/addresses.ts';
 import { answerOf } from '../link/asked.ts';
 import type { Asked } from '../link/asked.ts';
 import { addressFileOf } from '../link/link.ts';
-import { apiView, clusterStatus, lastChangeOf, processStatus, reportOf } from '../status/cluster-status.ts';
-import type { ClusterStatus, MachineStatus, NodeStatus, ReplicaStatus } from '../status/cluster-status.ts';
-import { disagreements } from '../status/disagreements.ts';
-import { askMachines, ownFacts } from '../status/machine-report.ts';
-import type { MachineReport, Reports } from '../status/machine-report.ts';
-import { lossesText, newestTable } from '../status/losses.ts';
+import { apiView, clusterStatus, lastChangeOf, processStatus, reportOf } from '../members/status/cluster-status.ts';
+import type { ClusterStatus, MachineStatus, NodeStatus, ReplicaStatus } from '../members/status/cluster-status.ts';
+import { disagreements } from '../members/status/disagreements.ts';
+import { askMachines, ownFacts } from '../members/status/machine-report.ts';
+import type { MachineReport, Reports } from '../members/status/machine-report.ts';
+import { lossesText, newestTable } from '../members/status/losses.ts';
 
 const noProcess = { state: 'unknown', stopReason: null, pid: null, residentBytes: 0 } as const;
 const noMember = { role: null, term: null, revision: null, appliedIndex: null, dbSizeBytes: null, hash: null };

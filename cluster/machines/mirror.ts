@@ -10,11 +10,11 @@ import type { Socket } from 'node:net';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { connectUnix, listenUnix, socketIn } from '../../base/net/unix-socket.ts';
-import { otherMachines, ownMachine } from '../config/machine-table.ts';
-import type { Machine } from '../config/machine-table.ts';
-import { everyPlace } from '../layout/layout.ts';
-import type { Layout } from '../layout/layout.ts';
-import { monitoredParts, monitoringSocket } from '../layout/monitored-ports.ts';
+import { otherMachines, ownMachine } from '../state/config/machine-table.ts';
+import type { Machine } from '../state/config/machine-table.ts';
+import { everyPlace } from '../state/layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { monitoredParts, monitoringSocket } from '../state/layout/monitored-ports.ts';
 import type { Link } from '../link/link.ts';
 import { StreamPool } from '../link/stream-pool.ts';
 

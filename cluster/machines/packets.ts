@@ -1,7 +1,7 @@
 /** A packet here is the payload of a VXLAN datagram (RFC 7348): 8 bytes, an Ethernet header of 14, and an IP packet. */
 import { familyItems } from '../../base/net/ip-block.ts';
 import { parseIp } from '../../base/net/ip-address.ts';
-import type { NodePlace } from '../layout/layout.ts';
+import type { NodePlace } from '../state/layout/layout.ts';
 
 const [etherTypeAt, ipAt] = [20, 22];
 /** The position and length of the destination, by EtherType. */

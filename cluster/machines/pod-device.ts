@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:dgram';
 import { readlinkSync } from 'node:fs';
 import { searchPath } from '../../base/system/programs.ts';
-import { linkedMtu } from '../config/machine-table.ts';
+import { linkedMtu } from '../state/config/machine-table.ts';
 
 const device = 'kuorum-link';
 const [deviceAddress, socketAddress, port] = ['169.254.2.1', '169.254.2.2', 4789];

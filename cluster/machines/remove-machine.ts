@@ -1,8 +1,8 @@
 /** `kuorum machine remove` and `kuorum leave`. The command asks a link, which plans and performs the removal. */
 import { UserError } from '../../base/user-error.ts';
-import { otherMachines, ownMachine, refuseRemoved } from '../config/machine-table.ts';
-import type { Machine } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
+import { otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
+import type { Machine } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { askLink } from '../link/ask-link.ts';
 import { removerOf } from '../plan/plan-members.ts';
 import { changeMembers, planWish } from '../plan/run.ts';

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { linkName, refuseRemoved } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
-import { latestLayout } from '../layout/state.ts';
-import type { Part } from '../lifecycle/process-life.ts';
+import { linkName, refuseRemoved } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { latestLayout } from '../state/layout/state.ts';
+import type { Part } from '../processes/lifecycle/process-life.ts';
 import { ensureIdentity } from '../link/identity.ts';
 import { Link } from '../link/link.ts';
 import { stateOf } from '../processes/processes.ts';

@@ -1,11 +1,11 @@
 /** The table's original is one key of the store, so that two machines never give away the same name or number. */
 import { isDeepStrictEqual } from 'node:util';
 import type { RangeResponse, TxnResponse } from '../../wire/proto/etcd-types.ts';
-import type { MachineTable } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
+import type { MachineTable } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import type { Link } from '../link/link.ts';
 import { isTable } from '../link/shapes.ts';
-import { StoreAdmin } from '../membership/store-admin.ts';
+import { StoreAdmin } from '../members/store-admin.ts';
 
 const key = Buffer.from('/kuorum/machines');
 /** etcd's numbers for "the revision of the last change is equal" */

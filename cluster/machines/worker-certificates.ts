@@ -1,12 +1,12 @@
 /** A worker makes its keys itself, and a machine with a replica signs them. That machine alone decides what the certificates say. */
 import { generateKeyPairSync } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';
-import type { Machine } from '../config/machine-table.ts';
-import { layoutOf } from '../layout/layout.ts';
-import type { Layout } from '../layout/layout.ts';
+import type { Machine } from '../state/config/machine-table.ts';
+import { layoutOf } from '../state/layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import type { Opening, Request } from '../link/link.ts';
 import { checked, list, machinesMax, object, text } from '../link/shapes.ts';
-import { dueLeaves, leavesOf, readPair, writePair } from '../pki/cluster-pki.ts';
+import { dueLeaves, leavesOf, readPair, writePair } from '../state/pki/cluster-pki.ts';
 
 interface Wish {
   readonly name: string;
@@ -30,7 +30,7 @@ export async function signForWorker(
   }
   const machines = { ...config.machines, machines: [from], own: from.key };
   const leaves = leavesOf(layoutOf({ ...config, machines }));
-  const { signCertificate } = await import('../pki/certificate.ts');
+  const { signCertificate } = await import('../state/pki/certificate.ts');
   const ca = readPair(pkiDir, 'ca');
   const sign = ({ name, publicKey }: Wish): Promise<string> => {
     if (!Object.hasOwn(leaves, name)) throw new UserError(`${from.name} has no certificate ${name}`);

@@ -2,12 +2,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
-import { otherMachines } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
-import { ChangeLease } from '../membership/change-lease.ts';
-import { keyAdvice, keyChangeObstacle } from '../status/disagreements.ts';
-import { askMachines } from '../status/machine-report.ts';
-import { type KeyHashes, configuredKeys, keysInText, noteKeysInUse, notedKeys } from '../status/shared-settings.ts';
+import { otherMachines } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { ChangeLease } from '../members/change-lease.ts';
+import { keyAdvice, keyChangeObstacle } from '../members/status/disagreements.ts';
+import { askMachines } from '../members/status/machine-report.ts';
+import {
+  type KeyHashes,
+  configuredKeys,
+  keysInText,
+  noteKeysInUse,
+  notedKeys,
+} from '../members/status/shared-settings.ts';
 
 /** Throws if the keys of `layout` do not fit those of the other machines. It asks them only if the keys have changed. */
 export async function checkKeys(layout: Layout, existing = layout): Promise<KeyHashes | undefined> {

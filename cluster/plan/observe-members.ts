@@ -1,19 +1,19 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/user-error.ts';
-import { type Machines, otherMachines } from '../config/machine-table.ts';
-import { type Layout, type ReplicaPlace, allReplicas, everyPlace, layoutOf } from '../layout/layout.ts';
-import { findState } from '../layout/state.ts';
+import { type Machines, otherMachines } from '../state/config/machine-table.ts';
+import { type Layout, type ReplicaPlace, allReplicas, everyPlace, layoutOf } from '../state/layout/layout.ts';
+import { findState } from '../state/layout/state.ts';
 import { type Asked, answerOf } from '../link/asked.ts';
-import { isRejoining } from '../membership/damage.ts';
-import type { MemberView } from '../membership/healing-obstacle.ts';
-import { replicaRoles } from '../membership/replica-roles.ts';
-import { StoreAdmin, memberOf } from '../membership/store-admin.ts';
+import { isRejoining } from '../members/damage.ts';
+import type { MemberView } from '../members/healing-obstacle.ts';
+import { replicaRoles } from '../members/replica-roles.ts';
+import { StoreAdmin, memberOf } from '../members/store-admin.ts';
 import { answeringMachines, mayAnswer } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
-import { describeMember } from '../status/describe.ts';
-import { askMachines } from '../status/machine-report.ts';
+import { describeMember } from '../members/status/describe.ts';
+import { askMachines } from '../members/status/machine-report.ts';
 import type { ObservedMembers } from './plan-members.ts';
-import { damagedReplicas } from '../membership/lost-replicas.ts';
+import { damagedReplicas } from '../members/lost-replicas.ts';
 
 const askTimeoutMs = 5000;
 /** The time that a replica gets to open its port and find the leader, if its process runs here. */

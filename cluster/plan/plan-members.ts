@@ -1,13 +1,13 @@
 /** Plans every change of the store's members that a command or a link asks for. Pure. */
 import { UserError } from '../../base/user-error.ts';
-import { isVoting, ownMachine } from '../config/machine-table.ts';
-import type { Machine, Machines } from '../config/machine-table.ts';
+import { isVoting, ownMachine } from '../state/config/machine-table.ts';
+import type { Machine, Machines } from '../state/config/machine-table.ts';
 import { answerOf } from '../link/asked.ts';
 import type { Asked } from '../link/asked.ts';
-import { healingObstacle } from '../membership/healing-obstacle.ts';
-import type { MemberView } from '../membership/healing-obstacle.ts';
-import type { ReplicaRoles } from '../membership/replica-roles.ts';
-import { nextVoterChange, withoutMachine } from '../membership/table-changes.ts';
+import { healingObstacle } from '../members/healing-obstacle.ts';
+import type { MemberView } from '../members/healing-obstacle.ts';
+import type { ReplicaRoles } from '../members/replica-roles.ts';
+import { nextVoterChange, withoutMachine } from '../members/table-changes.ts';
 import type { Step } from './steps/steps.ts';
 
 export type MemberWish =

@@ -1,9 +1,9 @@
 /** Plans `kuorum recover` for a cluster's folder. Pure. */
 import { UserError } from '../../base/user-error.ts';
-import { isVoting, otherMachines, ownMachine } from '../config/machine-table.ts';
-import type { Machine, Machines } from '../config/machine-table.ts';
+import { isVoting, otherMachines, ownMachine } from '../state/config/machine-table.ts';
+import type { Machine, Machines } from '../state/config/machine-table.ts';
 import { answerOf } from '../link/asked.ts';
-import type { Reports } from '../status/machine-report.ts';
+import type { Reports } from '../members/status/machine-report.ts';
 import { type Finding, chooseSurvivor, highestTermOf, survivorsOf } from './choose-survivor.ts';
 import type { Step } from './steps/steps.ts';
 

@@ -1,9 +1,9 @@
 import { UserError } from '../../base/user-error.ts';
-import { linkName } from '../config/machine-table.ts';
-import { routerName } from '../layout/layout.ts';
-import type { Layout } from '../layout/layout.ts';
-import { outageAdvice, restartObstacle } from '../membership/majority.ts';
-import { staysLearner, votersElsewhere } from '../membership/replica-roles.ts';
+import { linkName } from '../state/config/machine-table.ts';
+import { routerName } from '../state/layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { outageAdvice, restartObstacle } from '../members/majority.ts';
+import { staysLearner, votersElsewhere } from '../members/replica-roles.ts';
 import type { Observed } from './observe.ts';
 import type { Plan } from './plan.ts';
 import type { Step } from './steps/steps.ts';

@@ -1,6 +1,6 @@
 import t from 'tap';
-import { parseClusterConfig } from '../config/cluster-config.ts';
-import { layoutOf } from '../layout/layout.ts';
+import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { layoutOf } from '../state/layout/layout.ts';
 import type { Observed } from './observe.ts';
 import { plan } from './plan.ts';
 import { planUpgrade } from './plan-upgrade.ts';

@@ -1,18 +1,18 @@
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
-import type { ClusterConfig } from '../config/config-schema.ts';
-import { loadDescription } from '../config/cluster-config.ts';
-import { homePath } from '../config/home-path.ts';
-import { withChoices } from '../config/with-choices.ts';
-import type { Choices } from '../config/with-choices.ts';
-import { keptFromFlags, withEdits } from '../config/with-edits.ts';
-import { findState } from '../layout/state.ts';
+import type { ClusterConfig } from '../state/config/config-schema.ts';
+import { loadDescription } from '../state/config/cluster-config.ts';
+import { homePath } from '../state/config/home-path.ts';
+import { withChoices } from '../state/config/with-choices.ts';
+import type { Choices } from '../state/config/with-choices.ts';
+import { keptFromFlags, withEdits } from '../state/config/with-edits.ts';
+import { findState } from '../state/layout/state.ts';
 import { onReservedPorts } from '../processes/reserve-ports.ts';
-import { originOf } from '../project/origin.ts';
-import type { Origin } from '../project/origin.ts';
-import { dataBehind } from '../folders/linked-folder.ts';
-import { fileIn, findFolder } from '../project/find-folder.ts';
-import type { ClusterPlace, FoundFolder } from '../project/find-folder.ts';
+import { originOf } from '../state/project/origin.ts';
+import type { Origin } from '../state/project/origin.ts';
+import { dataBehind } from '../state/folders/linked-folder.ts';
+import { fileIn, findFolder } from '../state/project/find-folder.ts';
+import type { ClusterPlace, FoundFolder } from '../state/project/find-folder.ts';
 
 export interface UpOptions extends ClusterPlace, Choices {
   readonly detach?: boolean;

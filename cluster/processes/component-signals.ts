@@ -1,6 +1,6 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Layout } from '../layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { buildOf, hasNoClients, noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 

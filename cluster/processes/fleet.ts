@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import { fleetName } from '../layout/layout.ts';
-import type { Layout } from '../layout/layout.ts';
+import { fleetName } from '../state/layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { stateOf } from './processes.ts';
 import type { RunState } from './processes.ts';
 

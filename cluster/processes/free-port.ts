@@ -1,6 +1,6 @@
 import { UserError } from '../../base/user-error.ts';
-import type { ClusterConfig } from '../config/config-schema.ts';
-import { layoutOf } from '../layout/layout.ts';
+import type { ClusterConfig } from '../state/config/config-schema.ts';
+import { layoutOf } from '../state/layout/layout.ts';
 import { takenPorts } from './ports.ts';
 
 const triesMax = 50;

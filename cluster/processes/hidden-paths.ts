@@ -5,8 +5,8 @@ import { allPathsOf } from '../../node/namespaces/machine-mounts.ts';
 import { ownFolders } from '../../node/namespaces/node-script.ts';
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import type { HiddenPaths } from '../../node/runtime/hiding/path-rules.ts';
-import type { Layout } from '../layout/layout.ts';
-import { clustersFolder } from '../project/state-home.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { clustersFolder } from '../state/project/state-home.ts';
 
 /** Returns the path at each place at which this machine has mounted it. WSL2, for example, shows all files below /mnt/wslg/distro again. */
 function everywhere(path: string): string[] {

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { UserError } from '../../base/user-error.ts';
-import { isMajority, isVoting, linkName, otherMachines } from '../config/machine-table.ts';
-import type { Machine } from '../config/machine-table.ts';
-import type { Layout } from '../layout/layout.ts';
+import { isMajority, isVoting, linkName, otherMachines } from '../state/config/machine-table.ts';
+import type { Machine } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { stateOf } from './processes.ts';
 
 const fileOf = ({ runDir }: Layout): string => join(runDir, `${linkName}.answering`);

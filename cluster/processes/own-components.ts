@@ -1,7 +1,7 @@
-import { runtimeOf } from '../runtime/choose-runtime.ts';
-import { routerName, componentsOf } from '../layout/layout.ts';
-import type { Layout } from '../layout/layout.ts';
-import { hasNodeNetwork } from '../layout/node-network.ts';
+import { runtimeOf } from './runtime/choose-runtime.ts';
+import { routerName, componentsOf } from '../state/layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { hasNodeNetwork } from '../state/layout/node-network.ts';
 
 /** True if the cluster's pods need the process that connects them with the API, names and addresses outside. */
 export const hasRouter = (layout: Layout): boolean =>

@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
 import { UserError } from '../../base/user-error.ts';
-import { hasOwnStore } from '../config/external-store.ts';
-import { type Layout, type ReplicaPlace, allReplicas } from '../layout/layout.ts';
-import { linkName } from '../config/machine-table.ts';
+import { hasOwnStore } from '../state/config/external-store.ts';
+import { type Layout, type ReplicaPlace, allReplicas } from '../state/layout/layout.ts';
+import { linkName } from '../state/config/machine-table.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { portOwner } from './port-owner.ts';
 import type { PortOwner } from './port-owner.ts';

@@ -5,12 +5,12 @@ import { dirname, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { exitMessage } from './exit-message.ts';
-import { routerName, componentsOf, fleetName } from '../layout/layout.ts';
-import type { Layout } from '../layout/layout.ts';
+import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedAuthorities } from './component-environment.ts';
-import { ownBuild, ownProgram } from '../layout/own-program.ts';
+import { ownBuild, ownProgram } from '../state/layout/own-program.ts';
 
 /** The record of a component's process in <data-dir>/run. No other process has to supervise it. */
 interface RunFile {

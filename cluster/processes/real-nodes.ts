@@ -9,13 +9,13 @@ import { hasServiceRules, refusedVariable } from '../../node/proxy/nftables/nft.
 import { imagesFolder } from '../../node/images/images-folder.ts';
 import { hiddenPathsVariable } from '../../node/runtime/hiding/path-rules.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { linkedMtu, vxlanMtu } from '../config/machine-table.ts';
-import { keepKubeletConfiguration, kubeletConfigurationOf } from '../layout/kubelet-configuration.ts';
-import { everyPlace, routerName } from '../layout/layout.ts';
-import type { Layout, NodePlace } from '../layout/layout.ts';
-import { programFolders } from '../layout/own-program.ts';
-import { machineRangeOf } from '../layout/machine-range.ts';
-import type { RuntimeChoice } from '../runtime/choose-runtime.ts';
+import { linkedMtu, vxlanMtu } from '../state/config/machine-table.ts';
+import { keepKubeletConfiguration, kubeletConfigurationOf } from '../state/layout/kubelet-configuration.ts';
+import { everyPlace, routerName } from '../state/layout/layout.ts';
+import type { Layout, NodePlace } from '../state/layout/layout.ts';
+import { programFolders } from '../state/layout/own-program.ts';
+import { machineRangeOf } from '../state/layout/machine-range.ts';
+import type { RuntimeChoice } from './runtime/choose-runtime.ts';
 import { hiddenPathsOf } from './hidden-paths.ts';
 import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf } from './processes.ts';
 import type { ComponentProgram } from './processes.ts';
@@ -38,7 +38,7 @@ export function namespacesOf(layout: Layout): ClusterNamespaces {
 
 /** Returns the node's runtime on this machine now. If that is unknown, the node's process reports the reason. */
 async function chosenRuntime(layout: Layout, node: NodePlace): Promise<RuntimeChoice | undefined> {
-  const { runtimeForNode } = await import('../runtime/choose-runtime.ts');
+  const { runtimeForNode } = await import('./runtime/choose-runtime.ts');
   return runtimeForNode(layout, node).catch(() => undefined);
 }
 

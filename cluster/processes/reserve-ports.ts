@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import { systemRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { ClusterConfig } from '../config/config-schema.ts';
+import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { onFreePorts } from './free-port.ts';
 
 /** Below the range that the kernel gives to connections. */

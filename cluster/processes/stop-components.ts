@@ -1,9 +1,9 @@
 import type { InitProcess } from '../../node/namespaces/init-process.ts';
 import { resumeComponent } from './component-signals.ts';
-import { linkName } from '../config/machine-table.ts';
-import { endOfPodsMs } from '../layout/kubelet-configuration.ts';
-import { routerName } from '../layout/layout.ts';
-import type { Layout } from '../layout/layout.ts';
+import { linkName } from '../state/config/machine-table.ts';
+import { endOfPodsMs } from '../state/layout/kubelet-configuration.ts';
+import { routerName } from '../state/layout/layout.ts';
+import type { Layout } from '../state/layout/layout.ts';
 import { stateOf, stopProcesses, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 

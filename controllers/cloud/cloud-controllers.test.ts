@@ -5,7 +5,7 @@ import type { Node, Service } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { events, nodes, services } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
 import { startControllerManager } from '../manager/controller-manager.ts';
 import type { CloudSettings } from './cloud-settings.ts';

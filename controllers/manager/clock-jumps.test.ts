@@ -6,7 +6,7 @@ import { rfc3339 } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import { jumpingClock } from '../../base/testing/jumping-clock.ts';
 import { deployments, jobs, nodes, pods, replicaSets } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startCluster, web } from './testing/cluster.ts';
 
 const minuteMs = 60_000;

@@ -5,7 +5,7 @@ import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import * as refs from '../../client/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { KubeObject } from '../../client/types.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from './controller-manager.ts';
 import { log, startCluster, template, timing, web } from './testing/cluster.ts';
 

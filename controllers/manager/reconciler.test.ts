@@ -6,7 +6,7 @@ import type { Deployment } from '../../api/types/apps-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { deployments, namespaces, nodes, replicaSets, resourceQuotas } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { teamQuotaController } from './example/team-quota-controller.ts';
 import { reconciler } from './reconciler.ts';

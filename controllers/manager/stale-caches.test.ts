@@ -11,7 +11,7 @@ import {
   secrets,
   serviceAccounts,
 } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-api-server.ts';
 import { startCluster } from './testing/cluster.ts';
 import type { ControllerManagerOptions } from './controller-manager.ts';

@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import * as refs from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-api-server.ts';
 import type { KubeObject } from '../../client/types.ts';
 import { node, scheduledCluster as cluster } from './testing/scheduled-cluster.ts';

@@ -7,7 +7,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { readSchedulerConfiguration } from './configuration/scheduler-configuration.ts';
 import type { Reservation, ReservePlugin } from './reservations.ts';
 import { scheduledCluster } from './testing/scheduled-cluster.ts';

@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { configMaps } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.ts';
 import { followList } from './follow-list.ts';
 

@@ -4,9 +4,9 @@ import type { Test } from 'tap';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
-import { kubectlBinaries } from '../testing/local-cluster.ts';
+import { kubectlBinaries } from '../../testing/local-cluster.ts';
 
 const [binary] = kubectlBinaries();
 const skip = binary === undefined && 'kubectl is not installed';

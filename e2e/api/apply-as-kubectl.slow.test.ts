@@ -3,8 +3,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import t from 'tap';
 import type * as library from '../../library/types.ts';
-import { buildOnce, execute, kubectlBinaries } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { buildOnce, execute, kubectlBinaries } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(900_000); // busy machines are slow
 

@@ -13,8 +13,8 @@ import {
   tokenFile,
 } from '../../apiserver/authorization/testing/play-cases.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';
 

@@ -12,11 +12,11 @@ import { connect as connectTls } from 'node:tls';
 import t from 'tap';
 import type { Test } from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { WireClient } from '../parity/wire-client.ts';
 import type { ClientTls } from '../parity/wire-client.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

@@ -12,8 +12,8 @@ import {
 } from '@kubernetes/client-node';
 import type { V1ConfigMap, V1Pod, V1Status } from '@kubernetes/client-node';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { startCluster } from '../testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const namespace = 'client-node';

@@ -6,8 +6,8 @@ import t from 'tap';
 import type { Lease } from '../../api/types/coordination-v1.ts';
 import type { LeaseCandidate } from '../../api/types/coordination-v1beta1.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { lacking } from '../testing/peers.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { lacking } from '../../testing/peers.ts';
 import { startRealComponent, type RealComponent } from '../testing/peers/real-component.ts';
 
 t.setTimeout(300_000);

@@ -15,8 +15,8 @@ import t from 'tap';
 import { cronTabs } from '../../apiserver/testing/custom-definitions.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { kubectlBinaries } from '../testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { kubectlBinaries } from '../../testing/local-cluster.ts';
 
 const run = promisify(execFile);
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import t from 'tap';
 import { writeHelmChart } from '../testing/peers/helm-chart.ts';
-import { kubectlBinaries, startCluster } from '../testing/local-cluster.ts';
-import { findPeer } from '../testing/peers.ts';
+import { kubectlBinaries, startCluster } from '../../testing/local-cluster.ts';
+import { findPeer } from '../../testing/peers.ts';
 import { createNamespace, ShellSession, untilLike } from '../testing/shell-session.ts';
 import type { Step } from '../testing/shell-session.ts';
 

@@ -11,14 +11,14 @@ import type {
   RangeResponse,
   StatusResponse,
 } from '../../wire/proto/etcd-types.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { WireClient } from '../parity/wire-client.ts';
 import type { ClientTls } from '../parity/wire-client.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
-import type { EtcdProcesses } from '../testing/etcd-process.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import type { EtcdProcesses } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
-import { kubectlBinaries, pause } from '../testing/local-cluster.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { kubectlBinaries, pause } from '../../testing/local-cluster.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 import { Rest } from '../testing/rest.ts';
 import { ShellSession, untilPrints } from '../testing/shell-session.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';

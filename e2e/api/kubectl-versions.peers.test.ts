@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import t from 'tap';
-import { kubectlBinaries, startCluster } from '../testing/local-cluster.ts';
+import { kubectlBinaries, startCluster } from '../../testing/local-cluster.ts';
 import { deploymentSteps } from '../testing/cases/kubectl-workloads.ts';
 import { createNamespace, ShellSession } from '../testing/shell-session.ts';
 import type { Step } from '../testing/shell-session.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { kubectlBinaries, startCluster } from '../testing/local-cluster.ts';
+import { kubectlBinaries, startCluster } from '../../testing/local-cluster.ts';
 import { discoverySteps, objectSteps } from '../testing/cases/kubectl-objects.ts';
 import { nodeSteps, podSteps } from '../testing/cases/kubectl-workloads.ts';
 import { mainFlow } from '../testing/cases/main-flow.ts';

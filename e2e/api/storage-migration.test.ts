@@ -3,11 +3,11 @@ import t from 'tap';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { silentLog } from '../../base/log.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { clusterTrustBundles, customResourceDefinitions, storageVersionMigrations } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow

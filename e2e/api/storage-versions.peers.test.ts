@@ -1,11 +1,11 @@
 /** Both API servers report the same storage versions, but Kuorum reads no versions that Kubernetes has given up. */
 import t from 'tap';
 import type { StorageVersionList } from '../../api/types/apiserverinternal-v1alpha1.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { Send } from '../kinds/play.ts';
 import { withOwnServer } from '../kinds/own-server.ts';
 import { withRealServer } from '../kinds/real-server.ts';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 
 const settings = { served: 'internal.apiserver.k8s.io/v1alpha1', features: ['StorageVersionAPI'] as const };
 

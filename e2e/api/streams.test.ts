@@ -4,7 +4,7 @@ import { get } from 'node:http';
 import t from 'tap';
 import type { Test } from 'tap';
 import { containerdMissing, startContainerd, testImage } from '../../node/kubelet/testing/containerd.ts';
-import { kubectlBinaries } from '../testing/local-cluster.ts';
+import { kubectlBinaries } from '../../testing/local-cluster.ts';
 import { startOneNode } from '../testing/one-node.ts';
 import type { OneNode } from '../testing/one-node.ts';
 

@@ -12,7 +12,7 @@ import type { Call, RawClient } from '../../apiserver/transport/testing/raw-call
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom, type Random } from '../../base/random.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startBalancer } from '../../cluster/balancer/balancer.ts';
 
 t.setTimeout(600_000); // for a file that hangs; busy machines are slow

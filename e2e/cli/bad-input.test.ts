@@ -14,10 +14,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { createCa, issueCertificate } from '../../cluster/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
 import { Foreground } from '../testing/foreground.ts';
-import { freePortBlock, kuorum, placeCluster } from '../testing/local-cluster.ts';
-import type { Outcome } from '../testing/local-cluster.ts';
+import { freePortBlock, kuorum, placeCluster } from '../../testing/local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
 import { Rest } from '../testing/rest.ts';
 import type { Call } from '../testing/rest.ts';
 

@@ -14,7 +14,7 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { namespaces } from '../../client/resources.ts';
 import { startCluster } from '../../library/start-cluster.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
-import { buildOnce, execute, kuorumProgram } from '../testing/local-cluster.ts';
+import { buildOnce, execute, kuorumProgram } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

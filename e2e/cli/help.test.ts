@@ -2,7 +2,7 @@
 import t from 'tap';
 import { etcdHelp } from '../../cli/etcd/help.ts';
 import { createProgram } from '../../cli/program.ts';
-import { kuorum } from '../testing/local-cluster.ts';
+import { kuorum } from '../../testing/local-cluster.ts';
 
 void t.test('the small program prints the help of the whole one', async (t) => {
   let general = '';

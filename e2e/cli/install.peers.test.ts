@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { execute } from '../testing/local-cluster.ts';
+import { execute } from '../../testing/local-cluster.ts';
 import { mustRun, packInto } from '../testing/packed.ts';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(3_600_000); // npm fetches everything that builds the package; busy machines are slow
 

@@ -3,9 +3,9 @@ import { request } from 'node:https';
 import t from 'tap';
 import type { Test } from 'tap';
 import { WebSocket } from 'ws';
-import type { KeyPair } from '../../cluster/pki/certificate.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { execute, kubectlBinaries, kuorumProgram } from '../testing/local-cluster.ts';
+import type { KeyPair } from '../../cluster/state/pki/certificate.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { execute, kubectlBinaries, kuorumProgram } from '../../testing/local-cluster.ts';
 import { startOneNode } from '../testing/one-node.ts';
 import type { OneNode } from '../testing/one-node.ts';
 

@@ -12,11 +12,11 @@ import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { nodes } from '../../client/resources.ts';
-import { execute, freePortBlock, kuorumProgram } from '../testing/local-cluster.ts';
+import { execute, freePortBlock, kuorumProgram } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const home = realpathSync(mkdtempSync(join(tmpdir(), 'kuorum-project-')));

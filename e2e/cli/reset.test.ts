@@ -2,12 +2,12 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { saveState } from '../../cluster/layout/state.ts';
-import { parseClusterConfig } from '../../cluster/config/cluster-config.ts';
+import { saveState } from '../../cluster/state/layout/state.ts';
+import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { execute, kuorum, kuorumProgram } from '../testing/local-cluster.ts';
-import type { Outcome } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { execute, kuorum, kuorumProgram } from '../../testing/local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-reset-'));

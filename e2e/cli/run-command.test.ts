@@ -7,7 +7,7 @@ import t from 'tap';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps } from '../../client/resources.ts';
-import { execute, kuorumProgram } from '../testing/local-cluster.ts';
+import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

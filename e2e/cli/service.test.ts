@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig, saveState } from '../../cluster/files.ts';
-import { execute, kuorumProgram } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(300_000);
 const skip = process.platform !== 'linux' && 'needs Linux';

@@ -7,7 +7,7 @@ import type { Test } from 'tap';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { playSession, sessionOf, tutorial } from '../testing/documented-session.ts';
-import { execute, freePortBlock, kubectlBinaries } from '../testing/local-cluster.ts';
+import { execute, freePortBlock, kubectlBinaries } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

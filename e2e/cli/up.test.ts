@@ -5,9 +5,9 @@ import type { Test } from 'tap';
 import { parse } from 'yaml';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { Foreground } from '../testing/foreground.ts';
-import { kuorum, pause, placeCluster } from '../testing/local-cluster.ts';
+import { kuorum, pause, placeCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 import { Rest } from '../testing/rest.ts';
 
@@ -209,7 +209,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
 
 void t.test('docs/reference/cli.md names every field of status -o json', (t) => {
   const documented = readFileSync('docs/reference/cli.md', 'utf8');
-  const source = readFileSync('cluster/status/cluster-status.ts', 'utf8');
+  const source = readFileSync('cluster/members/status/cluster-status.ts', 'utf8');
   const fields = [...source.matchAll(/^ {2}readonly (\w+): /gm)].map((match) => match[1] ?? '');
   t.ok(fields.length > 20);
   t.strictSame(

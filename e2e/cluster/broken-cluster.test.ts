@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { Foreground } from '../testing/foreground.ts';
-import { placeCluster } from '../testing/local-cluster.ts';
+import { placeCluster } from '../../testing/local-cluster.ts';
 import { converged, strikeLeader } from '../testing/outage.ts';
 import { Rest } from '../testing/rest.ts';
 import { countingWriter } from '../testing/writers.ts';

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { playSession, sessionOf } from '../testing/documented-session.ts';
-import { buildOnce, execute, freePortBlock } from '../testing/local-cluster.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
-import { freePorts } from '../testing/ports.ts';
+import { buildOnce, execute, freePortBlock } from '../../testing/local-cluster.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
+import { freePorts } from '../../testing/ports.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';
 
 t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow

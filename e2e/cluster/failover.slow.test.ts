@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { SteadyWriter } from '../../bench/compare/store/steady-writer.ts';
 import { StoreProcesses } from '../../bench/targets/store-processes.ts';
 import type { StoreMember } from '../../bench/targets/store-processes.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { startCluster } from '../testing/local-cluster.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 import { converged, strikeLeader } from '../testing/outage.ts';
 import { Rest } from '../testing/rest.ts';
 import type { Answer } from '../testing/rest.ts';

@@ -2,7 +2,7 @@ import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
-import { startCluster } from '../testing/local-cluster.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 
 t.setTimeout(900_000); // for a file that hangs; busy machines are slow

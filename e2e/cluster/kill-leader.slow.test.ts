@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
-import { startCluster } from '../testing/local-cluster.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 import { converged, median, strikeLeader, usualWriteMs } from '../testing/outage.ts';
 import { countingWriter, creatingWriter } from '../testing/writers.ts';
 

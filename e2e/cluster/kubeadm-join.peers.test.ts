@@ -6,13 +6,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
 import { parse, stringify } from 'yaml';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { containerdMissing, podRanges, startContainerd, testImage } from '../../node/kubelet/testing/containerd.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { playSession, sessionOf } from '../testing/documented-session.ts';
-import { buildOnce, execute } from '../testing/local-cluster.ts';
+import { buildOnce, execute } from '../../testing/local-cluster.ts';
 import { modestKubelet } from '../testing/modest-kubelet.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 
 const timeout = 1_200_000;
 t.setTimeout(timeout);

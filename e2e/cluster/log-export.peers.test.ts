@@ -4,11 +4,11 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../testing/local-cluster.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
-import { freePort } from '../testing/ports.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
+import { freePort } from '../../testing/ports.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { startCluster } from '../testing/local-cluster.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 import { countingWriter } from '../testing/writers.ts';
 

@@ -7,12 +7,12 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { pods, serviceAccounts } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { busyboxImage } from '../../node/images/testing/busybox-image.ts';
 import { named, pointerTo, writeLayout } from '../../node/images/testing/images.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { kuorum, startCluster } from '../testing/local-cluster.ts';
+import { kuorum, startCluster } from '../../testing/local-cluster.ts';
 
 const image = 'docker.io/library/busybox:1';
 const options = { skip: ociMissing() ?? false, timeout: 300_000 };

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { playSession, sessionOf } from '../testing/documented-session.ts';
-import { execute, freePortBlock } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { execute, freePortBlock } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { onOtherMachine, otherMachineLacks } from '../machines/other-machine.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 
 t.setTimeout(3_000_000); // for a file that hangs; busy machines are slow
 

@@ -5,10 +5,10 @@ import t from 'tap';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { nodes } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 import { prometheusObjects } from '../testing/peers/prometheus-pod.ts';
 import { dashboardQueries, prometheusFiles, renderStack } from '../testing/peers/prometheus-stack.ts';
 

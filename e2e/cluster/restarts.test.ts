@@ -1,8 +1,8 @@
 import t from 'tap';
 import { sleep } from '../../base/clock.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import { startCluster } from '../testing/local-cluster.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 
 t.setTimeout(600_000); // for a file that hangs; busy machines are slow
 

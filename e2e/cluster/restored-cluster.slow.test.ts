@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import t from 'tap';
-import { kuorum, startCluster } from '../testing/local-cluster.ts';
+import { kuorum, startCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { startCluster, startKuorum } from '../testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startCluster, startKuorum } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 import { strictWriter } from '../testing/writers.ts';
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 import { playSeparateComponents } from '../testing/separate-components.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

@@ -3,11 +3,11 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { buildOnce, execute, placeCluster } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { buildOnce, execute, placeCluster } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 import { countingWriter } from '../testing/writers.ts';
 
 const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 1_500_000 };

@@ -1,14 +1,14 @@
 /** A node on containerd, with `kuorum kubelet` or the real kubelet. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { loadState } from '../../cluster/layout/state.ts';
-import { issueCertificate } from '../../cluster/pki/certificate.ts';
-import { readPair } from '../../cluster/pki/cluster-pki.ts';
-import { kubeconfigFor } from '../../cluster/pki/kubeconfig-file.ts';
-import { kuorumProgram } from '../testing/local-cluster.ts';
+import { loadState } from '../../cluster/state/layout/state.ts';
+import { issueCertificate } from '../../cluster/state/pki/certificate.ts';
+import { readPair } from '../../cluster/state/pki/cluster-pki.ts';
+import { kubeconfigFor } from '../../cluster/state/pki/kubeconfig-file.ts';
+import { kuorumProgram } from '../../testing/local-cluster.ts';
 import type { Maker } from '../testing/maker.ts';
 import { modestKubelet } from '../testing/modest-kubelet.ts';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 
 export interface NodeSettings {
   readonly name: string;

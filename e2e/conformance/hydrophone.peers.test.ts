@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { kuorum, startCluster } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { kuorum, startCluster } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 import { buildHydrophoneImages, hydrophoneOutcomes, hydrophonePrograms, runHydrophone } from './hydrophone.ts';
 
 t.setTimeout(900_000); // for a file that hangs; busy machines are slow

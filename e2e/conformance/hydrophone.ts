@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { XMLParser } from 'fast-xml-parser';
 import { placeProgram, shellLayer } from '../testing/image-files.ts';
 import { buildImages } from '../testing/image-layout.ts';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 import type { TestOutcome } from './report.ts';
 
 /** The programs in the suite's image, by their names among the peers. */

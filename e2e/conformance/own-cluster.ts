@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { kuorum, startCluster } from '../testing/local-cluster.ts';
+import { kuorum, startCluster } from '../../testing/local-cluster.ts';
 import { buildConformanceImages } from './images.ts';
 import { buildAddonImages, installAddon } from '../testing/peers/kubeadm-addons.ts';
 import type { Addon } from '../testing/peers/kubeadm-addons.ts';

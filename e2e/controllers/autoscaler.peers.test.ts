@@ -6,7 +6,7 @@ import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.ts';
 import type { Event } from '../../api/types/core-v1.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import type { TestServer } from '../../apiserver/testing/test-server.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -21,7 +21,7 @@ import { AutoscalerCases } from '../testing/cases/autoscaler-cases.ts';
 import type { AutoscalerCase } from '../testing/cases/autoscaler-cases.ts';
 import { registerAdapter, startMetricsAdapter } from '../testing/peers/metrics-adapter.ts';
 import type { PreparedAnswers } from '../testing/peers/metrics-adapter.ts';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 
 t.setTimeout(900_000); // for a file that hangs; busy machines are slow

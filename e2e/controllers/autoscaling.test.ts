@@ -3,7 +3,7 @@ import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { deployments, horizontalPodAutoscalers, pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeObject } from '../../client/types.ts';
 import { startOneProcess } from '../testing/one-process.ts';
 

@@ -2,7 +2,7 @@ import t from 'tap';
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.ts';
 import type { ResourceClaim } from '../../api/types/resource-v1.ts';
 import * as refs from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
 import { startControlledApi } from '../testing/controlled-api.ts';
 

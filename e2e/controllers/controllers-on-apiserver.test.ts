@@ -1,7 +1,7 @@
 import t from 'tap';
 import { sleep } from '../../base/clock.ts';
 import * as refs from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { startControlledApi } from '../testing/controlled-api.ts';

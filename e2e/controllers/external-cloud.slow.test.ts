@@ -4,9 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Node, Service } from '../../api/types/core-v1.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { startCluster, startKuorum } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startCluster, startKuorum } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

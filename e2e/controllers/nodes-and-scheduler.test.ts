@@ -6,7 +6,7 @@ import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { Node, Pod, PodSpec } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { deployments, events, nodes, pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startOneProcess } from '../testing/one-process.ts';
 
 async function start(test: Test, nodeCount: number) {

@@ -9,10 +9,10 @@ import { startTestServer, type TestServer } from '../../apiserver/testing/test-s
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { claims, requests, rules, slices } from '../../controllers/manager/pool-status/testing/pools.ts';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 
 t.setTimeout(300_000);

@@ -1,12 +1,12 @@
 /** The controller of ResourcePoolStatusRequests, with the rights that it has in a cluster. */
 import t from 'tap';
 import type { ResourcePoolStatusRequestStatus } from '../../api/types/resource-v1alpha3.ts';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { resourcePoolStatusRequests, resourceSlices } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow

@@ -1,6 +1,6 @@
 import t from 'tap';
-import { ensureDefaultStorageClass } from '../../cluster/objects/default-storage-class.ts';
-import { kubectlBinaries } from '../testing/local-cluster.ts';
+import { ensureDefaultStorageClass } from '../../cluster/plan/objects/default-storage-class.ts';
+import { kubectlBinaries } from '../../testing/local-cluster.ts';
 import { startOneProcess } from '../testing/one-process.ts';
 import { createNamespace, ShellSession } from '../testing/shell-session.ts';
 import type { Step } from '../testing/shell-session.ts';

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import t from 'tap';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 import { serveRuntime } from './served-runtime.ts';
 
 const run = promisify(execFile);

@@ -6,7 +6,7 @@ import { makeImage } from '../../node/images/testing/images.ts';
 import type { MadeImage } from '../../node/images/testing/images.ts';
 import type { ImageConfig } from '../../node/images/manifest.ts';
 import type { ArchiveEntry } from '../../node/images/tar-archive.ts';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 
 const busybox = '/bin/busybox';
 

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { createCriClient } from '../../node/cri/client.ts';
 import { containerState } from '../../node/cri/types.ts';
 import type { CriContainer } from '../../node/cri/types.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { modestKubelet } from '../testing/modest-kubelet.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 import { serveRuntime } from './served-runtime.ts';
 
 const run = promisify(execFile);

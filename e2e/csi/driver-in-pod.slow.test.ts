@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { busyboxImage } from '../../node/images/testing/busybox-image.ts';
 import { named, pointerTo, writeLayout } from '../../node/images/testing/images.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { kuorum, startCluster } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { kuorum, startCluster } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(900_000); // for a file that hangs; busy machines are slow
 

@@ -3,13 +3,13 @@ import { createRequire } from 'node:module';
 import t from 'tap';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { ApiAccess } from '../../dashboard/proxy/api-access.ts';
 import { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { RecordFeed } from '../../dashboard/proxy/record/feed-record.ts';
 import type * as library from '../../library/types.ts';
-import { buildOnce, pause } from '../testing/local-cluster.ts';
+import { buildOnce, pause } from '../../testing/local-cluster.ts';
 
 t.setTimeout(900_000); // busy machines are slow
 const timeoutMs = 180_000;

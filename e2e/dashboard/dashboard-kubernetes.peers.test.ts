@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 import { Rest } from '../testing/rest.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';
 

@@ -4,7 +4,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { testRuntime } from '../../node/runtime/testing/runtime.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
 import { startOneNode } from '../testing/one-node.ts';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(300_000); // busy machines are slow
 

@@ -4,8 +4,8 @@ import type { Page } from 'playwright-core';
 import t from 'tap';
 import { clusterReplicas } from '../../cli/dashboard/cluster-replicas.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
-import { startCluster } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(900_000); // busy machines are slow
 

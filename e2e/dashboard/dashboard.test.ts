@@ -2,10 +2,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { addEvent, createNamespace, createWorkload, running, waitingFor } from '../../dashboard/testing/demo-shop.ts';
 import { openDashboard, openPage, reboundName, startBrowser } from '../testing/browser.ts';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(300_000); // busy machines are slow
 

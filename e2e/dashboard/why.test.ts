@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { Diagnosis } from '../../diagnosis/diagnosis.ts';
 import { startCluster } from '../../library/start-cluster.ts';
-import { buildOnce, kuorum } from '../testing/local-cluster.ts';
+import { buildOnce, kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(600_000); // busy machines are slow
 

@@ -14,9 +14,9 @@ import {
   secrets,
   serviceAccounts,
 } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { buildOnce, execute, kuorum } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { buildOnce, execute, kuorum } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // busy machines are slow
 

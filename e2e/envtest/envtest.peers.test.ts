@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { execute } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { execute } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(1_800_000); // the first run compiles client-go; busy machines are slow
 

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { makeImage, named, pointerTo, writeLayout } from '../../node/images/testing/images.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { execute, kuorum, startCluster } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { execute, kuorum, startCluster } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(1_800_000); // the first run compiles client-go; busy machines are slow
 

@@ -12,9 +12,9 @@ import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { contentOf, fill } from '../../store/etcd/testing/test-content.ts';
-import { execute, kuorum } from '../testing/local-cluster.ts';
-import { freePort } from '../testing/ports.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
+import { execute, kuorum } from '../../testing/local-cluster.ts';
+import { freePort } from '../../testing/ports.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
 import { etcdReleases } from '../testing/peers/real-etcd.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import t from 'tap';
 import { readSettings } from '../../cli/etcd/read-settings.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
-import { execute, freePortBlock, kuorum, startKuorum } from '../testing/local-cluster.ts';
-import type { Outcome } from '../testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { TestCa } from '../../testing/certificates.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import { execute, freePortBlock, kuorum, startKuorum } from '../../testing/local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 type Teardown = { teardown(fn: () => unknown): unknown };

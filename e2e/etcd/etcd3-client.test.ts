@@ -2,9 +2,9 @@
 import { Etcd3 } from 'etcd3';
 import type { IKeyValue, Watcher } from 'etcd3';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
-import { within } from '../testing/within.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import { within } from '../../testing/within.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
 const timeoutMs = 60_000;

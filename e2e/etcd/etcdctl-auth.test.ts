@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
-import { execute } from '../testing/local-cluster.ts';
-import type { Outcome } from '../testing/local-cluster.ts';
-import { etcdctlReleases, findPeer, lacking } from '../testing/peers.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { TestCa } from '../../testing/certificates.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import { execute } from '../../testing/local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
+import { etcdctlReleases, findPeer, lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
-import { etcdctlTimeouts, execute } from '../testing/local-cluster.ts';
-import { etcdctlReleases, findPeer } from '../testing/peers.ts';
-import { within } from '../testing/within.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import { etcdctlTimeouts, execute } from '../../testing/local-cluster.ts';
+import { etcdctlReleases, findPeer } from '../../testing/peers.ts';
+import { within } from '../../testing/within.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const timeoutMs = 60_000;

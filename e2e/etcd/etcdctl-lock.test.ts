@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { etcdctlTimeouts } from '../testing/local-cluster.ts';
-import { startMember } from '../testing/etcd-process.ts';
-import { etcdctlReleases, findPeer, lacking } from '../testing/peers.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { etcdctlTimeouts } from '../../testing/local-cluster.ts';
+import { startMember } from '../../testing/etcd-process.ts';
+import { etcdctlReleases, findPeer, lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const timeoutMs = 60_000;

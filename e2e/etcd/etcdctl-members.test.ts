@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { execute, freePortBlock, startKuorum } from '../testing/local-cluster.ts';
-import type { Outcome } from '../testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { execute, freePortBlock, startKuorum } from '../../testing/local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const program = '/usr/bin/etcdctl';

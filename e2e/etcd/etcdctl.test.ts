@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { etcdctlTimeouts, execute, startCluster } from '../testing/local-cluster.ts';
-import type { LocalCluster, Outcome } from '../testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { etcdctlTimeouts, execute, startCluster } from '../../testing/local-cluster.ts';
+import type { LocalCluster, Outcome } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const program = '/usr/bin/etcdctl';

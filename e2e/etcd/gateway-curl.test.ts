@@ -1,8 +1,8 @@
 import { execFile, spawn } from 'node:child_process';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
-import { startMember } from '../testing/etcd-process.ts';
-import { lacking } from '../testing/peers.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startMember } from '../../testing/etcd-process.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const base64 = (text: string): string => Buffer.from(text).toString('base64');

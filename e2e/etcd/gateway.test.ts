@@ -2,8 +2,8 @@ import { request as httpRequest } from 'node:http';
 import t from 'tap';
 import { gatewayCases, malformedCases } from '../testing/cases/gateway-cases.ts';
 import type { GatewayCase } from '../testing/cases/gateway-cases.ts';
-import { startMember } from '../testing/etcd-process.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { startMember } from '../../testing/etcd-process.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
-import { kuorum, startKuorum } from '../testing/local-cluster.ts';
-import { freePort } from '../testing/ports.ts';
+import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
+import { freePort } from '../../testing/ports.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const writers = 8;

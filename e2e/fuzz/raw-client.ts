@@ -1,6 +1,6 @@
 import { Agent, request } from 'node:https';
 import type { IncomingHttpHeaders } from 'node:http';
-import type { KeyPair } from '../../apiserver/testing/certificates.ts';
+import type { KeyPair } from '../../testing/certificates.ts';
 
 export interface RawAnswer {
   readonly status: number;

@@ -1,12 +1,12 @@
 /** Fuzzes exec, attach and port-forward. The client and the runtime send invalid data, and our API server and kubelet are between them. */
 import { connect, type TLSSocket } from 'node:tls';
-import { TestCa, type KeyPair } from '../../apiserver/testing/certificates.ts';
+import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { startTestServer, type TestServer } from '../../apiserver/testing/test-server.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom, type Random } from '../../base/random.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { CriClient } from '../../node/cri/client.ts';
 import { KubeletServer } from '../../node/kubelet/server/kubelet-server.ts';

@@ -1,6 +1,6 @@
 /** With `--emulated-version=1.36`, all requests get the answers of a real kube-apiserver with this flag. */
 import t from 'tap';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 import { allGroups } from './all-groups.ts';
 import type { KindAnswer } from './kind-case.ts';
 import { isKnownLine, knownDifference } from './known-differences.ts';

@@ -11,7 +11,7 @@ import { print } from '../../base/print.ts';
 import type { ResourceFacts } from '../../api/schema/table.ts';
 import type { Send } from '../kinds/play.ts';
 import { withRealServer } from '../kinds/real-server.ts';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 import { readBootstrapObjects } from './bootstrap-facts.ts';
 import { descriptionModule, readDescriptionData } from './descriptions.ts';
 import { readTypes } from './modules.ts';

@@ -1,6 +1,6 @@
 /** fabric8's client and the official Java client under JUnit. */
 import t from 'tap';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 import { copyOf, runsWithCluster } from './run-suite.ts';
 
 t.setTimeout(1_800_000); // the first run fetches the clients; busy machines are slow

@@ -1,8 +1,8 @@
 /** A new project of kubebuilder with defaulting, validating and conversion webhooks, tested by envtest on Kuorum. */
 import { join } from 'node:path';
 import t from 'tap';
-import { kuorum } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { kuorum } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 import { copyOf, runs } from './run-suite.ts';
 
 t.setTimeout(3_600_000); // the first run compiles client-go and controller-gen; busy machines are slow

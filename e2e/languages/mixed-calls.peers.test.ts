@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import type { Test } from 'tap';
-import { startCluster } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 import { copyOf, runs } from './run-suite.ts';
 
 t.setTimeout(3_600_000); // the first run fetches the clients; busy machines are slow

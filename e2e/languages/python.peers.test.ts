@@ -1,7 +1,7 @@
 /** An operator with kopf and its webhooks, and the official Python client, under pytest. */
 import { join } from 'node:path';
 import t from 'tap';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 import { copyOf, runs, runsWithCluster } from './run-suite.ts';
 
 t.setTimeout(1_800_000); // the first run fetches the packages; busy machines are slow

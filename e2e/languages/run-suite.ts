@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Test } from 'tap';
-import { execute, kuorumProgram } from '../testing/local-cluster.ts';
+import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
 
 const timeoutMs = 1_700_000;
 

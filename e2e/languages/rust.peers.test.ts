@@ -1,6 +1,6 @@
 /** An operator with kube-rs, and typed objects and watches, under cargo test. */
 import t from 'tap';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 import { copyOf, runs, runsWithCluster } from './run-suite.ts';
 
 t.setTimeout(3_600_000); // the first run fetches and compiles kube-rs; busy machines are slow

@@ -11,10 +11,10 @@ import { processStateOf } from '../../base/system/process-table.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps, deployments, leases } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type * as library from '../../library/types.ts';
-import { execute, kuorum } from '../testing/local-cluster.ts';
+import { execute, kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -12,10 +12,10 @@ import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient, KubeList, KubeObject } from '../../client/types.ts';
 import type * as library from '../../library/types.ts';
-import { kuorum } from '../testing/local-cluster.ts';
+import { kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(1_500_000); // busy machines are slow
 

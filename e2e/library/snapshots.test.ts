@@ -9,10 +9,10 @@ import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { deployments, jobs, namespaces, nodes, pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient, KubeObject } from '../../client/types.ts';
 import type * as library from '../../library/types.ts';
-import { kuorum } from '../testing/local-cluster.ts';
+import { kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

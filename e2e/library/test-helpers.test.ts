@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import type { V1Deployment } from '@kubernetes/client-node';
 import type * as library from '../../library/types.ts';
-import { kuorum } from '../testing/local-cluster.ts';
+import { kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

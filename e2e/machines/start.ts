@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
 import { patientTimeouts } from '../testing/machine-session.ts';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 import { Machine } from './machine.ts';
 import { onOtherMachine } from './other-machine.ts';
 

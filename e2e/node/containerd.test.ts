@@ -4,15 +4,15 @@ import { writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { deployments, endpointSlices, nodes, pods, services } from '../../client/resources.ts';
-import { machineAddresses } from '../../cluster/layout/machine-addresses.ts';
+import { machineAddresses } from '../../cluster/state/layout/machine-addresses.ts';
 import { containerdMissing, startContainerd, testImage } from '../../node/kubelet/testing/containerd.ts';
-import { placeCluster } from '../testing/local-cluster.ts';
+import { placeCluster } from '../../testing/local-cluster.ts';
 
 const fetchText = (url: string): Promise<string> =>
   new Promise((resolve, reject) => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { WebSocket } from 'ws';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { createCriClient } from '../../node/cri/client.ts';
 import { containerState } from '../../node/cri/types.ts';
 import { InitProcess } from '../../node/namespaces/init-process.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { createCriClient } from '../../node/cri/client.ts';
 import { containerState } from '../../node/cri/types.ts';
 import { ImageStore } from '../../node/images/image-store.ts';

@@ -9,11 +9,11 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import type { Node, Pod, PodSpec, Service } from '../../api/types/core-v1.ts';
 import { hostPort } from '../../base/net/host-port.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

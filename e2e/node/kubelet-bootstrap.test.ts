@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { certificateAt, startJoiningKubelet } from '../testing/joining-kubelet.ts';
 import { startOneNode } from '../testing/one-node.ts';
 

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { certificateSigningRequests, leases } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { certificateAt, startJoiningKubelet } from '../testing/joining-kubelet.ts';
 import { startOneNode } from '../testing/one-node.ts';
 

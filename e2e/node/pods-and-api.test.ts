@@ -3,11 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { TestCa } from '../../testing/certificates.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { startCluster } from '../testing/local-cluster.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
 import { Rest } from '../testing/rest.ts';
 
 const options = { skip: ociMissing() ?? false, timeout: 300_000 };

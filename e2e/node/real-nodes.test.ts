@@ -9,14 +9,14 @@ import type { ClusterStatus, ProcessStatus } from '../../cluster/cluster.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { subordinateIds } from '../../node/namespaces/subordinate-ids.ts';
 import { busyboxImage } from '../../node/images/testing/busybox-image.ts';
 import { named, pointerTo, writeLayout } from '../../node/images/testing/images.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { execute, kuorumProgram } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
-import { freePortBlock } from '../testing/ports.ts';
+import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
+import { freePortBlock } from '../../testing/ports.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -1,4 +1,4 @@
-import { execute } from '../testing/local-cluster.ts';
+import { execute } from '../../testing/local-cluster.ts';
 
 /** A command line: its arguments and standard input. */
 export interface Line {

@@ -4,8 +4,8 @@
  */
 import t from 'tap';
 import type { Test } from 'tap';
-import { startEtcd } from '../testing/etcd-process.ts';
-import { findPeer } from '../testing/peers.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import { findPeer } from '../../testing/peers.ts';
 import { readAnswers, writeAnswers } from './answers.ts';
 import type { Transcripts } from './answers.ts';
 import { etcdctlLines, typeLines } from './etcdctl-lines.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 import { allCases } from './all-cases.ts';
 import { readAnswers, writeAnswers } from './answers.ts';
 import type { Transcripts } from './answers.ts';

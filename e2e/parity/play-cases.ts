@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { startEtcd } from '../testing/etcd-process.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
 import type { Transcripts } from './answers.ts';
 import type { ParityCase } from './parity-case.ts';
 import { runCases } from './run-cases.ts';

@@ -1,6 +1,6 @@
 /** The cases of parity.test.ts on real etcds, and on Kuorum behind its other gRPC server. */
 import t from 'tap';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 import { allCases } from './all-cases.ts';
 import { readAnswers } from './answers.ts';
 import type { ParityCase } from './parity-case.ts';

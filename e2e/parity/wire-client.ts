@@ -3,7 +3,7 @@ import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import * as grpc from '@grpc/grpc-js';
 import { EtcdCalls } from '../../store/etcd/client/etcd-calls.ts';
 import type { Fields } from '../../store/etcd/client/etcd-calls.ts';
-import { within } from '../testing/within.ts';
+import { within } from '../../testing/within.ts';
 
 /** Long enough for a busy machine, because no case depends on this time. */
 const timeoutMs = 120_000;

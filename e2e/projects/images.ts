@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { placeProgram, placeWithLibraries, shellLayer } from '../testing/image-files.ts';
 import { buildImages } from '../testing/image-layout.ts';
 import type { Image } from '../testing/image-layout.ts';
-import { execute } from '../testing/local-cluster.ts';
+import { execute } from '../../testing/local-cluster.ts';
 
 /** The folder with the projects' own files. */
 export const projectsFolder = process.env['KUORUM_PROJECTS'];

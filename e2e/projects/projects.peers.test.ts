@@ -14,10 +14,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { selfSigned } from '../../cli/etcd/self-signed.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { buildProjectImages, projectsFolder } from './images.ts';
-import { execute, kuorum, startCluster } from '../testing/local-cluster.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { execute, kuorum, startCluster } from '../../testing/local-cluster.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 
 t.setTimeout(900_000);
 

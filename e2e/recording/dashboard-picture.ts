@@ -5,7 +5,7 @@ import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
 import { createShop } from '../../dashboard/testing/demo-shop.ts';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 
 const picture = 'docs/pictures/dashboard.png';
 const viewport = { width: 1120, height: 640 };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { print } from '../../base/print.ts';
 import { picturedSession } from '../testing/documented-session.ts';
-import { freePortBlock } from '../testing/ports.ts';
+import { freePortBlock } from '../../testing/ports.ts';
 import { terminalSvg } from './terminal-svg.ts';
 import type { TimedLine } from './terminal-svg.ts';
 

@@ -7,7 +7,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
 import { systemRandom } from '../../base/random.ts';
 import { nodes, podGroups, pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startScheduler } from '../../controllers/scheduler/scheduler.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 import { schedulerMissing } from './peer-scheduler.ts';

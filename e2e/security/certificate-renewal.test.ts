@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
-import { loadState } from '../../cluster/layout/state.ts';
-import type { Layout } from '../../cluster/layout/layout.ts';
+import { loadState } from '../../cluster/state/layout/state.ts';
+import type { Layout } from '../../cluster/state/layout/layout.ts';
 import { certificateRenewal } from '../../cluster/components/certificate-renewal.ts';
-import { ensurePki, readPair } from '../../cluster/pki/cluster-pki.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { pause, startCluster } from '../testing/local-cluster.ts';
+import { ensurePki, readPair } from '../../cluster/state/pki/cluster-pki.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { pause, startCluster } from '../../testing/local-cluster.ts';
 import { Rest } from '../testing/rest.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow

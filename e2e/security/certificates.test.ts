@@ -7,7 +7,7 @@ import type { CertificateSigningRequest } from '../../api/types/certificates-v1.
 import type { ConfigMap, Secret } from '../../api/types/core-v1.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { silentLog } from '../../base/log.ts';
-import { createCa } from '../../cluster/pki/certificate.ts';
+import { createCa } from '../../cluster/state/pki/certificate.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import {
   certificateSigningRequests as requests,
@@ -16,7 +16,7 @@ import {
   secrets,
   serviceAccounts,
 } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 

@@ -7,9 +7,9 @@ import { readEncryptionConfiguration } from '../../apiserver/storage/encryption/
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { WireClient } from '../parity/wire-client.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
-import { findPeer } from '../testing/peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 import { Rest } from '../testing/rest.ts';
 import { CertificateFolder } from '../testing/store-certificates.ts';
 

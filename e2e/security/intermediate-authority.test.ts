@@ -5,7 +5,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import t from 'tap';
-import { TestCa, type KeyPair } from '../../apiserver/testing/certificates.ts';
+import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { startTestServer, TestClient } from '../../apiserver/testing/test-server.ts';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';

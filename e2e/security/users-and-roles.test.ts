@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { patternOf, sessionOf } from '../testing/documented-session.ts';
-import { startEtcd } from '../testing/etcd-process.ts';
-import { execute } from '../testing/local-cluster.ts';
-import { lacking } from '../testing/peers.ts';
+import { startEtcd } from '../../testing/etcd-process.ts';
+import { execute } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { containerdClusterMissing } from '../conformance/containerd-cluster.ts';
 import { ownNamespaces } from '../../node/kubelet/testing/own-network.ts';
-import { lacking } from '../testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 import { makers } from '../testing/maker.ts';
 import { nameOf, printRow } from './print-row.ts';
 import type { Maker } from '../testing/maker.ts';

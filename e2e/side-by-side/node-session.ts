@@ -2,9 +2,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startContainerdCluster } from '../conformance/containerd-cluster.ts';
-import { kubectlBinaries } from '../testing/local-cluster.ts';
+import { kubectlBinaries } from '../../testing/local-cluster.ts';
 import { ShellSession } from '../testing/shell-session.ts';
 import type { Maker } from '../testing/maker.ts';
 

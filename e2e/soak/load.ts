@@ -2,8 +2,8 @@
 import { http1Client, http2Client, perform, stages } from '../../apiserver/transport/testing/raw-calls.ts';
 import { sleep } from '../../base/clock.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import type { LocalCluster } from '../testing/local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import type { LocalCluster } from '../../testing/local-cluster.ts';
 import { Rest } from '../testing/rest.ts';
 
 const timeoutMs = 300_000;

@@ -3,7 +3,7 @@ import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { childrenOf } from '../../base/system/process-table.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import type { LocalCluster } from '../testing/local-cluster.ts';
+import type { LocalCluster } from '../../testing/local-cluster.ts';
 import { Rest } from '../testing/rest.ts';
 import type { Figure } from './growth.ts';
 

@@ -20,7 +20,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { findPeer, lacking } from '../testing/peers.ts';
+import { findPeer, lacking } from '../../testing/peers.ts';
 import { type Suite, suites } from './suites.ts';
 
 const kuorum = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));

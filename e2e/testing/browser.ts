@@ -7,8 +7,8 @@ import type { Test } from 'tap';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
 import type { Dashboard, DashboardSettings } from '../../dashboard/proxy/dashboard.ts';
-import { buildOnce } from './local-cluster.ts';
-import { findPeer } from './peers.ts';
+import { buildOnce } from '../../testing/local-cluster.ts';
+import { findPeer } from '../../testing/peers.ts';
 
 /** A name that resolves to this machine, as an attacker's nameserver could make it. */
 export const reboundName = 'rebound.example';

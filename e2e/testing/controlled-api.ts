@@ -2,7 +2,7 @@ import type { Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { isNotFound } from '../../client/api-errors.ts';
 import { pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { startMemoryApi, testLog } from './memory-api.ts';

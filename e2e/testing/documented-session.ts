@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Test } from 'tap';
-import { pause } from './local-cluster.ts';
-import type { Outcome } from './local-cluster.ts';
+import { pause } from '../../testing/local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
 
 /** A command in a page, with the output that the page shows. */
 export interface Step {

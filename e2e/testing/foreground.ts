@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { pause, startKuorum } from './local-cluster.ts';
+import { pause, startKuorum } from '../../testing/local-cluster.ts';
 
 /** A command in the foreground with its output so far. */
 export class Foreground {

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { chmod, copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findPeer } from './peers.ts';
+import { findPeer } from '../../testing/peers.ts';
 
 const run = promisify(execFile);
 const busybox = '/bin/busybox';

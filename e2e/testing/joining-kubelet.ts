@@ -10,7 +10,7 @@ import type { Node } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
 import { certificateSigningRequests, clusterRoleBindings, nodes } from '../../client/resources.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
-import { kuorumProgram } from './local-cluster.ts';
+import { kuorumProgram } from '../../testing/local-cluster.ts';
 import type { OneNode } from './one-node.ts';
 
 /** Allows new nodes to request certificates, and existing nodes to renew theirs. */

@@ -4,10 +4,10 @@ import { startApiServer } from '../../apiserver/server.ts';
 import type { ApiServerOptions } from '../../apiserver/server-options.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
 import { createLog, silentLog } from '../../base/log.ts';
-import { createCa, issueCertificate } from '../../cluster/pki/certificate.ts';
-import type { KeyPair } from '../../cluster/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
+import type { KeyPair } from '../../cluster/state/pki/certificate.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 
 export const testLog = process.env['KUORUM_TEST_LOG'] ? createLog('test', 'debug') : silentLog;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { configMaps, serviceAccounts } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { autoscalerDefaults } from '../../controllers/manager/horizontal-pod-autoscaling/settings.ts';
 import type { AutoscalerSettings } from '../../controllers/manager/horizontal-pod-autoscaling/settings.ts';

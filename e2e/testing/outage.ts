@@ -1,8 +1,8 @@
 import { processStateOf } from '../../base/system/process-table.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { pause } from './local-cluster.ts';
-import type { LocalCluster } from './local-cluster.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { pause } from '../../testing/local-cluster.ts';
+import type { LocalCluster } from '../../testing/local-cluster.ts';
 import type { Writer } from './writers.ts';
 
 export interface Outage {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { execute } from './local-cluster.ts';
+import { execute } from '../../testing/local-cluster.ts';
 
 /** Runs a command, and throws unless it exits with 0. Resolves with its standard output. */
 export async function mustRun(file: string, ...args: string[]): Promise<string> {

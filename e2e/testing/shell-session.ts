@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { Test } from 'tap';
-import type { Outcome } from './local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
 
 /** The limit for a hanging line. It is longer than the lines' own time-outs, because busy machines are slow. */
 const timeoutMs = 180_000;

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { childrenOf } from '../../base/system/process-table.ts';
 import { searchPath } from '../../base/system/programs.ts';
 import { otherMachineLacks } from '../machines/other-machine.ts';
-import type { Outcome } from './local-cluster.ts';
+import type { Outcome } from '../../testing/local-cluster.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const env = { PATH: searchPath() };

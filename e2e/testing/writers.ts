@@ -3,10 +3,10 @@ import type { ConfigMap } from '../../api/types/core-v1.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps } from '../../client/resources.ts';
-import { pause } from './local-cluster.ts';
+import { pause } from '../../testing/local-cluster.ts';
 import { Rest } from './rest.ts';
 import type { Answer } from './rest.ts';
-import { within } from './within.ts';
+import { within } from '../../testing/within.ts';
 
 /** An acknowledged write with the times of its start and its answer by performance.now(). */
 export interface Acknowledged {

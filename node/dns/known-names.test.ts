@@ -2,7 +2,7 @@ import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { endpointSlices, services } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
 import { findName } from './cluster-names.ts';
 import { KnownNames } from './known-names.ts';

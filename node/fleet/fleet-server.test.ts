@@ -1,12 +1,12 @@
 import { tmpdir } from 'node:os';
 import t from 'tap';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { TestClient } from '../../apiserver/testing/test-server.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { leases, nodes, pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
 import { startFleet } from './fleet.ts';
 import type { Fleet } from './fleet.ts';

@@ -4,7 +4,7 @@ import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { leases, nodes, pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
 import { startFleet } from './fleet.ts';
 

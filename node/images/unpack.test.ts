@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
-import { lacking } from '../../e2e/testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 import { decompressed } from './decompress.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { hardLinkTo, symlinkTo, tarOf } from './testing/archives.ts';

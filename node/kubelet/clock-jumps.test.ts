@@ -3,7 +3,7 @@ import type { PodSpec } from '../../api/types/core-v1.ts';
 import { seededRandom } from '../../base/random.ts';
 import { jumpingClock } from '../../base/testing/jumping-clock.ts';
 import { configMaps, pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startNode } from './testing/node.ts';
 
 const minuteMs = 60_000;

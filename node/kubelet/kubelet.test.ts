@@ -5,7 +5,7 @@ import type { Node, Pod, PodSpec } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { version } from '../../base/version.ts';
 import { configMaps, leases, nodes, pods } from '../../client/resources.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { FakeStatus } from '../../client/testing/fake-api-server.ts';
 import { createCriClient } from '../cri/client.ts';
 import { startNode } from './testing/node.ts';

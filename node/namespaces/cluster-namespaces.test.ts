@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import type { InitProcess } from './init-process.ts';
 import { ClusterNamespaces } from './cluster-namespaces.ts';
 import { removeLeftCgroups } from './left-cgroups.ts';

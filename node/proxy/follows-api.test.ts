@@ -4,8 +4,8 @@ import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { freePorts } from '../../e2e/testing/ports.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { freePorts } from '../../testing/ports.ts';
 import { startServiceProxy } from './service-proxy.ts';
 
 const answerOf = (port: number): Promise<{ code: number | undefined; text: string }> =>

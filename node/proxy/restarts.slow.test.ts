@@ -5,9 +5,9 @@ import t from 'tap';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { sleep } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
-import { eventually } from '../../client/testing/eventually.ts';
-import { startKuorum } from '../../e2e/testing/local-cluster.ts';
-import { lacking } from '../../e2e/testing/peers.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startKuorum } from '../../testing/local-cluster.ts';
+import { lacking } from '../../testing/peers.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../kubelet/testing/own-network.ts';
 import { listedRules } from './nftables/listed-rules.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { lacking } from '../../e2e/testing/peers.ts';
+import { lacking } from '../../testing/peers.ts';
 
 const here = (name: string): string => fileURLToPath(new URL(`testing/${name}`, import.meta.url));
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import { createCriClient } from '../cri/client.ts';
 import type { CriClient } from '../cri/client.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { sleep } from '../../base/clock.ts';
 import type { NodeId } from '../core/types.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startGroup } from './testing/toy-group.ts';
 import type { ToyGroup } from './testing/toy-group.ts';
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { sleep, systemClock } from '../../base/clock.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { startGroup, toyId } from './testing/toy-group.ts';
 
 void t.test('three members elect a leader, and each accepts writes', async (t) => {

@@ -1,7 +1,7 @@
 import type { SimMember, Simulator } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 import { settleMembership } from './member-changes.ts';
-import { bytesOf } from '../check/wire.ts';
+import { bytesOf } from '../../check/wire.ts';
 import type { WatcherClient } from './watcher.ts';
 import type { WorkloadClient } from './workload.ts';
 

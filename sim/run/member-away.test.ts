@@ -5,7 +5,7 @@ import type { Simulator } from '../simulator/types.ts';
 import { FaultEnv } from './fault-env.ts';
 import { addMember } from './member-changes.ts';
 import { RunStats } from './stats.ts';
-import { bytesOf } from '../check/wire.ts';
+import { bytesOf } from '../../check/wire.ts';
 
 /** A simulation does not run within a promise job. */
 const inMacroTask = (action: () => void): Promise<void> =>

@@ -9,8 +9,8 @@ import type {
   TxnStep,
   WatchFilter,
   WatchRequest,
-} from '../check/history.ts';
-import type { Sorting } from '../check/wire.ts';
+} from '../../check/history.ts';
+import type { Sorting } from '../../check/wire.ts';
 
 /** A client's knowledge, from which it makes its requests. */
 export interface Knowledge {

@@ -1,6 +1,6 @@
 import type { EtcdMemberOptions } from '../../store/etcd/options/member-options.ts';
-import { checkHistory } from '../check/index.ts';
-import type { MemberState } from '../check/history.ts';
+import { checkHistory } from '../../check/index.ts';
+import type { MemberState } from '../../check/history.ts';
 import { CannotDrainError } from '../simulator/microtasks.ts';
 import { createSimulator } from '../simulator/simulator.ts';
 import type { SimFailure, Simulator, TraceSink } from '../simulator/types.ts';

@@ -1,4 +1,4 @@
-import type { Outcome, Request } from '../check/history.ts';
+import type { Outcome, Request } from '../../check/history.ts';
 
 /** Counters by name. `addAll` adds those of many runs. */
 export type Counts = Record<string, number>;

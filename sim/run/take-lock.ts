@@ -1,7 +1,7 @@
 import type { Random } from '../../base/random.ts';
-import type { LeaseName } from '../check/history.ts';
+import type { LeaseName } from '../../check/history.ts';
 import type { Place, SimClient } from '../simulator/types.ts';
-import { bytesOf, textOf } from '../check/wire.ts';
+import { bytesOf, textOf } from '../../check/wire.ts';
 import type { WorkloadParts } from './workload-parts.ts';
 
 const heldMsMax = 3000;

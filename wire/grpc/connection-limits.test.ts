@@ -1,7 +1,7 @@
 import http2 from 'node:http2';
 import { connect } from 'node:net';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { serveGrpcJs } from './grpc-js-server.ts';
 import { frameType, preface } from '../http2/frame.ts';
 import { serveGrpc } from './frames/grpc-server.ts';

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import { GrpcJsClient } from './grpc-js-client.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { Method, ServerStream } from './server.ts';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { pemTls } from './tls.ts';
 
 const asIs = { decode: (bytes: Uint8Array) => bytes, encode: (bytes: Uint8Array) => bytes };

@@ -9,7 +9,7 @@ import { serveGrpcJs } from './grpc-js-server.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { GrpcServer, GrpcServerOptions, Method, MessageCodec, ServerStream } from './server.ts';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 
 type Test = typeof t;
 type Teardown = { teardown(fn: () => unknown): unknown };

@@ -10,11 +10,11 @@ import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
-import { eventually } from '../../client/testing/eventually.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { serveGrpcJs } from './grpc-js-server.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import type { Method } from './server.ts';
-import { TestCa } from '../../apiserver/testing/certificates.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
 type Teardown = { teardown(fn: () => unknown): unknown };

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { Test } from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import { TestCa } from '../../testing/certificates.ts';
+import { TestCa } from '../../../testing/certificates.ts';
 import { startTestServer, type Answer, type TestServer } from '../../testing/test-server.ts';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import t from 'tap';
 import { dialUpgrade } from '../../../base/http/upgrade-tunnel.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { install, patch, removeAll, setUp } from '../testing/webhook-server.ts';
 
 void t.test('webhooks see connections, and may change their options', async (t) => {

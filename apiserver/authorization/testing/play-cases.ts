@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { UserInfo } from '../../../api/types/authentication-v1.ts';
 import { seededRandom } from '../../../base/random.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import {
   clients,
   Dice,

@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import { entryFor } from '../../registry/registry.ts';
 import { MemoryEtcd } from '../../storage/memory-etcd.ts';

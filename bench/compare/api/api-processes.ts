@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { freePort } from '../../../e2e/testing/ports.ts';
+import { freePort } from '../../../testing/ports.ts';
 import { CertificateFolder } from '../../../e2e/testing/store-certificates.ts';
 import { ApiConnection } from './api-connection.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';

@@ -13,7 +13,7 @@ import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { findPeer } from '../../../e2e/testing/peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 import { ApiProcesses } from './api-processes.ts';
 import { apiWorkloads, fill } from './api-workloads.ts';
 import type { ApiWorkload } from './api-workloads.ts';

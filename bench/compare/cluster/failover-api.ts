@@ -7,7 +7,7 @@
  */
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../base/clock.ts';
-import { startCluster } from '../../../e2e/testing/local-cluster.ts';
+import { startCluster } from '../../../testing/local-cluster.ts';
 import { converged, strikeLeader } from '../../../e2e/testing/outage.ts';
 import { countingWriter, creatingWriter } from '../../../e2e/testing/writers.ts';
 import { scheduling, summaryOf } from '../../report/summary.ts';

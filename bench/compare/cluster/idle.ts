@@ -9,7 +9,7 @@
  */
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { startCluster } from '../../../e2e/testing/local-cluster.ts';
+import { startCluster } from '../../../testing/local-cluster.ts';
 import { componentPids, cpuSeconds, wakeUps } from '../../load/process-usage.ts';
 import { saveResult } from '../report/save-result.ts';
 

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fileURLToPath } from 'node:url';
 import { createKubeClient } from '../../../client/kube-client.ts';
-import { findPeer } from '../../../e2e/testing/peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 import { ApiProcesses, token } from '../api/api-processes.ts';
 import { ControllerWork } from './controller-work.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';

@@ -11,7 +11,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fileURLToPath } from 'node:url';
-import { findPeer } from '../../../e2e/testing/peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 import { ApiConnection } from '../api/api-connection.ts';
 import { ApiProcesses, token } from '../api/api-processes.ts';
 import { PodsToSchedule, podKinds } from './pods-to-schedule.ts';

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { sleep } from '../../../base/clock.ts';
-import { findPeer } from '../../../e2e/testing/peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 import { longestTaskMs, probeScript, timeInPage } from './page-probe.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
 

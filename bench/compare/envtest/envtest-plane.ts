@@ -7,7 +7,7 @@ import { request } from 'node:https';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { freePort } from '../../../e2e/testing/ports.ts';
+import { freePort } from '../../../testing/ports.ts';
 import { CertificateFolder } from '../../../e2e/testing/store-certificates.ts';
 import { cpuSeconds, shareBytes } from '../../load/process-usage.ts';
 

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { findPeer } from '../../../e2e/testing/peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 import type * as library from '../../../library/types.ts';
 import { EnvtestPlane, writeFiles } from './envtest-plane.ts';
 import type { PlaneFiles, Programs } from './envtest-plane.ts';

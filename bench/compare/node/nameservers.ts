@@ -11,7 +11,7 @@ import { sleep, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
-import { findPeer } from '../../../e2e/testing/peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 import { clusterDns } from '../../../node/dns/cluster-dns.ts';
 import { KnownNames } from '../../../node/dns/known-names.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fileURLToPath } from 'node:url';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import { findPeer } from '../../../e2e/testing/peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 import { ApiConnection } from '../api/api-connection.ts';
 import { ApiProcesses, token } from '../api/api-processes.ts';
 import { connectionCosts, currentRules } from './connection-costs.ts';

@@ -15,7 +15,7 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { pods, serviceAccounts } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { placeCluster } from '../../../e2e/testing/local-cluster.ts';
+import { placeCluster } from '../../../testing/local-cluster.ts';
 import { ImageStore } from '../../../node/images/image-store.ts';
 import { busyboxImage } from '../../../node/images/testing/busybox-image.ts';
 import { named, pointerTo, writeLayout } from '../../../node/images/testing/images.ts';

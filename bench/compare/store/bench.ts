@@ -13,7 +13,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../base/clock.ts';
-import { findPeer } from '../../../e2e/testing/peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 import { thisMachine, workloadName } from '../../report/bench-result.ts';
 import type { Measurement } from '../../report/bench-result.ts';
 import { chartOf } from '../report/chart.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../../e2e/testing/ports.ts';
+import { freePorts } from '../../../testing/ports.ts';
 import { cpuSeconds, threadSeconds } from '../../load/process-usage.ts';
 import type { BenchRun } from '../../run/bench-run.ts';
 import { measureTemporary } from '../../run/measure-temporary.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Test } from 'tap';
-import { buildOnce } from '../../../e2e/testing/local-cluster.ts';
+import { buildOnce } from '../../../testing/local-cluster.ts';
 import type { ShakeOptions, ShakeResult } from '../../../library/shake-types.ts';
 import { shake } from '../../../library/shake.ts';
 

@@ -7,7 +7,7 @@ import type { Socket, Server as TcpServer } from 'node:net';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import type { Log } from '../../../base/log.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
-import type { Layout } from '../../layout/layout.ts';
+import type { Layout } from '../../state/layout/layout.ts';
 import type { NamedServices } from './serve-names.ts';
 
 interface PortFile {

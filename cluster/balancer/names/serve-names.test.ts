@@ -11,11 +11,11 @@ import { silentLog } from '../../../base/log.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { endpointSlices, ingresses, services } from '../../../client/resources.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
-import { freePortBlock } from '../../../e2e/testing/ports.ts';
+import { freePortBlock } from '../../../testing/ports.ts';
 import { dial } from '../../../node/router/dial.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
-import type { Layout } from '../../layout/layout.ts';
-import { createCa } from '../../pki/certificate.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { createCa } from '../../state/pki/certificate.ts';
 import { namesPortOf, serveNamesPort } from './names-port.ts';
 import { NamedServices } from './serve-names.ts';
 

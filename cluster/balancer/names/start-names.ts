@@ -1,8 +1,8 @@
 import type { Log } from '../../../base/log.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
-import type { Layout } from '../../layout/layout.ts';
-import { renewedPair } from '../../pki/renewed-pair.ts';
-import { latestLayout } from '../../layout/state.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { renewedPair } from '../../state/pki/renewed-pair.ts';
+import { latestLayout } from '../../state/layout/state.ts';
 import { nodesOf } from '../sockets/cluster-socket.ts';
 import { serviceDialer } from '../sockets/dial-service.ts';
 import { NamedServices } from './serve-names.ts';

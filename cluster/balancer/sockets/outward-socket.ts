@@ -3,7 +3,7 @@ import { socketIn } from '../../../base/net/unix-socket.ts';
 import { serveConnect } from '../../../node/router/connect-server.ts';
 import type { ConnectServer } from '../../../node/router/connect-server.ts';
 import { dial, DialError } from '../../../node/router/dial.ts';
-import type { Layout } from '../../layout/layout.ts';
+import type { Layout } from '../../state/layout/layout.ts';
 import { addressesIn } from './cluster-routes.ts';
 import type { ClusterRanges } from './cluster-routes.ts';
 

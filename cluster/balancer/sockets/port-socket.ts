@@ -8,7 +8,7 @@ import { portId, tooManyPorts } from '../../../node/ports/plan-host-ports.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import { ownerOfNodes } from '../../../node/ports/port-requests.ts';
 import type { PortAnswer, PortRequest } from '../../../node/ports/port-requests.ts';
-import type { Layout } from '../../layout/layout.ts';
+import type { Layout } from '../../state/layout/layout.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { outsideAddresses } from './outside-addresses.ts';
 import type { DialService } from './dial-service.ts';

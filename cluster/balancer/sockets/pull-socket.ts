@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
-import type { Layout } from '../../layout/layout.ts';
-import { ownProgram } from '../../layout/own-program.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { ownProgram } from '../../state/layout/own-program.ts';
 
 /** The most simultaneous pulls. Others wait for their turn. */
 const pullsMax = 4;

@@ -3,8 +3,8 @@ import type { ChildProcess } from 'node:child_process';
 import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { familiesOf } from '../../config/network-ranges.ts';
-import type { Layout } from '../../layout/layout.ts';
+import { familiesOf } from '../../state/config/network-ranges.ts';
+import type { Layout } from '../../state/layout/layout.ts';
 import { namespacesOf } from '../../processes/real-nodes.ts';
 import { planUplink, routesOutward, uplinkMissing } from './uplink-program.ts';
 

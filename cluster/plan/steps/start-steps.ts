@@ -1,25 +1,25 @@
 /** The steps that prepare, start and stop the components of this machine. */
 import { counted } from '../../../base/text/counted.ts';
 import { removeLeftCgroups } from '../../../node/namespaces/left-cgroups.ts';
-import { type Work, finishWork } from '../../changes/unfinished-work.ts';
-import { renewKubeconfigs } from '../../kubeconfig/merged-contexts.ts';
-import { replicaNamed, routerName } from '../../layout/layout.ts';
-import { keepSchedulerFile } from '../../layout/scheduler-configuration.ts';
-import { findState, loadState, saveState } from '../../layout/state.ts';
-import { everStarted, lossText } from '../../membership/lost-replicas.ts';
-import { drainNodes, nodesText } from '../../objects/drain-nodes.ts';
-import { ensureFirstObjects, untilAnswered } from '../../objects/first-objects.ts';
-import { copyRestoredVolumes } from '../../objects/restored-volumes.ts';
-import { ensureWantedNodes } from '../../objects/wanted-nodes.ts';
-import { ensurePki } from '../../pki/cluster-pki.ts';
+import { type Work, finishWork } from '../../members/changes/unfinished-work.ts';
+import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
+import { replicaNamed, routerName } from '../../state/layout/layout.ts';
+import { keepSchedulerFile } from '../../state/layout/scheduler-configuration.ts';
+import { findState, loadState, saveState } from '../../state/layout/state.ts';
+import { everStarted, lossText } from '../../members/lost-replicas.ts';
+import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
+import { ensureFirstObjects, untilAnswered } from '../objects/first-objects.ts';
+import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
+import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
+import { ensurePki } from '../../state/pki/cluster-pki.ts';
 import { endClients } from '../../processes/component-signals.ts';
 import { haltsOf } from '../../processes/fleet.ts';
 import type { RunState } from '../../processes/processes.ts';
 import { endUnusedNamespaces, stopComponents } from '../../processes/stop-components.ts';
-import { type Origin, noteOrigin } from '../../project/origin.ts';
-import { readinessChecks } from '../../start/readiness.ts';
-import { restartComponent } from '../../start/restart-component.ts';
-import { runningStart, startNow, untilReady } from '../../start/start-one.ts';
+import { type Origin, noteOrigin } from '../../state/project/origin.ts';
+import { readinessChecks } from '../start/readiness.ts';
+import { restartComponent } from '../start/restart-component.ts';
+import { runningStart, startNow, untilReady } from '../start/start-one.ts';
 import { type StepKind, list } from './step-kind.ts';
 
 /** Changes the members, so the other steps are planned after it. */
@@ -65,7 +65,7 @@ export const save: StepKind<{ changed: readonly string[] | undefined; origin: Or
 export const loadSnapshot: StepKind<{ file: string }> = {
   text: ({ file }) => `fill the store from ${file}`,
   perform: async ({ file }, { layout }) =>
-    (await import('../../snapshots/snapshot-file.ts')).beginWithSnapshotFile(layout.config, file),
+    (await import('../snapshots/snapshot-file.ts')).beginWithSnapshotFile(layout.config, file),
 };
 
 export const certificates: StepKind<{ names: readonly string[] }> = {

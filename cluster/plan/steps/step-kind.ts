@@ -1,9 +1,9 @@
 import type { KubeClient } from '../../../client/types.ts';
-import type { MachineTable, Machines } from '../../config/machine-table.ts';
-import type { Layout } from '../../layout/layout.ts';
-import type { ChangeLease } from '../../membership/change-lease.ts';
-import type { Say } from '../../membership/set-aside.ts';
-import type { Start } from '../../start/start-one.ts';
+import type { MachineTable, Machines } from '../../state/config/machine-table.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import type { ChangeLease } from '../../members/change-lease.ts';
+import type { Say } from '../../members/set-aside.ts';
+import type { Start } from '../start/start-one.ts';
 import type { Progress, StartOutcome } from '../start-outcome.ts';
 
 /** Runs some work while no other command changes this machine. */

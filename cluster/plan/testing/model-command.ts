@@ -1,10 +1,10 @@
 /** A command in the model. It gets its steps from the real planner, and yields wherever a fault or another command can come between. */
 import { UserError } from '../../../base/user-error.ts';
-import { otherMachines, ownMachine, withOnlyOwnReplicas } from '../../config/machine-table.ts';
-import type { MachineTable } from '../../config/machine-table.ts';
-import { layoutOf } from '../../layout/layout.ts';
-import { restartObstacle } from '../../membership/majority.ts';
-import { withChanged, withoutMachine } from '../../membership/table-changes.ts';
+import { otherMachines, ownMachine, withOnlyOwnReplicas } from '../../state/config/machine-table.ts';
+import type { MachineTable } from '../../state/config/machine-table.ts';
+import { layoutOf } from '../../state/layout/layout.ts';
+import { restartObstacle } from '../../members/majority.ts';
+import { withChanged, withoutMachine } from '../../members/table-changes.ts';
 import { type MemberWish, planMembers } from '../plan-members.ts';
 import { planRecovery } from '../plan-recovery.ts';
 import { planUpgrade } from '../plan-upgrade.ts';

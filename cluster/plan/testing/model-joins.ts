@@ -2,7 +2,7 @@
 import type { Random } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { version } from '../../../base/version.ts';
-import { type MachineTable, ownMachine } from '../../config/machine-table.ts';
+import { type MachineTable, ownMachine } from '../../state/config/machine-table.ts';
 import type { Invitation } from '../../link/token.ts';
 import { checkContinues, planAdmission, planJoin } from '../plan-join.ts';
 import { ModelCommand } from './model-command.ts';

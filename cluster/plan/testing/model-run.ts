@@ -1,11 +1,11 @@
 /** One seeded run of the model: random commands and faults, then a calm. docs/internals/machines.md has the rules that it checks. */
 import { type Random, seededRandom } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { isVoting, otherMachines, ownMachine } from '../../config/machine-table.ts';
+import { isVoting, otherMachines, ownMachine } from '../../state/config/machine-table.ts';
 import { yieldsToTwin } from '../../link/conflicts.ts';
-import { nextVoterChange } from '../../membership/table-changes.ts';
-import { tableOf } from '../../membership/testing/made-up-machines.ts';
-import { lossesText, newestTable } from '../../status/losses.ts';
+import { nextVoterChange } from '../../members/table-changes.ts';
+import { tableOf } from '../../members/testing/made-up-machines.ts';
+import { lossesText, newestTable } from '../../members/status/losses.ts';
 import { type MemberWish, removerOf } from '../plan-members.ts';
 import { ModelCommand, StepFailure, type Work } from './model-command.ts';
 import { ModelJoins } from './model-joins.ts';

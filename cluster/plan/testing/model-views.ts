@@ -1,11 +1,11 @@
 /** The observations of a command on a host of the model, in the types that the planner gets from real machines. */
 import type { Survivor } from '../../../store/etcd/member/member.ts';
-import { parseClusterConfig } from '../../config/cluster-config.ts';
-import type { ClusterConfig } from '../../config/config-schema.ts';
+import { parseClusterConfig } from '../../state/config/cluster-config.ts';
+import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import type { Asked } from '../../link/asked.ts';
-import type { MemberView } from '../../membership/healing-obstacle.ts';
-import type { ReplicaStatus } from '../../status/cluster-status.ts';
-import type { MachineFacts, MachineReport, Reports } from '../../status/machine-report.ts';
+import type { MemberView } from '../../members/healing-obstacle.ts';
+import type { ReplicaStatus } from '../../members/status/cluster-status.ts';
+import type { MachineFacts, MachineReport, Reports } from '../../members/status/machine-report.ts';
 import type { Finding } from '../choose-survivor.ts';
 import type { Membership, Observed } from '../observe.ts';
 import type { ObservedMembers } from '../plan-members.ts';

@@ -2,10 +2,10 @@
  * A model of machines, their links and the store, for the test of the rules for commands. The store commits at once on all members that
  * its leader reaches; Raft itself is the simulator's job. All decisions come from the product's pure functions.
  */
-import { isRecoveredFrom, isVoting, otherMachines, ownMachine } from '../../config/machine-table.ts';
-import type { Machine, MachineTable, Machines } from '../../config/machine-table.ts';
+import { isRecoveredFrom, isVoting, otherMachines, ownMachine } from '../../state/config/machine-table.ts';
+import type { Machine, MachineTable, Machines } from '../../state/config/machine-table.ts';
 import { answerToRecovery, isOutvoted } from '../../link/conflicts.ts';
-import type { ReplicaRole } from '../../membership/replica-roles.ts';
+import type { ReplicaRole } from '../../members/replica-roles.ts';
 import type { StoreMember } from '../plan-members.ts';
 
 export interface Member extends StoreMember {

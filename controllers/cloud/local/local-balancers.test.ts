@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import { silentLog } from '../../../base/log.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import { portId } from '../../../node/ports/plan-host-ports.ts';
 import { providerChecks } from '../provider-conformance.ts';

@@ -8,7 +8,7 @@ import {
   pods,
   volumeAttachments,
 } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
 void t.test('volumes are attached to their pods’ nodes, unless the driver needs no attachment', async (t) => {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { DaemonSet } from '../../../api/types/apps-v1.ts';
 import { controllerRevisions, daemonSets, nodes, pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 import { nodeOf } from './daemon-pod.ts';
 

@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../../api/types/apps-v1.ts';
 import { deployments, pods, replicaSets } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { isPodActive, isPodReady } from '../pod-state.ts';
 import { startCluster, template, web } from '../testing/cluster.ts';

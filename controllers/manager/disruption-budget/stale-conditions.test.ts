@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 import { staleFromMs } from './stale-conditions.ts';
 

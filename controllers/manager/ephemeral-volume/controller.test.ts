@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
 import { persistentVolumeClaims, pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
 void t.test('an ephemeral volume gets a claim that its pod owns, and gets it again', async (t) => {

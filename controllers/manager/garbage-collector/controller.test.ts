@@ -1,7 +1,7 @@
 import t from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { clusterRoles, configMaps, events, namespaces, secrets } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import type { Intercept } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';

@@ -3,7 +3,7 @@ import type { Test } from 'tap';
 import type { Job, JobSpec } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { events, jobs, pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 import { trackingFinalizer } from './view.ts';
 

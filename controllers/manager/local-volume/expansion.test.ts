@@ -3,7 +3,7 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/types
 import { provisionedBy } from '../../../api/volumes/binding.ts';
 import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
 void t.test('a claim of a local volume can grow', async (t) => {

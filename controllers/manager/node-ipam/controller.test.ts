@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { events, nodes } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startControllerManager } from '../controller-manager.ts';
 import { log, startCluster } from '../testing/cluster.ts';
 

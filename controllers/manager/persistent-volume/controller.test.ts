@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { podGroups, pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
 void t.test('a deleted pod group stays while it has pods that have not ended', async (test) => {

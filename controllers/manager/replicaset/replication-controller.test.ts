@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { ReplicationController } from '../../../api/types/core-v1.ts';
 import { pods, replicationControllers } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 
 void t.test(

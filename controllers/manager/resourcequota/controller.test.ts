@@ -2,7 +2,7 @@ import t from 'tap';
 import type { ResourceQuota } from '../../../api/types/core-v1.ts';
 import { sleep } from '../../../base/clock.ts';
 import { pods, resourceQuotas } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';
 

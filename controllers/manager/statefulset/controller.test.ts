@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { ControllerRevision, StatefulSet } from '../../../api/types/apps-v1.ts';
 import { controllerRevisions, persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 

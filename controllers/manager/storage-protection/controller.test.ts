@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { PersistentVolumeClaim } from '../../../api/types/core-v1.ts';
 import { persistentVolumeClaims, persistentVolumes, pods, volumeAttributesClasses } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { ResourceRef } from '../../../client/types.ts';
 import { startCluster } from '../testing/cluster.ts';
 

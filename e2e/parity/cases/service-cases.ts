@@ -1,4 +1,4 @@
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { group } from '../parity-case.ts';
 import type { ParityCase } from '../parity-case.ts';

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { Test } from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { createNamespace, ShellSession, untilPrints } from '../shell-session.ts';
 import type { SessionOptions } from '../shell-session.ts';
 

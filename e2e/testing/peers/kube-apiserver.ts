@@ -3,9 +3,9 @@ import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { eventually } from '../../../client/testing/eventually.ts';
-import { kuorumProgram } from '../local-cluster.ts';
-import { freePort } from '../ports.ts';
+import { eventually } from '../../../testing/eventually.ts';
+import { kuorumProgram } from '../../../testing/local-cluster.ts';
+import { freePort } from '../../../testing/ports.ts';
 import { Rest } from '../rest.ts';
 import { CertificateFolder } from '../store-certificates.ts';
 

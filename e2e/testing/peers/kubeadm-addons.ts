@@ -3,13 +3,13 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { loadState } from '../../../cluster/layout/state.ts';
+import { loadState } from '../../../cluster/state/layout/state.ts';
 import { placeProgram, placeWithLibraries, shellLayer } from '../image-files.ts';
 import { buildImages } from '../image-layout.ts';
 import type { Image } from '../image-layout.ts';
-import { execute } from '../local-cluster.ts';
-import type { LocalCluster } from '../local-cluster.ts';
-import { findPeer } from '../peers.ts';
+import { execute } from '../../../testing/local-cluster.ts';
+import type { LocalCluster } from '../../../testing/local-cluster.ts';
+import { findPeer } from '../../../testing/peers.ts';
 
 const run = promisify(execFile);
 

@@ -3,8 +3,8 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { encodeForStore } from '../../../apiserver/storage/stored-json.ts';
 import type { EtcdClient } from '../../../apiserver/storage/etcd-client.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
-import { TestCa } from '../../../apiserver/testing/certificates.ts';
+import { eventually } from '../../../testing/eventually.ts';
+import { TestCa } from '../../../testing/certificates.ts';
 import type { TestClient } from '../../../apiserver/testing/test-server.ts';
 
 /** The answers to requests for these paths below `/apis/`, with the query. */

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { findPeer } from '../peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 
 const meta = (name: string, namespace?: string, labels?: Record<string, string>) => ({ name, namespace, labels });
 const rbac = 'rbac.authorization.k8s.io';

@@ -4,7 +4,7 @@ import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { findPeer } from '../peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 
 const run = promisify(execFile);
 

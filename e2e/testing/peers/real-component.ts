@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { findPeer } from '../peers.ts';
+import { findPeer } from '../../../testing/peers.ts';
 
 const logBytesMax = 4 * 1024 * 1024;
 

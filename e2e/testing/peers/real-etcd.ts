@@ -1,4 +1,4 @@
-import { findPeer, lacking } from '../peers.ts';
+import { findPeer, lacking } from '../../../testing/peers.ts';
 
 /** Programs of one release of etcd. */
 export interface EtcdRelease {

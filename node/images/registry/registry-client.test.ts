@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
-import { createCa, issueCertificate } from '../../../cluster/pki/certificate.ts';
+import { createCa, issueCertificate } from '../../../cluster/state/pki/certificate.ts';
 import { digestOf } from '../digest.ts';
 import { ImageStore } from '../image-store.ts';
 import { makeImage } from '../testing/images.ts';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Clock } from '../../../base/clock.ts';
 import { systemClock } from '../../../base/clock.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { ContainerStopper } from './container-stopper.ts';
 import { container, pod } from '../testing/pods.ts';

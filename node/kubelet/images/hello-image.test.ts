@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { createCriClient } from '../../cri/client.ts';
 import { ociMissing } from '../../runtime/testing/busybox.ts';
 import { startNode } from '../testing/node.ts';

@@ -10,7 +10,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Secret } from '../../../api/types/core-v1.ts';
 import { secrets } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { containerdMissing, startContainerd, testImage } from '../testing/containerd.ts';
 import { startNode } from '../testing/node.ts';
 

@@ -7,7 +7,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { configMaps, events, leases, nodes, pods, secrets, services } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import { serveGrpc } from '../../../wire/grpc/frames/grpc-server.ts';
 import type { Method } from '../../../wire/grpc/server.ts';

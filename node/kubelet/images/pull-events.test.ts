@@ -1,5 +1,5 @@
 import t from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { ProgressReport } from '../../images/pull-progress.ts';
 import { tellProgress } from './pull-events.ts';
 

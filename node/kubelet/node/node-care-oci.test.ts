@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Container } from '../../../api/types/core-v1.ts';
 import { nodes } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { createCriClient } from '../../cri/client.ts';
 import { makeImage } from '../../images/testing/images.ts';
 import { ociMissing } from '../../runtime/testing/busybox.ts';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { PodActions } from './pod-actions.ts';
 import type { PodActionsOptions } from './pod-actions.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';

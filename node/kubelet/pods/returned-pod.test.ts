@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { startNode } from '../testing/node.ts';
 
 void t.test('a simulated pod that comes back from a snapshot continues with its old containers', async (t) => {

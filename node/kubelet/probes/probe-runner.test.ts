@@ -5,7 +5,7 @@ import t from 'tap';
 import type { Probe } from '../../../api/types/core-v1.ts';
 import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
 import { systemClock } from '../../../base/clock.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { GrpcCode } from '../../../wire/grpc/server.ts';
 import type { CriClient } from '../../cri/client.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { createCriClient } from '../../cri/client.ts';
 import { startRegistry } from '../../images/testing/registry.ts';
 import { ociMissing } from '../../runtime/testing/busybox.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Volume } from '../../../api/types/core-v1.ts';
 import { pods, secrets } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { PodSources } from './pod-sources.ts';
 import { startNode } from '../testing/node.ts';
 import { container, pod } from '../testing/pods.ts';

@@ -5,7 +5,7 @@ import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { createCriClient } from '../../cri/client.ts';
 import { localSettings } from '../configuration/fields.ts';
 import { startNode } from '../testing/node.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { cgroupRoots } from '../cgroups/cgroup-roots.ts';
 import { defaultSettings } from '../configuration/fields.ts';
 import { testImage } from './containerd.ts';

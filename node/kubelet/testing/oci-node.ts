@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Test } from 'tap';
 import type { ContainerStatus } from '../../../api/types/core-v1.ts';
 import { pods } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { createCriClient } from '../../cri/client.ts';
 import { ImageStore } from '../../images/image-store.ts';
 import { busyboxImage } from '../../images/testing/busybox-image.ts';

@@ -5,7 +5,7 @@ import type { Test } from 'tap';
 import type { ConfigMap, Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { configMaps, events, leases, nodes, pods, secrets, services } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import { createCriClient } from '../../cri/client.ts';
 import { testImage } from './containerd.ts';

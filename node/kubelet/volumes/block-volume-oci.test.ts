@@ -4,7 +4,7 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/types
 import { bindCompleted, provisionedBy } from '../../../api/volumes/binding.ts';
 import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../client/resources.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { ociMissing } from '../../runtime/testing/busybox.ts';
 import { hasLoopDevices } from './loop-device.ts';
 import { startOciNode } from '../testing/oci-node.ts';

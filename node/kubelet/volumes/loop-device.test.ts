@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { deviceFolderOf, fileAsDevice, hasLoopDevices, releaseDevices } from './loop-device.ts';
 
 const skip = !hasLoopDevices() && 'needs root and loop devices';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { lacking } from '../../../e2e/testing/peers.ts';
+import { lacking } from '../../../testing/peers.ts';
 import { expected } from '../testing/expected-answers.ts';
 import { expected as reach } from '../testing/expected-reach.ts';
 import { play, playsNot } from '../testing/play-in-namespaces.ts';

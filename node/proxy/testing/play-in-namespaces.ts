@@ -1,7 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { lacking } from '../../../e2e/testing/peers.ts';
+import { lacking } from '../../../testing/peers.ts';
 
 const here = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 

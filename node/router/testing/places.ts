@@ -10,7 +10,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { socketIn } from '../../../base/net/unix-socket.ts';
 import { serveOutward } from '../../../cluster/balancer/sockets/outward-socket.ts';
 import { serveResolver } from '../../../cluster/balancer/sockets/resolver-socket.ts';
-import type { Layout } from '../../../cluster/layout/layout.ts';
+import type { Layout } from '../../../cluster/state/layout/layout.ts';
 import { startClusterRouter } from '../cluster-router.ts';
 import { dialThrough } from '../dial.ts';
 import { startNodeRouter } from '../node-router.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../../base/clock.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { containerSpec } from '../bundle/container-spec.ts';
 import { capabilitiesIn } from '../bundle/capabilities.ts';
 import { isWhole, ownIds } from '../id-ranges.ts';

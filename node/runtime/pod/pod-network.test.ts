@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { ociMissing } from '../testing/busybox.ts';
 import { checkSysctls, hasNamespaces, makeNamespaces, removeNamespaces } from './pod-namespaces.ts';
 import { PodNetwork } from './pod-network.ts';

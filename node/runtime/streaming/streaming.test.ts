@@ -5,7 +5,7 @@ import { WebSocket } from 'ws';
 import { SpdyClient } from '../../../apiserver/streams/spdy-client.ts';
 import { channel } from '../../../base/http/channel-socket.ts';
 import { dialUpgrade } from '../../../base/http/upgrade-tunnel.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { ociMissing } from '../testing/busybox.ts';
 import { containerOf, podNamed, startContainer, testRuntime } from '../testing/runtime.ts';
 import { SpdyHeaderReader, spdyDictionary } from './spdy-headers.ts';

@@ -1,7 +1,7 @@
 import { readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { containerEventType, containerState, namespaceMode, sandboxState } from '../../cri/types.ts';
 import type { ContainerEvent, LinuxContainerSecurityContext } from '../../cri/types.ts';
 import { hasId, ownIds } from '../id-ranges.ts';

@@ -1,11 +1,11 @@
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { silentLog } from '../../../base/log.ts';
-import { freePort } from '../../../e2e/testing/ports.ts';
+import { freePort } from '../../../testing/ports.ts';
 import type { Message, NodeId } from '../../core/types.ts';
 import type { RaftMember } from '../member.ts';
 import { openRaftNode } from '../node.ts';

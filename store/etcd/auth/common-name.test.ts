@@ -1,6 +1,6 @@
 import * as grpc from '@grpc/grpc-js';
 import t from 'tap';
-import { TestCa } from '../../../apiserver/testing/certificates.ts';
+import { TestCa } from '../../../testing/certificates.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { refusal } from '../testing/test-membership.ts';

@@ -3,7 +3,7 @@ import { type Log, silentLog } from '../../../base/log.ts';
 import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 
 const zero = new Uint8Array(1);
 

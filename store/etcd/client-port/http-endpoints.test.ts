@@ -1,14 +1,14 @@
 import http2 from 'node:http2';
 import t from 'tap';
 import { sleep } from '../../../base/clock.ts';
-import { freePort } from '../../../e2e/testing/ports.ts';
+import { freePort } from '../../../testing/ports.ts';
 import { openRaftNode } from '../../../raft/runtime/node.ts';
 import { systemMemberPlatform } from '../member/member-platform.ts';
 import { startEtcdMember } from '../member/member.ts';
 import { grpcServerFrom } from '../options/grpc-server-choice.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions, TestCluster } from '../testing/test-cluster.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 
 interface Answer {
   status: number;

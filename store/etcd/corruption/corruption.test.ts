@@ -1,7 +1,7 @@
 import { Level } from 'level';
 import { join } from 'node:path';
 import t from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import { parseRecord, recordValue } from '../machine/records.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';

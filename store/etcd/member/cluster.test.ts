@@ -2,7 +2,7 @@ import t from 'tap';
 import type { LeaseGrantResponse, LeaseTimeToLiveResponse, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 
 const zero = new Uint8Array(1);
 

@@ -9,7 +9,7 @@ import type { Survivor } from './member.ts';
 import { appendToOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { decodeConfChange } from '../../../raft/core/conf-change-codec.ts';
 import { bytes, text } from '../testing/test-client.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { type Changed, grow, idOf, refusal, start } from '../testing/test-membership.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow

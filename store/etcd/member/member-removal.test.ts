@@ -2,7 +2,7 @@ import t from 'tap';
 import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import { bytes, text } from '../testing/test-client.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { start, refusal, idOf, peerUrlOf, grow, zero } from '../testing/test-membership.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow

@@ -6,7 +6,7 @@ import type { HashKVResponse, LeaseGrantResponse, RangeResponse, TxnResponse } f
 import { startEtcdMember } from './member.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 
 const run = promisify(execFile);
 const zero = new Uint8Array(1);

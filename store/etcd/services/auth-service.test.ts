@@ -11,7 +11,7 @@ import { silentLog } from '../../../base/log.ts';
 import type { Log } from '../../../base/log.ts';
 import { forceNewCluster } from '../member/member.ts';
 import { bytes, text } from '../testing/test-client.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { refusal, start } from '../testing/test-membership.ts';
 import { addUser, enableAuth, prefixOf, tokenOf } from '../testing/test-auth.ts';
 

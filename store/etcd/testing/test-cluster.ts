@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
-import { freePorts } from '../../../e2e/testing/ports.ts';
+import { freePorts } from '../../../testing/ports.ts';
 import { grpcServerFrom } from '../options/grpc-server-choice.ts';
 import { type EtcdMember, type EtcdMemberOptions, startEtcdMember } from '../member/member.ts';
 

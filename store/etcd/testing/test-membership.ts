@@ -1,5 +1,5 @@
 /** For tests of the membership. */
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { Member } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import type { EtcdMemberOptions } from '../member/member.ts';

@@ -22,7 +22,7 @@ import { restoreBackup } from '../backup/restore.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions, TestCluster } from '../testing/test-cluster.ts';
 import { fill } from '../testing/test-content.ts';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { takeSnapshot } from '../testing/test-snapshot.ts';
 import { verifyDirectory } from './verify-directory.ts';
 

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import t from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import { seededRandom } from '../../../base/random.ts';
-import { findPeer, lacking } from '../../../e2e/testing/peers.ts';
+import { findPeer, lacking } from '../../../testing/peers.ts';
 import { plainText } from '../plain-text.ts';
 import type { GrpcServerOptions, HttpHandler, Method } from '../server.ts';
 import { wholeBody } from '../testing/whole-body.ts';

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { GrpcError, grpcCode } from '../server.ts';
 import type { StreamHandler } from '../server.ts';
 import { serveGrpc } from './grpc-server.ts';

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import http2 from 'node:http2';
 import type { Readable } from 'node:stream';
 import t from 'tap';
-import { eventually } from '../../../client/testing/eventually.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { HttpHandler } from '../server.ts';
 import { wholeBody } from '../testing/whole-body.ts';
 import { serveGrpc } from './grpc-server.ts';

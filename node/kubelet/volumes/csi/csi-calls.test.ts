@@ -11,7 +11,7 @@ import { seededRandom } from '../../../../base/random.ts';
 import type { EventRecorder } from '../../../../client/events.ts';
 import { createKubeClient } from '../../../../client/kube-client.ts';
 import { csiDrivers, csiNodes, nodes } from '../../../../client/resources.ts';
-import { eventually } from '../../../../client/testing/eventually.ts';
+import { eventually } from '../../../../testing/eventually.ts';
 import { FakeApiServer } from '../../../../client/testing/fake-api-server.ts';
 import { serveGrpc } from '../../../../wire/grpc/frames/grpc-server.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';

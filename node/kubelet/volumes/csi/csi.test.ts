@@ -19,7 +19,7 @@ import {
   services,
   volumeAttachments,
 } from '../../../../client/resources.ts';
-import { eventually } from '../../../../client/testing/eventually.ts';
+import { eventually } from '../../../../testing/eventually.ts';
 import { FakeApiServer } from '../../../../client/testing/fake-api-server.ts';
 import { attachmentName } from '../../../../client/volume-attachment.ts';
 import { ociMissing } from '../../../runtime/testing/busybox.ts';

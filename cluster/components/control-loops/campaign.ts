@@ -1,0 +1,151 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { familyItems } from '../../../base/net/ip-block.ts';
+import type { Log } from '../../../base/log.ts';
+import { createKubeClient } from '../../../client/kube-client.ts';
+import { startLeaderElection } from '../../../client/leader-election.ts';
+import type { LeaderElectionOptions } from '../../../client/leader-election.ts';
+import type { LeaseWitness } from '../../../client/lease-witness.ts';
+import type { EtcdMember } from '../../../store/etcd/member/member.ts';
+import { socketIn } from '../../../base/net/unix-socket.ts';
+import { familiesOf, nodeBits } from '../../state/config/network-ranges.ts';
+import type { Layout, ReplicaPlace } from '../../state/layout/layout.ts';
+import { hasNodeNetwork } from '../../state/layout/node-network.ts';
+import { schedulerFileOf } from '../../state/layout/scheduler-configuration.ts';
+import { newIdentity } from './new-identity.ts';
+import type { Part } from '../../processes/lifecycle/process-life.ts';
+import { readPair } from '../../state/pki/cluster-pki.ts';
+import { pairPaths, renewedPair } from '../../state/pki/renewed-pair.ts';
+import type { LoopMonitor } from './loop-monitor.ts';
+import { leadInThread } from './lead-in-thread.ts';
+import { witnessOf } from './replica-witness.ts';
+import type { ControlLoopTask } from './task.ts';
+
+/** The Lease is long, because each renewal is a write on all replicas. Replicas notice a dead holder sooner, so only other programs wait this long. */
+const writtenLeaseMs = 60_000;
+/** The probe is rare, because the watched API server is in the same process, and the witness notices a failure sooner. */
+const probeAfterSilenceMs = 30_000;
+
+function electionTimes(
+  leaseMs: number,
+  hasWitness: boolean,
+): Required<Pick<LeaderElectionOptions, 'leaseDurationMs' | 'renewDeadlineMs' | 'retryPeriodMs' | 'renewPeriodMs'>> {
+  const leaseDurationMs = hasWitness ? Math.max(writtenLeaseMs, leaseMs) : leaseMs;
+  return {
+    leaseDurationMs,
+    renewDeadlineMs: (leaseDurationMs * 2) / 3,
+    retryPeriodMs: Math.round(leaseMs / 5),
+    renewPeriodMs: leaseDurationMs / (hasWitness ? 2 : 5),
+  };
+}
+
+function controllerSettings({ config, pkiDir }: Layout): ControlLoopTask['settings'] {
+  const { timeouts, network, apiServer } = config;
+  const clusterCidrs = familyItems(network.podCidr);
+  const maskSizes = familiesOf(network.podCidr).map((family) => nodeBits[family]);
+  return {
+    // our own nodes know their ranges, and stock kubelets do not
+    ...(apiServer.address !== '' && {
+      nodeRanges: { clusterCidrs, maskSizes, serviceCidrs: familyItems(network.serviceCidr) },
+    }),
+    rootCa: readFileSync(join(pkiDir, 'ca.crt'), 'utf8'),
+    clusterSigning: readPair(pkiDir, 'ca'),
+    serviceAccountKey: readFileSync(join(pkiDir, 'sa.key'), 'utf8'),
+    nodeMonitorGraceMs: timeouts.nodeGracePeriod,
+    nodeMonitorPeriodMs: Math.min(5000, Math.ceil(timeouts.nodeGracePeriod / 4)),
+  };
+}
+
+function cloudTask(layout: Layout): Pick<ControlLoopTask, 'cloud'> {
+  const { name, cloud, port, network } = layout.config;
+  if (cloud === 'external') return {};
+  return {
+    cloud: {
+      clusterName: name,
+      clusterCidr: network.podCidr,
+      apiPort: port,
+      ...(cloud !== 'local' && { provider: cloud }),
+      ...(hasNodeNetwork(layout) && { portsSocket: socketIn(layout.runDir, 'ports') }),
+    },
+  };
+}
+
+/** The user's changes. */
+export interface LoopSettings extends Pick<ControlLoopTask, 'controllers' | 'schedulerName' | 'schedulerFile'> {
+  readonly controllerSettings?: ControlLoopTask['settings'];
+}
+
+interface Candidate {
+  readonly loop: ControlLoopTask['loop'];
+  /** the user in its certificate */
+  readonly user: 'controller-manager' | 'scheduler';
+  readonly lease: string;
+}
+
+const candidates: readonly Candidate[] = [
+  { loop: 'controllers', user: 'controller-manager', lease: 'kube-controller-manager' },
+  { loop: 'scheduler', user: 'scheduler', lease: 'kube-scheduler' },
+];
+
+/** Campaigns for the Lease in the main thread, which is always responsive, and works in another thread while it holds the Lease. `servers` begins with the nearest. */
+async function campaign(
+  { loop, user, lease }: Candidate,
+  layout: Layout,
+  replica: ReplicaPlace,
+  servers: readonly string[],
+  witness: LeaseWitness | undefined,
+  monitor: LoopMonitor | undefined,
+  { controllers, controllerSettings: changed, schedulerName, schedulerFile }: LoopSettings,
+  log: Log,
+): Promise<Part> {
+  const userAgent = `kuorum-${user}/${replica.name}`;
+  const client = createKubeClient({
+    servers,
+    ...(await renewedPair(layout, user, log, 'ca')),
+    userAgent,
+    probeAfterSilenceMs,
+  });
+  const times = electionTimes(layout.config.timeouts.lease, witness !== undefined);
+  const task: ControlLoopTask = {
+    loop,
+    component: replica.name,
+    servers,
+    certificate: pairPaths(layout, user, 'ca'),
+    userAgent,
+    ...(loop === 'controllers' && {
+      controllers,
+      settings: { ...controllerSettings(layout), ...changed },
+      ...cloudTask(layout),
+    }),
+    ...(loop === 'scheduler' && { schedulerName, schedulerFile: schedulerFile ?? schedulerFileOf(layout) }),
+  };
+  const graceMs = Math.round(layout.config.timeouts.lease / 3);
+  const elector = startLeaderElection(
+    { client, namespace: 'kube-system', name: lease, identity: newIdentity(replica.name), ...times, witness, log },
+    (signal) => leadInThread(task, signal, { graceMs, monitor, log }),
+  );
+  const stop = async (): Promise<void> => {
+    await elector.stop();
+    await client.close();
+  };
+  return { name: loop, stop };
+}
+
+/** Starts the replica's campaigns for the Leases of the controllers and the scheduler. */
+export function startCampaigns(
+  layout: Layout,
+  replica: ReplicaPlace,
+  servers: readonly string[],
+  member: EtcdMember | undefined,
+  log: Log,
+  monitors: Partial<Readonly<Record<ControlLoopTask['loop'], LoopMonitor>>> = {},
+  settings: LoopSettings = {},
+): Promise<Part[]> {
+  return Promise.all(
+    candidates.map((candidate) => {
+      const witness = member && witnessOf(layout, replica, member);
+      const ownLog = log.child({ part: candidate.loop });
+      return campaign(candidate, layout, replica, servers, witness, monitors[candidate.loop], settings, ownLog);
+    }),
+  );
+}

@@ -1,0 +1,61 @@
+import { dirname, join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { systemClock, wallClockAheadMs } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { onClockFault } from '../../processes/faults/clock-fault.ts';
+import type { LoopMonitor } from './loop-monitor.ts';
+import { ownProgram } from '../../state/layout/own-program.ts';
+import type { ControlLoopTask, ThreadMessage } from './task.ts';
+
+/** Returns the loader of dist/control-loops.cjs. Threads always use the build, even if the process runs from its sources. */
+const builtThread = (): string => join(dirname(ownProgram().file), '..', 'bin', 'run-bundle.cjs');
+
+/** V8 would let the space for new objects grow to 48 MB, of which control loops need little. */
+const resourceLimits = { maxYoungGenerationSizeMb: 12 };
+
+export interface ThreadOptions {
+  /** After the term's end, another replica may lead after this time. A thread that still runs then is killed. */
+  readonly graceMs: number;
+  readonly log: Log;
+  /** can ask the thread for its metrics */
+  readonly monitor?: LoopMonitor;
+  /** the thread's program; by default the controllers and the scheduler */
+  readonly file?: string;
+}
+
+/**
+ * Runs a control loop in a separate thread until `signal` ends its term, so that its computations never delay heartbeats and answers
+ * of this process. Resolves when the thread has ended, and rejects if it ends by itself.
+ */
+export async function leadInThread(task: ControlLoopTask, signal: AbortSignal, options: ThreadOptions): Promise<void> {
+  const { graceMs, log, file = builtThread() } = options;
+  const thread = new Worker(file, {
+    workerData: { ...task, clockAheadMs: wallClockAheadMs() } satisfies ControlLoopTask,
+    resourceLimits,
+  });
+  const tell = (message: ThreadMessage): void => thread.postMessage(message, []);
+  let cancelEnd = (): void => {};
+  const stop = (): void => {
+    tell('stop');
+    cancelEnd = systemClock.after(graceMs, () => {
+      log.warn({ graceMs }, 'the thread did not stop in time; terminating it');
+      void thread.terminate();
+    });
+  };
+  const forgetClock = onClockFault(() => tell('clock'));
+  options.monitor?.follow(thread);
+  const forgetAdvance = systemClock.onAdvance?.((advanceMs) => tell({ advanceMs }));
+  if (signal.aborted) stop();
+  else signal.addEventListener('abort', stop, { once: true });
+  try {
+    await new Promise<void>((resolve, reject) => {
+      thread.once('error', reject);
+      thread.once('exit', () => (signal.aborted ? resolve() : reject(new Error('the thread exited unexpectedly'))));
+    });
+  } finally {
+    signal.removeEventListener('abort', stop);
+    cancelEnd();
+    forgetClock();
+    forgetAdvance?.();
+  }
+}

@@ -1,0 +1,67 @@
+import type { LeaseWitness } from '../../../client/lease-witness.ts';
+import type { EtcdMember } from '../../../store/etcd/member/member.ts';
+import { type Layout, type ReplicaPlace, everyPlace } from '../../state/layout/layout.ts';
+import { latestLayout } from '../../state/layout/state.ts';
+import { machineWith } from '../../processes/other-machines.ts';
+import { stateOf } from '../../processes/processes.ts';
+
+/** The share of a Lease's duration after which a holder without a connection has stopped its work. */
+const silentShare = 0.7;
+/** A change of the store's leader takes up to three election timeouts, until the new leader has heard from the others. */
+const silentElections = 3;
+
+export interface WitnessOptions {
+  /** this replica's name */
+  readonly own: string;
+  readonly replicas: readonly string[];
+  readonly silentMsMax: number;
+  readonly member: Pick<EtcdMember, 'linkTo'> & {
+    /** returns the store's leader according to this replica, or '' */
+    readonly leader: () => string;
+  };
+  /** returns true if the replica's process has ended, according to the operating system */
+  readonly hasEnded: (replica: string) => boolean;
+}
+
+/**
+ * Tells whether the holders of Leases still work. The store's members hear from each other three times a second, and the operating
+ * system knows which processes run.
+ */
+export class ReplicaWitness implements LeaseWitness {
+  readonly #options: WitnessOptions;
+  #hadLeader = true;
+
+  constructor(options: WitnessOptions) {
+    this.#options = options;
+  }
+
+  isGone(holder: string): boolean {
+    const { own, replicas, silentMsMax, member, hasEnded } = this.#options;
+    const name = holder.slice(0, holder.lastIndexOf('_'));
+    if (name === own) return true; // the holder was an earlier process of this replica
+    if (!replicas.includes(name)) return false;
+    const { isUp, silentMs = 0 } = member.linkTo(name);
+    return silentMs >= silentMsMax || (!isUp && hasEnded(name));
+  }
+
+  /** Returns true if there was no leader at two consecutive checks, because an election is shorter. */
+  isCutOff(): boolean {
+    const hasLeader = this.#options.member.leader() !== '';
+    const isCutOff = !hasLeader && !this.#hadLeader;
+    this.#hadLeader = hasLeader;
+    return isCutOff;
+  }
+}
+
+export function witnessOf(layout: Layout, replica: ReplicaPlace, member: EtcdMember): ReplicaWitness {
+  const { lease, election } = layout.config.timeouts;
+  const latest = latestLayout(layout);
+  return new ReplicaWitness({
+    own: replica.name,
+    replicas: everyPlace(layout).map(({ name }) => name),
+    silentMsMax: Math.max(lease * silentShare, election * silentElections),
+    member: { leader: () => member.status().leader, linkTo: (name) => member.linkTo(name) },
+    // only silence shows that a replica of another machine has ended
+    hasEnded: (name) => machineWith(latest(), name) === undefined && stateOf(layout, name).state === 'stopped',
+  });
+}

@@ -1,0 +1,45 @@
+import type { ControllerSettings } from '../../../controllers/manager/controller-context.ts';
+import type { SchedulerFile } from '../../state/layout/scheduler-configuration.ts';
+import type { TlsPaths } from '../../../wire/grpc/tls-files.ts';
+
+/** The options of a control loop's thread. It uses only the API, as its own user. */
+export interface ControlLoopTask {
+  readonly loop: 'controllers' | 'scheduler';
+  /** the component's name in each line of the log */
+  readonly component: string;
+  /** the URLs of API servers, the nearest first */
+  readonly servers: readonly string[];
+  readonly certificate: TlsPaths;
+  readonly userAgent: string;
+  /** milliseconds by which the replica's clock is ahead of the machine's */
+  readonly clockAheadMs?: number;
+  readonly settings?: Partial<ControllerSettings>;
+  /** the chosen controllers, as in `--controllers`; default all */
+  readonly controllers?: readonly string[] | undefined;
+  readonly schedulerName?: string | undefined;
+  readonly schedulerFile?: SchedulerFile | undefined;
+  /** absent if other programs connect the cluster with its cloud */
+  readonly cloud?: CloudTask;
+}
+
+/** The cloud, whose controllers run in the same thread. */
+export interface CloudTask {
+  readonly clusterName: string;
+  readonly clusterCidr: string;
+  /** a provider's file; absent if this machine is the cloud */
+  readonly provider?: string;
+  readonly apiPort: number;
+  /** the socket of the process that listens on this machine; absent if all pods are simulated */
+  readonly portsSocket?: string;
+}
+
+/**
+ * `stop` ends the work and the thread. `clock` tells that a test has changed the process' clock. `metrics` asks for a ThreadMetrics.
+ * `advanceMs` lets time pass.
+ */
+export type ThreadMessage = 'stop' | 'clock' | 'metrics' | { readonly advanceMs: number };
+
+/** The thread's metrics in Prometheus' text format. */
+export interface ThreadMetrics {
+  readonly metrics: string;
+}

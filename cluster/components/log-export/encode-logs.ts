@@ -1,0 +1,74 @@
+import { version } from '../../../base/version.ts';
+import { loadProto } from '../../../wire/proto/load.ts';
+import { otlpLogsProto } from '../../../wire/proto/otlp-logs.ts';
+import type { Attributes, LogGroup, LogRecord } from './log-record.ts';
+
+export type Encoding = 'protobuf' | 'json';
+export const mediaTypes: Readonly<Record<Encoding, string>> = {
+  protobuf: 'application/x-protobuf',
+  json: 'application/json',
+};
+
+interface Answer {
+  readonly partialSuccess?: { readonly rejectedLogRecords?: number | string; readonly errorMessage?: string };
+}
+
+const proto = loadProto(otlpLogsProto);
+const request = proto.codec('opentelemetry.ExportLogsServiceRequest');
+const answer = proto.codec<Answer>('opentelemetry.ExportLogsServiceResponse');
+
+/** The numbers of https://opentelemetry.io/docs/specs/otel/logs/data-model/#field-severitynumber */
+const severities: Readonly<Record<string, number>> = {
+  TRACE: 1,
+  DEBUG: 5,
+  INFO: 9,
+  NOTICE: 10,
+  WARN: 13,
+  ERROR: 17,
+  CRITICAL: 18,
+  FATAL: 21,
+};
+
+const valueOf = (value: string | number | boolean): object => {
+  if (typeof value === 'string') return { stringValue: value };
+  if (typeof value === 'boolean') return { boolValue: value };
+  return Number.isSafeInteger(value) ? { intValue: BigInt(value) } : { doubleValue: value };
+};
+const keyValues = (attributes: Attributes): object[] =>
+  Object.entries(attributes).map(([key, value]) => ({ key, value: valueOf(value) }));
+
+const recordOf = ({ timeNs, severity, text, attributes }: LogRecord, observedTimeUnixNano: bigint): object => ({
+  ...(timeNs > 0n && { timeUnixNano: timeNs }),
+  observedTimeUnixNano,
+  ...(severity !== undefined && { severityText: severity, severityNumber: severities[severity] ?? 0 }),
+  body: { stringValue: text },
+  attributes: keyValues(attributes),
+});
+
+/** Returns the body of a request that exports these logs. */
+export function encodeLogs(groups: readonly LogGroup[], encoding: Encoding, nowMs: number): Uint8Array {
+  const observedNs = BigInt(Math.floor(nowMs)) * 1_000_000n;
+  const resourceLogs = groups.map(({ resource, scope, records }) => ({
+    resource: { attributes: keyValues(resource) },
+    scopeLogs: [{ scope: { name: scope, version }, logRecords: records.map((each) => recordOf(each, observedNs)) }],
+  }));
+  if (encoding === 'protobuf') return request.encode({ resourceLogs });
+  // JSON has 64-bit integers as strings
+  const text = JSON.stringify({ resourceLogs }, (_, value: unknown) =>
+    typeof value === 'bigint' ? String(value) : value,
+  );
+  return Buffer.from(text);
+}
+
+/** Returns how many records the collector did not take, and why. Some collectors answer with an empty body. */
+export function rejectedIn(body: Buffer, contentType: string): { readonly records: number; readonly why: string } {
+  let found: Answer = {};
+  try {
+    const isJson = contentType.startsWith(mediaTypes.json);
+    found = isJson ? (JSON.parse(body.toString() || '{}') as Answer) : answer.decode(body);
+  } catch {
+    // the status says that it took them
+  }
+  const { rejectedLogRecords = 0, errorMessage = '' } = found.partialSuccess ?? {};
+  return { records: Number(rejectedLogRecords), why: errorMessage };
+}

@@ -1,0 +1,114 @@
+import type { Event } from '../../../api/types/core-v1.ts';
+import { sleep } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { ListWatch } from '../../../client/list-watch.ts';
+import type { Follower } from '../../../client/list-watch.ts';
+import { events } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { timeNsOf } from './log-record.ts';
+import type { Attributes, LogGroup } from './log-record.ts';
+
+/** Above this, the watch waits. */
+const waitingMax = 1000;
+const roomCheckMs = 100;
+
+interface Noted {
+  readonly revision: number;
+  readonly group: LogGroup;
+}
+
+const withoutEmpty = (values: Readonly<Record<string, string | number | undefined>>): Attributes =>
+  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== '')) as Attributes;
+
+/** Returns an event as a log, with the attributes that the Collector's own receiver of events (`k8s_events`) gives it. */
+export function eventLog(event: Event): LogGroup {
+  const { metadata, involvedObject: object, source = {} } = event;
+  const at = event.eventTime ?? event.lastTimestamp ?? event.firstTimestamp ?? metadata.creationTimestamp ?? '';
+  return {
+    scope: 'kuorum.dev/events',
+    resource: withoutEmpty({
+      'service.name': event.reportingComponent || source.component || 'kubernetes',
+      'k8s.node.name': source.host,
+      'k8s.object.kind': object.kind,
+      'k8s.object.name': object.name,
+      'k8s.object.uid': object.uid,
+      'k8s.object.fieldpath': object.fieldPath,
+      'k8s.object.api_version': object.apiVersion,
+      'k8s.object.resource_version': object.resourceVersion,
+    }),
+    records: [
+      {
+        timeNs: timeNsOf(at),
+        severity: event.type === 'Warning' ? 'WARN' : 'INFO',
+        text: event.message ?? '',
+        attributes: withoutEmpty({
+          'k8s.event.reason': event.reason,
+          'k8s.event.action': event.action,
+          'k8s.event.start_time': event.firstTimestamp ?? undefined,
+          'k8s.event.name': metadata.name,
+          'k8s.event.uid': metadata.uid,
+          'k8s.namespace.name': object.namespace ?? metadata.namespace,
+          'k8s.event.count': event.count,
+        }),
+      },
+    ],
+  };
+}
+
+const revisionOf = ({ metadata }: { metadata?: { resourceVersion?: string } }): number =>
+  Number(metadata?.resourceVersion ?? 0);
+
+/** Follows the cluster's events. The API server keeps them for an hour, so none is lost in between. */
+export class EventFeed {
+  readonly #client: KubeClient;
+  readonly #clock: Clock;
+  readonly #waiting: Noted[] = [];
+  /** the revision up to which events were noted */
+  #revision: number;
+
+  /** Begins after `revision`: 0 for all events that are there. */
+  constructor(client: KubeClient, revision: number, clock: Clock) {
+    this.#client = client;
+    this.#revision = revision;
+    this.#clock = clock;
+  }
+
+  /** Returns the oldest events, and the revision up to which they are complete. */
+  peek(): { readonly groups: readonly LogGroup[]; readonly revision: number } {
+    return { groups: this.#waiting.map(({ group }) => group), revision: this.#revision };
+  }
+
+  /** Removes the `count` oldest events. */
+  drop(count: number): void {
+    this.#waiting.splice(0, count);
+  }
+
+  run(signal: AbortSignal): Promise<void> {
+    let listed: Event[] = [];
+    const follower: Follower<Event> = {
+      begin: () => void (listed = []),
+      page: ({ items }) => {
+        for (const event of items) listed.push(event);
+        return true;
+      },
+      complete: (version) => this.#noteList(listed.splice(0), Number(version), signal),
+      event: (type, event) => (type === 'DELETED' ? undefined : this.#note(event, signal)),
+    };
+    return new ListWatch(this.#client.resource(events), {}, follower, { clock: this.#clock }).run(signal);
+  }
+
+  async #noteList(listed: Event[], revision: number, signal: AbortSignal): Promise<void> {
+    // a cluster that was restored from a backup counts from an earlier revision
+    if (revision < this.#revision) this.#revision = 0;
+    for (const event of listed.sort((a, b) => revisionOf(a) - revisionOf(b))) await this.#note(event, signal);
+    this.#revision = Math.max(this.#revision, revision);
+  }
+
+  async #note(event: Event, signal: AbortSignal): Promise<void> {
+    const revision = revisionOf(event);
+    if (revision <= this.#revision) return;
+    while (this.#waiting.length >= waitingMax) await sleep(roomCheckMs, this.#clock, signal);
+    this.#waiting.push({ revision, group: eventLog(event) });
+    this.#revision = revision;
+  }
+}

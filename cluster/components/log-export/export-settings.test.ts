@@ -1,0 +1,51 @@
+import t from 'tap';
+import { parseClusterConfig } from '../../state/config/cluster-config.ts';
+import { exportSettingsOf } from './export-settings.ts';
+
+const settingsOf = (yaml: string, environment: Record<string, string>) =>
+  exportSettingsOf(parseClusterConfig(yaml, 'c').otlp, environment);
+
+const own = 'otlp: {endpoint: "http://collector:4318/"}';
+
+void t.test('the environment says where logs go, as for all programs with OpenTelemetry', (t) => {
+  const all = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://a:4318' };
+  t.equal(settingsOf('', {}), undefined);
+  t.hasStrict(settingsOf('', all), {
+    url: 'http://a:4318/v1/logs',
+    encoding: 'protobuf',
+    isGzipped: true,
+    timeoutMs: 10_000,
+  });
+  t.equal(settingsOf('', { ...all, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://b/in' })?.url, 'http://b/in');
+  t.equal(settingsOf('', { ...all, OTEL_LOGS_EXPORTER: 'none' }), undefined);
+  t.equal(settingsOf('', { ...all, OTEL_SDK_DISABLED: 'true' }), undefined);
+  const others = {
+    OTEL_EXPORTER_OTLP_HEADERS: 'api-key=a%20b, tenant=1',
+    OTEL_EXPORTER_OTLP_TIMEOUT: '500',
+    OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc',
+    OTEL_EXPORTER_OTLP_LOGS_PROTOCOL: 'http/json',
+    OTEL_EXPORTER_OTLP_COMPRESSION: 'none',
+    OTEL_RESOURCE_ATTRIBUTES: 'deployment.environment.name=ci',
+  };
+  t.hasStrict(settingsOf('', { ...all, ...others }), {
+    headers: { 'api-key': 'a b', tenant: '1' },
+    timeoutMs: 500,
+    encoding: 'json',
+    isGzipped: false,
+    attributes: { 'deployment.environment.name': 'ci' },
+  });
+  t.throws(() => settingsOf('', { ...all, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' }), {
+    message: /http\/protobuf or http\/json/,
+  });
+  t.end();
+});
+
+void t.test('cluster.yaml overrides the environment', (t) => {
+  const environment = { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://a', OTEL_LOGS_EXPORTER: 'none' };
+  t.equal(settingsOf(own, environment)?.url, 'http://collector:4318/v1/logs');
+  t.strictSame(settingsOf('otlp: {endpoint: "http://a", logs: [audit, containers]}', {})?.kinds, [
+    'containers',
+    'audit',
+  ]);
+  t.end();
+});

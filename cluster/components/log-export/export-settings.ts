@@ -1,0 +1,110 @@
+import { readFileSync } from 'node:fs';
+import { messageOf } from '../../../base/message-of.ts';
+import type { ClusterConfig } from '../../state/config/config-schema.ts';
+import type { Encoding } from './encode-logs.ts';
+import type { Attributes } from './log-record.ts';
+
+export type LogKind = 'containers' | 'components' | 'events' | 'audit';
+
+export interface ExportSettings {
+  /** `http://127.0.0.1:4318/v1/logs` */
+  readonly url: string;
+  readonly kinds: readonly LogKind[];
+  readonly headers: Readonly<Record<string, string>>;
+  readonly encoding: Encoding;
+  readonly isGzipped: boolean;
+  readonly timeoutMs: number;
+  /** attributes that all exported records share */
+  readonly attributes: Attributes;
+  readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const timeoutMsDefault = 10_000;
+const encodings: Readonly<Record<string, Encoding>> = { 'http/protobuf': 'protobuf', 'http/json': 'json' };
+
+/** Reads `key=value,key=value` with values as in URLs. */
+function pairsIn(text: string): Record<string, string> {
+  const pairs = text.split(',').flatMap((pair) => {
+    const at = pair.indexOf('=');
+    return at < 1 ? [] : [[pair.slice(0, at).trim(), decoded(pair.slice(at + 1).trim())] as const];
+  });
+  return Object.fromEntries(pairs);
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text; // it has a % of its own
+  }
+}
+
+/** Returns a setting for logs, or else for all signals. Empty variables count as not set. */
+const settingIn =
+  (environment: Environment) =>
+  (name: string): string | undefined =>
+    environment[`OTEL_EXPORTER_OTLP_LOGS_${name}`] || environment[`OTEL_EXPORTER_OTLP_${name}`] || undefined;
+
+const isDisabled = (environment: Environment): boolean =>
+  environment['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || environment['OTEL_LOGS_EXPORTER'] === 'none';
+
+/** Paths are added as by OpenTelemetry's own exporters: an endpoint for logs alone is the whole URL. */
+function urlOf({ endpoint }: ClusterConfig['otlp'], environment: Environment): string | undefined {
+  const ofAll = endpoint || environment['OTEL_EXPORTER_OTLP_ENDPOINT'];
+  const own = endpoint ? undefined : environment['OTEL_EXPORTER_OTLP_LOGS_ENDPOINT'];
+  return own || (ofAll && `${ofAll.replace(/\/+$/, '')}/v1/logs`) || undefined;
+}
+
+/**
+ * Returns where the cluster sends its logs. cluster.yaml and flags override the environment. Undefined if nobody has named a collector.
+ * Throws an Error that names an invalid variable.
+ */
+export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Environment): ExportSettings | undefined {
+  if (otlp.endpoint === '' && isDisabled(environment)) return undefined;
+  const url = urlOf(otlp, environment);
+  if (url === undefined) return undefined;
+  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) throw new Error(`the OTLP endpoint ${url} is no URL`);
+  const setting = settingIn(environment);
+  const protocol = setting('PROTOCOL') ?? 'http/protobuf';
+  const encoding = encodings[protocol];
+  if (encoding === undefined) {
+    throw new Error(`OTEL_EXPORTER_OTLP_PROTOCOL is ${protocol}; logs go by http/protobuf or http/json`);
+  }
+  const timeoutMs = Number(setting('TIMEOUT') ?? timeoutMsDefault);
+  if (!(timeoutMs > 0)) throw new Error(`OTEL_EXPORTER_OTLP_TIMEOUT is ${setting('TIMEOUT')}, not milliseconds`);
+  return {
+    url,
+    kinds: otlp.logs as readonly LogKind[],
+    headers: { ...pairsIn(setting('HEADERS') ?? ''), ...pairsIn(otlp.headers.join(',')) },
+    encoding,
+    isGzipped: setting('COMPRESSION') !== 'none',
+    timeoutMs,
+    attributes: pairsIn(environment['OTEL_RESOURCE_ATTRIBUTES'] ?? ''),
+    tls: tlsOf(setting),
+  };
+}
+
+function tlsOf(setting: (name: string) => string | undefined): ExportSettings['tls'] {
+  const names = { ca: 'CERTIFICATE', cert: 'CLIENT_CERTIFICATE', key: 'CLIENT_KEY' };
+  const files = Object.entries(names).flatMap(([part, name]) => {
+    const file = setting(name);
+    if (file === undefined) return [];
+    try {
+      return [[part, readFileSync(file, 'utf8')] as const];
+    } catch (error) {
+      throw new Error(`OTEL_EXPORTER_OTLP_${name}: ${messageOf(error)}`, { cause: error });
+    }
+  });
+  return Object.fromEntries(files);
+}
+
+/** Returns which logs are exported; none if the settings are wrong, which the balancer reports. */
+export function exportedKinds(otlp: ClusterConfig['otlp'], environment: Environment): readonly LogKind[] {
+  try {
+    return exportSettingsOf(otlp, environment)?.kinds ?? [];
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,29 @@
+import { statSync } from 'node:fs';
+import { namesIn } from '../../state/folders/folder-content.ts';
+
+/** A change within this time after the last one may leave a folder's time the same. */
+const settledMs = 1000;
+
+/** Lists folders again only after they have changed, because a node has many of them, which rarely change. */
+export class FolderNames {
+  #known = new Map<string, { readonly names: readonly string[]; readonly mtimeMs: number }>();
+  #used = new Set<string>();
+
+  /** Returns no names if there is no such folder. */
+  in(folder: string, nowMs: number): readonly string[] {
+    const mtimeMs = statSync(folder, { throwIfNoEntry: false })?.mtimeMs;
+    if (mtimeMs === undefined) return [];
+    this.#used.add(folder);
+    const known = this.#known.get(folder);
+    if (known?.mtimeMs === mtimeMs) return known.names;
+    const names = namesIn(folder);
+    if (nowMs - mtimeMs > settledMs) this.#known.set(folder, { names, mtimeMs });
+    return names;
+  }
+
+  /** Forgets the folders that nobody has asked for since the last call. */
+  forgetUnused(): void {
+    this.#known = new Map([...this.#known].filter(([folder]) => this.#used.has(folder)));
+    this.#used = new Set();
+  }
+}

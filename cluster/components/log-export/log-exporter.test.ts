@@ -1,0 +1,136 @@
+import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync, copyFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import t from 'tap';
+import type { Test } from 'tap';
+import { systemClock } from '../../../base/clock.ts';
+import { silentLog } from '../../../base/log.ts';
+import { systemRandom } from '../../../base/random.ts';
+import { eventually } from '../../../testing/eventually.ts';
+import { loadProto } from '../../../wire/proto/load.ts';
+import { otlpLogsProto } from '../../../wire/proto/otlp-logs.ts';
+import { parseClusterConfig } from '../../state/config/cluster-config.ts';
+import { layoutOf } from '../../state/layout/layout.ts';
+import { Collector } from './collector.ts';
+import { exportSettingsOf } from './export-settings.ts';
+import { LogFinder } from './find-logs.ts';
+import { LogExporter } from './log-exporter.ts';
+import type { Progress } from './log-exporter.ts';
+import { resourceOf } from './pod-facts.ts';
+
+interface Exported {
+  readonly resourceLogs: readonly {
+    readonly resource: { readonly attributes: readonly { readonly key: string; readonly value: object }[] };
+    readonly scopeLogs: readonly {
+      readonly logRecords: readonly { readonly body: { readonly stringValue: string } }[];
+    }[];
+  }[];
+}
+const requests = loadProto(otlpLogsProto).codec<Exported>('opentelemetry.ExportLogsServiceRequest');
+
+type Answer = (response: ServerResponse) => void;
+
+/** Takes logs like a collector, after the answers that a test wants first. */
+async function startReceiver(t: Test) {
+  const [texts, resources, first]: [string[], Set<string>, Answer[]] = [[], new Set(), []];
+  const take = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const chunks: Buffer[] = [];
+    for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
+    const answer = first.shift();
+    if (answer !== undefined) return answer(response);
+    const body = gunzipSync(Buffer.concat(chunks));
+    const isJson = request.headers['content-type'] === 'application/json';
+    const { resourceLogs } = isJson ? (JSON.parse(body.toString()) as Exported) : requests.decode(body);
+    for (const { resource, scopeLogs } of resourceLogs) {
+      resources.add(
+        resource.attributes
+          .map(({ key, value }) => `${key}=${String(Object.values(value).find((each) => each !== undefined))}`)
+          .join(' '),
+      );
+      texts.push(...scopeLogs.flatMap(({ logRecords }) => logRecords.map((record) => record.body.stringValue)));
+    }
+    response.end();
+  };
+  const server = createServer((request, response) => void take(request, response));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  return { texts, resources, first, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+const line = (text: string, tag = 'F'): string => `2026-01-02T03:04:05.678901234Z stdout ${tag} ${text}\n`;
+
+void t.test('each line is exported once, across rotations, restarts and an absent collector', async (t) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-logs-'));
+  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
+  const receiver = await startReceiver(t);
+  const layout = layoutOf({ ...parseClusterConfig('nodes: {count: 1}', 'c'), dataDir });
+  const otlp = { ...layout.config.otlp, endpoint: receiver.url };
+  const folder = join(dataDir, 'node-1', 'logs', 'pods', 'shop_web-1_uid-1', 'app');
+  const own = join(layout.logDir, 'front.log');
+  const log = join(folder, '0.log');
+  mkdirSync(folder, { recursive: true });
+  mkdirSync(layout.logDir);
+  let progress: Progress = { logs: {}, events: 0 };
+
+  const start = (environment = {}): (() => Promise<void>) => {
+    const settings = exportSettingsOf(otlp, environment);
+    if (settings === undefined) throw new Error('no settings');
+    const collector = new Collector(settings, systemClock, systemRandom);
+    const abort = new AbortController();
+    const exporter = new LogExporter({
+      finder: new LogFinder(layout, settings.kinds),
+      facts: { resourceOf: (run) => Promise.resolve(resourceOf(run, { labels: { 'app.kubernetes.io/name': 'web' } })) },
+      collector,
+      attributes: {},
+      progress,
+      save: (next) => (progress = next),
+      log: silentLog,
+      clock: systemClock,
+    });
+    const running = exporter.run(abort.signal);
+    return async () => {
+      abort.abort();
+      await running;
+      collector.close();
+    };
+  };
+
+  const expected = ['one', 'two'];
+  const arrived = (): Promise<void> =>
+    eventually(`${expected.length} lines`, () => Promise.resolve(receiver.texts.length >= expected.length));
+  appendFileSync(log, line('one'));
+  appendFileSync(own, `${JSON.stringify({ level: 30, time: '2026-01-02T03:04:05.678Z', msg: 'two' })}\n`);
+  receiver.first.push((response) => response.writeHead(503, { 'retry-after': '0' }).end());
+  let stop = start();
+  await arrived();
+
+  renameSync(log, `${log}.20260102-030406`);
+  appendFileSync(`${log}.20260102-030406`, line('three'));
+  appendFileSync(log, line('fo', 'P'));
+  appendFileSync(own, '{"msg":"five"}\n');
+  copyFileSync(own, `${own}.1`);
+  truncateSync(own);
+  await stop();
+  appendFileSync(log, line('ur'));
+  appendFileSync(own, 'six\n');
+  expected.push('three', 'four', 'five', 'six');
+  stop = start({ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' });
+  await arrived();
+
+  receiver.first.push((response) => response.writeHead(400).end('not now'));
+  appendFileSync(log, line('refused'));
+  await eventually('the refused line is not sent again', () => Promise.resolve(receiver.first.length === 0));
+  appendFileSync(log, line('seven'));
+  expected.push('seven');
+  await arrived();
+  await stop();
+  t.strictSame(receiver.texts.toSorted(), expected.toSorted());
+  t.match(
+    [...receiver.resources].find((each) => each.includes('k8s.pod.name=web-1')),
+    /service\.name=web .*k8s\.container\.name=app/,
+  );
+});

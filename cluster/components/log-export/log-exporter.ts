@@ -1,0 +1,204 @@
+import { statSync } from 'node:fs';
+import { nextRound } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import type { Collector } from './collector.ts';
+import type { EventFeed } from './event-feed.ts';
+import type { FoundLog, LogFinder } from './find-logs.ts';
+import type { Attributes, LogGroup } from './log-record.ts';
+import { isFull, readOn } from './log-tail.ts';
+import type { Position } from './log-tail.ts';
+import type { PodFacts } from './pod-facts.ts';
+
+const roundMs = 1000;
+/** A collector takes up to 20 MiB, and many proxies before one take 1 MiB. */
+const batchBytesMax = 1024 * 1024;
+const lookWhileWaitingMs = 10_000;
+const warnAgainMs = 60_000;
+/** The logs that are left at the end get this time. */
+const lastRoundMs = 2000;
+
+/** How far the export has come. */
+export interface Progress {
+  readonly logs: Readonly<Record<string, Position>>;
+  /** the revision up to which events were exported */
+  readonly events: number;
+}
+
+export interface ExporterOptions {
+  readonly finder: Pick<LogFinder, 'find'>;
+  readonly facts: Pick<PodFacts, 'resourceOf'>;
+  readonly events?: Pick<EventFeed, 'peek' | 'drop'> | undefined;
+  readonly collector: Pick<Collector, 'deliver'>;
+  /** attributes of every record's resource */
+  readonly attributes: Attributes;
+  readonly progress: Progress;
+  readonly save: (progress: Progress) => void;
+  readonly log: Log;
+  readonly clock: Clock;
+}
+
+interface Seen {
+  readonly file: number;
+  readonly size: number;
+  /** A rotation leaves a log without its newest file for a moment. */
+  readonly isMissing?: boolean;
+}
+
+interface Batch {
+  readonly groups: LogGroup[];
+  readonly positions: Map<string, Position>;
+  bytes: number;
+  /** true if a log has more than was read */
+  isCut: boolean;
+}
+
+/**
+ * Reads new lines from the files of all logs and delivers them. The files are the buffer: while the collector does not answer, nothing is
+ * read. Lines that are deleted in the meantime are counted.
+ */
+export class LogExporter {
+  readonly #options: ExporterOptions;
+  readonly #positions: Map<string, Position>;
+  #events: number;
+  #seen = new Map<string, Seen>();
+  #found: readonly FoundLog[] = [];
+  /** where the next batch begins, so that each log gets its turn */
+  #turn = 0;
+  /** the losses: records that the collector refused, and bytes and parts of files that were deleted unread */
+  #lost = { records: 0, bytes: 0, parts: 0 };
+  #warnedMs = -Infinity;
+
+  constructor(options: ExporterOptions) {
+    this.#options = options;
+    this.#positions = new Map(Object.entries(options.progress.logs));
+    this.#events = options.progress.events;
+  }
+
+  /** Exports until `signal` aborts, and then what is left, if the collector takes it soon. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    const end = new AbortController();
+    let cancel = (): void => {};
+    signal.addEventListener('abort', () => (cancel = clock.after(lastRoundMs, () => end.abort())), { once: true });
+    while (!signal.aborted) {
+      const isMore = await this.#round(end.signal);
+      if (!isMore) await nextRound(roundMs, clock, signal);
+    }
+    while (await this.#round(end.signal));
+    cancel();
+  }
+
+  /** Exports one batch. Returns true if there is more. */
+  async #round(signal: AbortSignal): Promise<boolean> {
+    this.#look();
+    const batch = await this.#collect();
+    const events = this.#options.events?.peek();
+    const groups = [...batch.groups, ...(events?.groups ?? [])];
+    try {
+      if (groups.length > 0) await this.#deliver(groups, signal);
+    } catch {
+      return false; // the signal has aborted, and the next process continues here
+    }
+    for (const [id, position] of batch.positions) this.#positions.set(id, position);
+    if (events !== undefined) {
+      this.#options.events?.drop(events.groups.length);
+      this.#events = events.revision;
+    }
+    if (groups.length > 0 || batch.positions.size > 0) this.#save();
+    return batch.isCut || batch.bytes >= batchBytesMax;
+  }
+
+  #save(): void {
+    this.#options.save({ logs: Object.fromEntries(this.#positions), events: this.#events });
+  }
+
+  /** Finds the logs, and counts what has vanished unread. */
+  #look(): void {
+    const { finder, clock } = this.#options;
+    this.#found = finder.find(clock.nowMs());
+    const seen = new Map<string, Seen>();
+    for (const { id, path } of this.#found) {
+      const stats = statSync(path, { throwIfNoEntry: false });
+      if (stats !== undefined) seen.set(id, { file: stats.ino, size: stats.size });
+    }
+    for (const [id, { file, size, isMissing }] of this.#seen) {
+      if (seen.has(id)) continue;
+      if (isMissing !== true) {
+        seen.set(id, { file, size, isMissing: true });
+        continue;
+      }
+      const position = this.#positions.get(id);
+      this.#lost.bytes += size - (position?.file === file ? position.offset : 0);
+      this.#positions.delete(id);
+    }
+    this.#seen = seen;
+    this.#warn();
+  }
+
+  async #collect(): Promise<Batch> {
+    const batch: Batch = { groups: [], positions: new Map(), bytes: 0, isCut: false };
+    const changed = this.#found.filter(({ id }) => {
+      const [position, seen] = [this.#positions.get(id), this.#seen.get(id)];
+      return seen !== undefined && (position?.file !== seen.file || position.offset !== seen.size);
+    });
+    for (let i = 0; i < changed.length && batch.bytes < batchBytesMax; i++) {
+      const log = changed[(this.#turn + i) % changed.length];
+      if (log !== undefined) await this.#read(log, batch);
+    }
+    this.#turn++;
+    return batch;
+  }
+
+  async #read(log: FoundLog, batch: Batch): Promise<void> {
+    const nowMs = this.#options.clock.nowMs();
+    const chunk = readOn(log, this.#positions.get(log.id), nowMs);
+    if (chunk === undefined) {
+      // all older parts are complete, and the newest one is empty
+      const newest = this.#seen.get(log.id);
+      if (newest?.size === 0) batch.positions.set(log.id, { file: newest.file, offset: 0, atMs: nowMs });
+      return;
+    }
+    const isCut = chunk.isEnd || isFull(chunk);
+    const { records, bytes } = log.read(chunk.bytes, isCut);
+    if (bytes === 0) return; // an unfinished line
+    batch.isCut ||= isCut;
+    if (chunk.hasGap) this.#lost.parts++;
+    const { from } = chunk;
+    batch.positions.set(log.id, { ...from, offset: from.offset + bytes });
+    batch.bytes += bytes;
+    if (records.length === 0) return;
+    const own = log.run === undefined ? log.resource : await this.#options.facts.resourceOf(log.run);
+    batch.groups.push({ scope: `kuorum.dev/${log.kind}`, resource: own, records });
+  }
+
+  async #deliver(groups: readonly LogGroup[], signal: AbortSignal): Promise<void> {
+    const { collector, attributes, clock, log } = this.#options;
+    const complete = groups.map((group) => ({ ...group, resource: { ...attributes, ...group.resource } }));
+    const cancel = clock.every(lookWhileWaitingMs, () => this.#look());
+    let isDelayed = false;
+    try {
+      const outcome = await collector.deliver(complete, signal, (why) => {
+        if (!isDelayed) log.warn({ error: why }, 'the collector does not take logs; they wait in their files');
+        isDelayed = true;
+      });
+      if (isDelayed) log.info({}, 'the collector takes logs again');
+      const sent = groups.reduce((sum, { records }) => sum + records.length, 0);
+      const refused = outcome.type === 'refused' ? sent : outcome.rejected;
+      this.#lost.records += refused;
+      if (refused > 0) this.#warn(outcome.why);
+    } finally {
+      cancel();
+    }
+  }
+
+  /** These lines are exported too, so there must be few. */
+  #warn(why?: string): void {
+    const { clock, log } = this.#options;
+    const { records, bytes, parts } = this.#lost;
+    if (records + bytes + parts === 0 || clock.monotonicMs() - this.#warnedMs < warnAgainMs) return;
+    this.#warnedMs = clock.monotonicMs();
+    log.warn({ ...this.#lost, ...(why && { why }) }, 'some logs did not reach the collector');
+    this.#lost = { records: 0, bytes: 0, parts: 0 };
+  }
+}

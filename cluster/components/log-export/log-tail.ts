@@ -1,0 +1,89 @@
+import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import type { Stats } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import { compressed } from '../../../node/kubelet/housekeeping/log-rotation.ts';
+import { partsSince } from '../../../node/kubelet/server/log-parts.ts';
+
+/** How far a log was read. */
+export interface Position {
+  /** the inode of the file, which may have another name by now */
+  readonly file: number;
+  readonly offset: number;
+  /** the wall clock when it was read */
+  readonly atMs: number;
+}
+
+/** A log that grows, and whose older parts are set aside. */
+export interface GrowingLog {
+  readonly path: string;
+  /** returns the paths of the older parts, the oldest first */
+  readonly older: () => readonly string[];
+}
+
+export interface Chunk {
+  readonly bytes: Buffer;
+  /** the part is complete: its last line needs no line break */
+  readonly isEnd: boolean;
+  readonly from: Position;
+  /** true if lines between the last position and this one are gone */
+  readonly hasGap: boolean;
+}
+
+const chunkBytesMax = 256 * 1024;
+
+const find = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false });
+
+function readAt(path: string, offset: number): Buffer {
+  if (path.endsWith(compressed)) {
+    return gunzipSync(readFileSync(path)).subarray(offset, offset + chunkBytesMax);
+  }
+  const file = openSync(path, 'r');
+  try {
+    const bytes = Buffer.alloc(chunkBytesMax);
+    return bytes.subarray(0, readSync(file, bytes, 0, chunkBytesMax, offset));
+  } finally {
+    closeSync(file);
+  }
+}
+
+interface Place {
+  readonly path: string;
+  readonly offset: number;
+  readonly hasGap?: boolean;
+}
+
+/**
+ * Returns where reading continues. The last file may have been renamed, and a later rotation compresses it. Logs of components are copied and
+ * then emptied.
+ */
+function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Place {
+  const fits = (each: string): boolean => {
+    const found = find(each);
+    return found?.ino === file && (found.size >= offset || each.endsWith(compressed));
+  };
+  const same = parts.find(fits);
+  if (same !== undefined) return { path: same, offset };
+  const heir = partsSince(parts.slice(0, -1), atMs)[0];
+  return heir === undefined ? { path: parts[0] ?? '', offset: 0, hasGap: true } : { path: heir, offset };
+}
+
+/** Returns the next bytes after a position, or from the beginning of the oldest part. Undefined if there are none. */
+export function readOn(log: GrowingLog, position: Position | undefined, nowMs: number): Chunk | undefined {
+  const newest = find(log.path);
+  if (position !== undefined && newest?.ino === position.file && newest.size === position.offset) return undefined;
+  const parts = [...log.older(), log.path];
+  const place = position === undefined ? { path: parts[0] ?? log.path, offset: 0 } : placeOf(parts, position);
+  const later = parts.slice(parts.indexOf(place.path) + 1).map((path) => ({ path, offset: 0 }));
+  for (const { path, offset, hasGap = false } of [place, ...later] as readonly Place[]) {
+    const found = find(path);
+    if (found === undefined) continue;
+    const bytes = readAt(path, offset);
+    if (bytes.length === 0) continue;
+    const isEnd = path !== log.path && bytes.length < chunkBytesMax;
+    return { bytes, isEnd, from: { file: found.ino, offset, atMs: nowMs }, hasGap };
+  }
+  return undefined;
+}
+
+/** True if a chunk is as long as chunks get, so that an unfinished line in it must be too long. */
+export const isFull = ({ bytes }: Chunk): boolean => bytes.length === chunkBytesMax;

@@ -1,0 +1,106 @@
+import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
+import { sleep } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { isNotFound } from '../../../client/api-errors.ts';
+import { pods } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { readDeletedPod } from '../../../node/kubelet/deleted-logs/deleted-logs.ts';
+import type { ContainerRun } from './find-logs.ts';
+import type { Attributes } from './log-record.ts';
+
+type PodMeta = Pick<ObjectMeta, 'annotations' | 'labels' | 'ownerReferences'>;
+
+const ownerKinds: ReadonlySet<string> = new Set(['ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job']);
+
+/** Returns the names of the workloads above a pod. Deployments and CronJobs follow from the names below them. */
+function workloadsOf({ labels = {}, ownerReferences = [] }: PodMeta): Record<string, string> {
+  const owner = ownerReferences.find(({ controller }) => controller);
+  if (owner === undefined || !ownerKinds.has(owner.kind)) return {};
+  const { kind, name } = owner;
+  const hash = labels['pod-template-hash'];
+  const deployment = kind === 'ReplicaSet' && hash !== undefined && name.endsWith(`-${hash}`);
+  // a CronJob adds the minute of the run
+  const cronJob = kind === 'Job' ? /^(.+)-\d{8,}$/.exec(name)?.[1] : undefined;
+  return {
+    [`k8s.${kind.toLowerCase()}.name`]: name,
+    ...(deployment && { 'k8s.deployment.name': name.slice(0, -(hash.length + 1)) }),
+    ...(cronJob !== undefined && { 'k8s.cronjob.name': cronJob }),
+  };
+}
+
+const servicePrefix = 'resource.opentelemetry.io/';
+
+/** The order of https://opentelemetry.io/docs/specs/semconv/non-normative/k8s-attributes/ */
+const nameOrder = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'cronjob', 'job'];
+
+/** Returns the attributes of a container's logs, by OpenTelemetry's semantic conventions. */
+export function resourceOf(run: ContainerRun, meta: PodMeta): Attributes {
+  const { annotations = {}, labels = {} } = meta;
+  const workloads = workloadsOf(meta);
+  const workload = nameOrder.map((kind) => workloads[`k8s.${kind}.name`]).find((name) => name !== undefined);
+  const chosen = Object.entries(annotations)
+    .filter(([key]) => key.startsWith(servicePrefix))
+    .map(([key, value]) => [key.slice(servicePrefix.length), value]);
+  const version = labels['app.kubernetes.io/version'];
+  return {
+    'service.name': labels['app.kubernetes.io/name'] ?? workload ?? run.pod,
+    'service.namespace': run.namespace,
+    'service.instance.id': `${run.namespace}.${run.pod}.${run.container}`,
+    ...(version !== undefined && { 'service.version': version }),
+    'k8s.namespace.name': run.namespace,
+    'k8s.pod.name': run.pod,
+    'k8s.pod.uid': run.uid,
+    'k8s.container.name': run.container,
+    'k8s.container.restart_count': run.restarts,
+    'k8s.node.name': run.node,
+    ...workloads,
+    ...(Object.fromEntries(chosen) as Attributes),
+  };
+}
+
+const podsMax = 10_000;
+const answerMsMax = 2000;
+/** the time without questions after one that was not answered */
+const pauseMs = 10_000;
+
+/** Remembers what the API server tells about pods. */
+export class PodFacts {
+  readonly #client: KubeClient;
+  readonly #clock: Clock;
+  readonly #known = new Map<string, PodMeta>();
+  #pausedUntilMs = -Infinity;
+
+  constructor(client: KubeClient, clock: Clock) {
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  async resourceOf(run: ContainerRun): Promise<Attributes> {
+    return resourceOf(run, this.#known.get(run.uid) ?? (await this.#ask(run)));
+  }
+
+  /** Returns nothing if no API server answers, because that is when logs matter most. */
+  async #ask({ namespace, pod, uid, folder }: ContainerRun): Promise<PodMeta> {
+    if (this.#clock.monotonicMs() < this.#pausedUntilMs) return {};
+    const asking = this.#client.resource(pods, { metadataOnly: true }).get(pod, namespace);
+    try {
+      const found = await Promise.race([asking, sleep(answerMsMax, this.#clock)]);
+      if (!found) throw new Error('no answer');
+      // a new pod can have the name of a deleted one
+      return this.#remember(uid, found.metadata?.uid === uid ? found.metadata : readDeletedPod(folder)?.metadata);
+    } catch (error) {
+      asking.catch(() => {});
+      if (isNotFound(error)) return this.#remember(uid, readDeletedPod(folder)?.metadata);
+      this.#pausedUntilMs = this.#clock.monotonicMs() + pauseMs;
+      return {};
+    }
+  }
+
+  #remember(uid: string, meta: PodMeta = {}): PodMeta {
+    if (this.#known.size >= podsMax) this.#known.clear();
+    const { annotations, labels, ownerReferences } = meta;
+    const facts = { annotations, labels, ownerReferences } as PodMeta;
+    this.#known.set(uid, facts);
+    return facts;
+  }
+}

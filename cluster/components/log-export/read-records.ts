@@ -1,0 +1,128 @@
+import { structuredLine } from '../../../client/logs/structured-line.ts';
+import { parseLogLine } from '../../../node/kubelet/server/log-line.ts';
+import { timeNsOf } from './log-record.ts';
+import type { Attributes, LogRecord } from './log-record.ts';
+
+/** Records from the beginning of a text, and how many of its bytes they take. */
+export interface Read {
+  readonly records: readonly LogRecord[];
+  readonly bytes: number;
+}
+
+/** Reads a log's text up to the last complete record; with `isLast`, all of it. */
+export type RecordReader = (text: Buffer, isLast: boolean) => Read;
+
+const newline = 10;
+
+interface Line {
+  readonly bytes: Buffer;
+  /** where the next line begins */
+  readonly end: number;
+}
+
+function* linesOf(text: Buffer, isLast: boolean): Generator<Line, void, void> {
+  let from = 0;
+  for (let at = text.indexOf(newline); at >= 0; at = text.indexOf(newline, from)) {
+    yield { bytes: text.subarray(from, at), end: at + 1 };
+    from = at + 1;
+  }
+  if (isLast && from < text.length) yield { bytes: text.subarray(from), end: text.length };
+}
+
+/** A line of which more parts follow. */
+interface OpenLine {
+  readonly time: string;
+  readonly parts: Buffer[];
+}
+
+/** Reads a container's log. Runtimes divide long lines, whose parts become one record again. */
+export const containerRecords: RecordReader = (text, isLast) => {
+  const records: LogRecord[] = [];
+  const open = new Map<string, OpenLine>();
+  let complete = { records: 0, bytes: 0 };
+  const end = (stream: string): void => {
+    const line = open.get(stream);
+    open.delete(stream);
+    if (line === undefined) return;
+    const whole = Buffer.concat(line.parts).toString();
+    const severity = structuredLine(whole)?.level;
+    records.push({ timeNs: timeNsOf(line.time), severity, text: whole, attributes: { 'log.iostream': stream } });
+  };
+  for (const { bytes, end: next } of linesOf(text, isLast)) {
+    const line = parseLogLine(bytes);
+    if (line !== undefined) {
+      const { time, stream, text: part } = line;
+      const isWhole = part.at(-1) === newline;
+      const begun = open.get(stream) ?? { time, parts: [] };
+      begun.parts.push(isWhole ? part.subarray(0, -1) : part);
+      open.set(stream, begun);
+      if (isWhole) end(stream);
+    }
+    if (open.size === 0) complete = { records: records.length, bytes: next };
+  }
+  if (!isLast) return { records: records.slice(0, complete.records), bytes: complete.bytes };
+  for (const stream of open.keys()) end(stream);
+  return { records, bytes: text.length };
+};
+
+/** Objects and lists become JSON. */
+function attributesOf(fields: Readonly<Record<string, unknown>>): Attributes {
+  const isPlain = (value: unknown): value is string | number | boolean =>
+    /^(string|number|boolean)$/.test(typeof value);
+  return Object.fromEntries(
+    Object.entries(fields)
+      .filter(([, value]) => value !== null && value !== undefined)
+      .map(([name, value]) => [name, isPlain(value) ? value : JSON.stringify(value)]),
+  );
+}
+
+function recordsOf(text: Buffer, isLast: boolean, read: (line: string) => LogRecord): Read {
+  const lines = [...linesOf(text, isLast)];
+  const records = lines.filter(({ bytes }) => bytes.length > 0).map(({ bytes }) => read(bytes.toString()));
+  return { records, bytes: lines.at(-1)?.end ?? 0 };
+}
+
+/** Reads the log of one of our own processes. Node.js itself writes lines that are no JSON. */
+export const componentRecords: RecordReader = (text, isLast) =>
+  recordsOf(text, isLast, (line) => {
+    const entry = structuredLine(line);
+    if (entry === undefined) return { timeNs: 0n, text: line, attributes: {} };
+    const { time = '' } = JSON.parse(line) as { time?: string };
+    const { component: _, ...fields } = entry.fields;
+    return { timeNs: timeNsOf(time), severity: entry.level, text: entry.message, attributes: attributesOf(fields) };
+  });
+
+interface AuditEvent {
+  readonly verb?: string;
+  readonly requestURI?: string;
+  readonly stageTimestamp?: string;
+  readonly userAgent?: string;
+  readonly sourceIPs?: readonly string[];
+  readonly user?: { readonly username?: string };
+  readonly responseStatus?: { readonly code?: number };
+}
+
+/** Reads an audit log. Each record has the whole event as its text. */
+export const auditRecords: RecordReader = (text, isLast) =>
+  recordsOf(text, isLast, (line) => {
+    let event: AuditEvent;
+    try {
+      event = JSON.parse(line) as AuditEvent;
+    } catch {
+      return { timeNs: 0n, text: line, attributes: {} };
+    }
+    const code = event.responseStatus?.code;
+    return {
+      timeNs: timeNsOf(event.stageTimestamp ?? ''),
+      severity: code !== undefined && code >= 400 ? 'WARN' : 'INFO',
+      text: line,
+      attributes: attributesOf({
+        'k8s.audit.verb': event.verb,
+        'user.name': event.user?.username,
+        'url.path': event.requestURI?.split('?')[0],
+        'http.response.status_code': code,
+        'user_agent.original': event.userAgent,
+        'client.address': event.sourceIPs?.[0],
+      }),
+    };
+  });

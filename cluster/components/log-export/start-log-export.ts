@@ -1,0 +1,45 @@
+import { once } from 'node:events';
+import { dirname, join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { systemClock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import type { Part } from '../../processes/lifecycle/process-life.ts';
+import { ownProgram } from '../../state/layout/own-program.ts';
+import { exportSettingsOf } from './export-settings.ts';
+
+const restartMs = 10_000;
+const stopMs = 3000;
+
+/** Sends the cluster's logs to a collector, if the user names one. Runs in a thread, because it must not delay connections. */
+export function startLogExport(layout: Layout, log: Log): Part[] {
+  try {
+    const settings = exportSettingsOf(layout.config.otlp, process.env);
+    if (settings === undefined) return [];
+    log.info({ url: settings.url, logs: settings.kinds }, 'sending logs by OTLP');
+  } catch (error) {
+    log.error({ error: messageOf(error) }, 'the logs of the cluster are not sent');
+    return [];
+  }
+  const file = join(dirname(ownProgram().file), '..', 'dist', 'log-export.cjs');
+  let isStopped = false;
+  let thread: Worker;
+  const start = (): void => {
+    thread = new Worker(file, { workerData: layout.dataDir });
+    thread.once('error', (error) => log.error({ error: error.stack }, 'the export of logs failed; it starts again'));
+    thread.once('exit', () => {
+      if (!isStopped) systemClock.after(restartMs, () => isStopped || start());
+    });
+  };
+  start();
+  const stop = async (): Promise<void> => {
+    isStopped = true;
+    const ended = once(thread, 'exit');
+    thread.postMessage('stop', []);
+    const cancel = systemClock.after(stopMs, () => void thread.terminate());
+    await ended;
+    cancel();
+  };
+  return [{ name: 'log export', stop }];
+}

@@ -1,0 +1,57 @@
+/** A thread of the balancer that sends the cluster's logs to an OpenTelemetry Collector: see start-log-export.ts. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parentPort, workerData } from 'node:worker_threads';
+import { systemClock } from '../../../base/clock.ts';
+import { createLog } from '../../../base/log.ts';
+import { systemRandom } from '../../../base/random.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { loadState } from '../../state/layout/state.ts';
+import { adminClient } from '../../state/pki/admin-client.ts';
+import { Collector } from './collector.ts';
+import { EventFeed } from './event-feed.ts';
+import { exportSettingsOf } from './export-settings.ts';
+import { LogFinder } from './find-logs.ts';
+import { LogExporter } from './log-exporter.ts';
+import type { Progress } from './log-exporter.ts';
+import { PodFacts } from './pod-facts.ts';
+
+function progressIn(path: string): Progress {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')) as Progress;
+  } catch {
+    return { logs: {}, events: 0 }; // the first start
+  }
+}
+
+async function run(dataDir: string, signal: AbortSignal): Promise<void> {
+  const layout = loadState(dataDir);
+  const settings = exportSettingsOf(layout.config.otlp, process.env);
+  if (settings === undefined) return;
+  const log = createLog('front').child({ part: 'log export' });
+  const client = adminClient(layout, [layout.balancerUrl], 'kuorum-log-export');
+  const file = join(layout.logDir, 'exported.json');
+  const progress = progressIn(file);
+  const collector = new Collector(settings, systemClock, systemRandom);
+  const events = settings.kinds.includes('events') ? new EventFeed(client, progress.events, systemClock) : undefined;
+  const following = events?.run(signal);
+  const exporter = new LogExporter({
+    finder: new LogFinder(layout, settings.kinds),
+    facts: new PodFacts(client, systemClock),
+    events,
+    collector,
+    attributes: { 'k8s.cluster.name': layout.config.name, ...settings.attributes },
+    progress,
+    save: (next) => writeWholeSync(file, JSON.stringify(next)),
+    log,
+    clock: systemClock,
+  });
+  await exporter.run(signal);
+  await following;
+  collector.close();
+  await client.close();
+}
+
+const abort = new AbortController();
+parentPort?.on('message', () => abort.abort(new Error('the balancer stops')));
+void run(workerData as string, abort.signal).then(() => process.exit());

@@ -1,0 +1,27 @@
+import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { startRelay } from '../../../node/router/relay.ts';
+import type { Relay } from '../../../node/router/relay.ts';
+import { type Layout, everyPlace } from '../../state/layout/layout.ts';
+import type { Part } from '../../processes/lifecycle/process-life.ts';
+import { monitoredParts, monitoredPorts, monitoringSocket } from '../../state/layout/monitored-ports.ts';
+
+/** Leads the ports of each replica's address in the nodes' network, which this process must be in, to the replica. */
+export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
+  const relays: Relay[] = [];
+  try {
+    for (const replica of everyPlace(layout)) {
+      for (const part of monitoredParts) {
+        const addresses = replica.addresses.map((host) => ({ host, port: monitoredPorts[part] }));
+        relays.push(await startRelay({ addresses, socket: monitoringSocket(layout, replica, part) }));
+      }
+    }
+  } catch (error) {
+    // namespaces that an older version made have no such addresses until the next start of all nodes
+    log.warn({ error: messageOf(error) }, 'pods cannot read the metrics of replicas');
+  }
+  return {
+    name: 'metrics of replicas',
+    stop: async () => void (await Promise.all(relays.map((relay) => relay.stop()))),
+  };
+}

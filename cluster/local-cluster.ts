@@ -1,0 +1,197 @@
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemClock } from '../base/clock.ts';
+import { UserError, messageOf } from '../base/user-error.ts';
+import { unmountBelow } from '../node/kubelet/volumes/memory-volume.ts';
+import { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
+import { isCutOff, setCutOff } from './processes/faults/cut-off.ts';
+import { allReplicas, isOfCluster } from './state/layout/layout.ts';
+import type { Layout } from './state/layout/layout.ts';
+import { findState, loadState } from './state/layout/state.ts';
+import type { Say } from './members/set-aside.ts';
+import { clockWarning } from './state/pki/cluster-pki.ts';
+import { killComponent, pauseComponent, resumeComponent } from './processes/component-signals.ts';
+import { isInFleet, setHalt } from './processes/fleet.ts';
+import type { Halt } from './processes/fleet.ts';
+import { everyComponent, linesOfLastRun, stateOf } from './processes/processes.ts';
+import type { ComponentState } from './processes/processes.ts';
+import { startComponent } from './processes/real-nodes.ts';
+import { stopComponents } from './processes/stop-components.ts';
+import { checkConfig } from './plan/check-config.ts';
+import { observe } from './plan/observe.ts';
+import { layoutDuring, plan } from './plan/plan.ts';
+import type { Plan } from './plan/plan.ts';
+import { planUpgrade } from './plan/plan-upgrade.ts';
+import type { Wanted } from './plan/wanted.ts';
+import { changeMembers, performSteps, runPlan, withRun } from './plan/run.ts';
+import type { RunOptions } from './plan/steps/step-kind.ts';
+import { checkNodesSeeProgram, healthyOf, votingInStore } from './plan/start/restart-component.ts';
+import { startOne } from './plan/start/start-one.ts';
+import { clusterStatus, findLeader } from './members/status/cluster-status.ts';
+import type { ClusterStatus } from './members/status/cluster-status.ts';
+
+const quiet = (): void => {};
+
+/**
+ * A cluster on this machine: a folder, and processes that outlive the one that started them. Components are named as in `kuorum status`:
+ * `replica-1`, `front`, `node-1`. Commands that may run at the same time take turns with changes/cluster-lock.ts.
+ */
+export class Cluster {
+  readonly layout: Layout;
+
+  constructor(layout: Layout) {
+    this.layout = layout;
+  }
+
+  /** Opens the cluster in this folder. Throws a UserError if there is none. */
+  static open(dataDir: string): Cluster {
+    return new Cluster(loadState(dataDir));
+  }
+
+  /** Returns the steps that make a new or existing cluster run as wanted, and changes nothing. Throws a UserError if that cannot work. */
+  static async plan(wanted: Wanted, say: Say = quiet): Promise<Plan> {
+    const existing = findState(wanted.config.dataDir);
+    const machines = existing?.config.machines;
+    if (machines !== undefined) wanted = { ...wanted, config: { ...wanted.config, machines } };
+    const layout = layoutDuring(wanted.config, existing?.replicas.length);
+    await checkConfig(layout, existing, say);
+    const warning = clockWarning(layout);
+    if (warning !== undefined) say(warning);
+    const planned = plan(wanted, observe(layout, existing));
+    for (const note of planned.notes) say(note);
+    return planned;
+  }
+
+  /** Returns the steps that restart the running components with this program, and changes nothing. Throws a UserError if that is not safe. */
+  async planUpgrade(allowsOutage = false): Promise<Plan> {
+    const { layout } = this;
+    checkNodesSeeProgram(layout);
+    if (layout.config.machines) await (await import('./plan/check-keys.ts')).checkKeys(layout);
+    const leader = hasOwnStore(layout.config) ? await findLeader(layout) : undefined;
+    const reached = await healthyOf(layout, allReplicas(layout).slice(layout.replicas.length));
+    return planUpgrade(layout, observe(layout, layout), {
+      leader,
+      reached,
+      voting: await votingInStore(layout),
+      allowsOutage,
+    });
+  }
+
+  /** Waits for changes on other machines, and then plans and performs an upgrade. Resolves with false if there is nothing to do. */
+  upgrade(allowsOutage: boolean, options: RunOptions): Promise<boolean> {
+    const { layout } = this;
+    return withRun(layout, { ...options, what: '`kuorum upgrade`' }, async (run) => {
+      if (observe(layout, layout).outdated.length > 0) {
+        await run.lease.hold().catch((error: unknown) => {
+          // without a majority there is no lease, and no service to lose
+          if (allowsOutage) return run.say(`Other machines will not wait for this upgrade: ${messageOf(error)}`);
+          throw new UserError(`Nothing was changed: ${messageOf(error)}. To restart anyway, add --allow-outage`);
+        });
+      }
+      const now = Cluster.open(layout.dataDir); // the change before may have removed a machine
+      const { steps } = await now.planUpgrade(allowsOutage);
+      await performSteps(steps, { ...run, layout: now.layout });
+      return steps.length > 0;
+    });
+  }
+
+  /** Performs a plan for this cluster. Resolves with the faults of components that the cluster can do without. */
+  run(planned: Plan, options: RunOptions = {}): Promise<readonly string[]> {
+    return runPlan(this.layout, planned, options);
+  }
+
+  /** Milliseconds until the component was ready. */
+  async startComponent(name: string): Promise<number> {
+    return this.#halt(name, undefined) ? 0 : startOne(this.layout, name);
+  }
+
+  /** Starts the component's process without waiting until it is ready. */
+  launch(name: string): Promise<void> {
+    return startComponent(this.layout, name);
+  }
+
+  /** Stops components gracefully, by default all. After `graceMs`, kills those that still run. */
+  async stop(names: readonly string[] = everyComponent(this.layout).reverse(), graceMs?: number): Promise<void> {
+    const processes = names.filter((name) => !this.#halt(name, 'stopped'));
+    if (processes.length > 0) await stopComponents(this.layout, processes, graceMs);
+  }
+
+  /** Kills a component, like a power cut. `kubeletOnly` keeps a node's containers running. Resolves with the process number, if the component has its own process. */
+  async kill(name: string, kubeletOnly = false): Promise<number | undefined> {
+    return this.#halt(name, 'killed') ? undefined : killComponent(this.layout, name, kubeletOnly);
+  }
+
+  async pause(name: string): Promise<number | undefined> {
+    return this.#halt(name, 'paused') ? undefined : pauseComponent(this.layout, name);
+  }
+
+  async resume(name: string): Promise<number | undefined> {
+    return this.#halt(name, undefined) ? undefined : resumeComponent(this.layout, name);
+  }
+
+  /** Cuts a replica's member of the store off from the others, until `connect` or its next start. */
+  cutOff(name: string): void {
+    requireOwnStore(this.layout.config, 'a partition');
+    setCutOff(this.layout, name, true);
+  }
+
+  connect(name: string): void {
+    setCutOff(this.layout, name, false);
+  }
+
+  isCutOff(name: string): boolean {
+    return isCutOff(this.layout, name);
+  }
+
+  /** Replaces a replica by a new member, which copies the data of the others. Resolves with the milliseconds until it is ready. */
+  async replace(name: string, say: Say = quiet): Promise<number> {
+    if (!this.layout.replicas.some((each) => each.name === name)) throw new UserError(`unknown replica "${name}"`);
+    const began = systemClock.monotonicMs();
+    await changeMembers(this.layout, { do: 'replace', replica: name }, { say, detail: say, what: '`kuorum replace`' });
+    return systemClock.monotonicMs() - began;
+  }
+
+  /** Returns the component's last log lines since its start. */
+  lastLines(name: string, count: number): string[] {
+    return linesOfLastRun(this.layout, name, count);
+  }
+
+  stateOf(name: string): ComponentState {
+    return stateOf(this.layout, name);
+  }
+
+  async status(): Promise<ClusterStatus> {
+    if (this.layout.config.machines === undefined) return clusterStatus(this.layout);
+    return (await import('./machines/machine-status.ts')).statusOfMachines(this.layout);
+  }
+
+  /** Resolves with the replica that leads the store. Undefined if there is no leader. */
+  async leader(): Promise<string | undefined> {
+    requireOwnStore(this.layout.config, 'a leading replica', 'Name a replica instead');
+    if (this.layout.config.machines === undefined) return findLeader(this.layout);
+    const leaders = (await this.status()).replicas.filter(({ role }) => role === 'leader');
+    return leaders.sort((a, b) => (b.term ?? 0) - (a.term ?? 0))[0]?.name;
+  }
+
+  /** Deletes the files of a stopped cluster. Other files in its folder stay. */
+  async delete(): Promise<void> {
+    const { dataDir, stateFile } = this.layout;
+    await unmountBelow(dataDir); // real pods may have volumes in memory
+    const own = readdirSync(dataDir).filter((name) => isOfCluster(name) && join(dataDir, name) !== stateFile);
+    const nodes = own.filter((name) => name.startsWith('node-')).map((name) => join(dataDir, name));
+    if (process.getuid?.() !== 0 && nodes.some((node) => existsSync(join(node, 'kubelet')))) {
+      const { removeAsRoot } = await import('../node/namespaces/container-files.ts');
+      await removeAsRoot(nodes);
+    }
+    // delete the state file last, because an interrupted deletion needs it to begin again
+    for (const path of [...own.map((name) => join(dataDir, name)), stateFile])
+      rmSync(path, { recursive: true, force: true });
+  }
+
+  /** Halts a node of a fleet. These nodes share a process, which simulates signals. Returns false if the component has its own process. */
+  #halt(name: string, halt: Halt | undefined): boolean {
+    if (!isInFleet(this.layout, name)) return false;
+    setHalt(this.layout, name, halt);
+    return true;
+  }
+}

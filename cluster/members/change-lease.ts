@@ -1,0 +1,140 @@
+/**
+ * Lets one change of members or versions run at a time on all machines. The holder keeps its name in a key of the store, under a lease
+ * of etcd's kind, so the key vanishes after a crash. On a single machine, the cluster's lock does this job.
+ */
+import { sleep, systemClock } from '../../base/clock.ts';
+import { processStartOf } from '../../base/system/process-table.ts';
+import { nameSuffix } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { TxnResponse } from '../../wire/proto/etcd-types.ts';
+import { ownMachine } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { BusyError } from '../link/messages.ts';
+import type { Say } from './set-aside.ts';
+import { StoreAdmin } from './store-admin.ts';
+
+const key = Buffer.from('/kuorum/change');
+/** Outlasts the restart of the holder's link. */
+const ttlSeconds = 30;
+const renewMs = 5000;
+const pollMs = 500;
+const releaseMs = 5000;
+/** Enough for six other machines that upgrade first. */
+export const turnTimeoutMs = 900_000;
+/** etcd's numbers for the targets of a comparison */
+const targets = { createRevision: 1, value: 3 };
+
+interface Holder {
+  readonly machine: string;
+  /** such as "`kuorum upgrade`" */
+  readonly what: string;
+  readonly pid: number;
+  readonly started: string | undefined;
+  /** tells the changes of one process apart */
+  readonly id: string;
+}
+
+/** Repeats `attempt` while the lease is taken, and says for whom it waits. The refusal may come from another machine. */
+export async function inTurn<T>(attempt: () => Promise<T>, say: Say, timeoutMs = turnTimeoutMs): Promise<T> {
+  const endMs = systemClock.monotonicMs() + timeoutMs;
+  for (let told = ''; ; await sleep(pollMs)) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof BusyError) || timeoutMs === 0) throw error;
+      if (systemClock.monotonicMs() >= endMs) throw new UserError(`${error.message}. Try again when it has finished`);
+      if (error.holder !== told) say(`Waiting for ${error.holder} to finish`);
+      told = error.holder;
+    }
+  }
+}
+
+export interface LeaseOptions {
+  /** names the change for those who wait */
+  readonly what: string;
+  readonly say: Say;
+  /** 0 refuses at once if another change is under way */
+  readonly timeoutMs?: number | undefined;
+}
+
+export class ChangeLease {
+  readonly #layout: Layout;
+  readonly #options: LeaseOptions;
+  readonly #own: Holder;
+  readonly #value: Buffer;
+  /** set while this change has the key, as far as it knows */
+  #stopRenewals: (() => void) | undefined;
+
+  constructor(layout: Layout, options: LeaseOptions) {
+    const { machines } = layout.config;
+    const { pid } = process;
+    const machine = (machines && ownMachine(machines)?.name) ?? '';
+    this.#layout = layout;
+    this.#options = options;
+    this.#own = { machine, what: options.what, pid, started: processStartOf(pid), id: nameSuffix(8) };
+    this.#value = Buffer.from(JSON.stringify(this.#own));
+  }
+
+  /** Takes the lease, or confirms that it is still held. A worker has no vote to lose, and needs none. */
+  async hold(): Promise<void> {
+    if (this.#layout.config.machines === undefined || this.#layout.replicas.length === 0) return;
+    if (this.#stopRenewals === undefined) {
+      await inTurn(() => this.#take(), this.#options.say, this.#options.timeoutMs);
+      this.#stopRenewals = this.#renewRegularly();
+    } else if (!(await this.#replace(this.#value))) {
+      // the plan may be out of date, because another change could run meanwhile
+      throw new UserError(
+        `this machine was out of reach for ${ttlSeconds} s, so the change stopped. Run the command again`,
+      );
+    }
+  }
+
+  /** Never rejects: a key that stays behind expires. */
+  async release(): Promise<void> {
+    if (this.#stopRenewals === undefined) return;
+    this.#stopRenewals();
+    this.#stopRenewals = undefined;
+    const request = {
+      compare: [{ key, target: targets.value, value: this.#value }],
+      success: [{ requestDeleteRange: { key } }],
+    };
+    await new StoreAdmin(this.#layout, releaseMs).call('KV/Txn', request).catch(() => {});
+  }
+
+  #renewRegularly(): () => void {
+    let isRenewing = false;
+    return systemClock.every(renewMs, () => {
+      if (isRenewing) return;
+      isRenewing = true;
+      this.#replace(this.#value, renewMs)
+        .finally(() => (isRenewing = false))
+        .catch(() => {}); // the next `hold` notices a loss
+    });
+  }
+
+  async #take(): Promise<void> {
+    const { kvs } = await new StoreAdmin(this.#layout).call<{ kvs: { value: Uint8Array }[] }>('KV/Range', { key });
+    const value = kvs[0] && Buffer.from(kvs[0].value);
+    const holder = value && (JSON.parse(value.toString()) as Holder);
+    if (holder !== undefined && holder.id !== this.#own.id) {
+      const hasDied = holder.machine === this.#own.machine && processStartOf(holder.pid) !== holder.started;
+      if (!hasDied) throw new BusyError(`${holder.what} on ${holder.machine}`);
+    }
+    if (!(await this.#replace(value))) await this.#take();
+  }
+
+  /** Writes this change's name under a new lease, if the key still has the value `before`. */
+  async #replace(before: Buffer | undefined, timeoutMs?: number): Promise<boolean> {
+    const admin = new StoreAdmin(this.#layout, timeoutMs);
+    const { ID } = await admin.call<{ ID: bigint }>('Lease/LeaseGrant', { TTL: ttlSeconds });
+    const { succeeded } = await admin.call<TxnResponse>('KV/Txn', {
+      compare: [
+        before
+          ? { key, target: targets.value, value: before }
+          : { key, target: targets.createRevision, createRevision: 0 },
+      ],
+      success: [{ requestPut: { key, value: this.#value, lease: ID } }],
+    });
+    return succeeded;
+  }
+}

@@ -1,0 +1,110 @@
+import { existsSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import { shellQuote } from '../../../base/text/shell-quote.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { copyAsRoot, removeAsRoot } from '../../../node/namespaces/container-files.ts';
+import { refuseOnMachines } from '../../state/config/machine-table.ts';
+import { namesIn } from '../../state/folders/folder-content.ts';
+import { dataBehind, hasCluster, linkTarget } from '../../state/folders/linked-folder.ts';
+import { clusterFolderFault, refuse } from '../../state/folders/refuse-folder.ts';
+import { isOfCluster } from '../../state/layout/layout.ts';
+import { loadState } from '../../state/layout/state.ts';
+import type { Say } from '../set-aside.ts';
+import { runningComponents } from '../../processes/processes.ts';
+import type { ClusterFolder } from '../../state/project/find-folder.ts';
+import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } from '../../state/project/links.ts';
+import { hasLostProject, noteOrigin, originOf, originalOf } from '../../state/project/origin.ts';
+import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/state-home.ts';
+import { withClusterLock, changeCluster } from './cluster-lock.ts';
+
+/** True if `.kuorum` has data already, or the user has made it a link or a mount. */
+const keepsData = (folder: string): boolean =>
+  existsSync(folder) &&
+  (isLink(folder) ||
+    statSync(folder).dev !== statSync(dirname(folder)).dev ||
+    namesIn(folder).some((name) => isOfCluster(name) && !isLink(join(folder, name))));
+
+/** Returns the data folder of the cluster, which may not exist yet. */
+export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
+  const dataDir = dataBehind(folder);
+  return dataDir === folder && isDefault && !keepsData(folder) && hasStateHome() ? freeDataDir(folder) : dataDir;
+}
+
+/** Gives the copy of a project its own copy of the cluster. Nodes start anew, and users' kubeconfigs stay with the original. */
+async function copyCluster(folder: string, original: string, say: Say): Promise<void> {
+  const from = dataBehind(folder);
+  const copy = async (): Promise<void> => {
+    if (dataBehind(folder) !== from) return; // another command has done it
+    const layout = loadState(from);
+    refuseOnMachines(layout.config, 'a copy of the project', 'To begin with an empty cluster, run `kuorum reset` here');
+    if (runningComponents(layout).length > 0) {
+      throw new UserError(
+        `this project is a copy of ${dirname(original)}, whose cluster is running. To copy that cluster, stop it with ` +
+          `\`kuorum down --data-dir ${shellQuote(original)}\`. To begin with an empty one, run \`kuorum reset\` here`,
+      );
+    }
+    const to = freeDataDir(folder);
+    await removeAsRoot([to]); // an interrupted copy
+    makeFolderSync(to, 0o700);
+    const names = namesIn(from).filter((name) => /^(pki|node-volumes|replica-\d+|membership\.json)$/.test(name));
+    await copyAsRoot(
+      names.map((name) => join(from, name)),
+      to,
+    );
+    noteOrigin(to, { ...originOf(from), links: realpathSync(folder) });
+    writeWholeSync(join(to, 'cluster.json'), readFileSync(layout.stateFile));
+    linkTo(to, folder);
+    say(`This project is a copy of ${dirname(original)}; it now has its own copy of the cluster`);
+  };
+  await changeCluster(from, copy, say);
+}
+
+/**
+ * Does work that may create the cluster, while no other command changes it. Leaves nothing behind if the work creates none.
+ */
+export async function withClusterFolder<T>(
+  place: ClusterFolder,
+  work: (dataDir: string) => Promise<T>,
+  say: Say,
+  waitMs?: number,
+): Promise<T> {
+  const { folder, isDefault } = place;
+  const original = originalOf(folder);
+  if (original !== undefined) await copyCluster(folder, original, say);
+  const former = linkTarget(folder);
+  if (former !== undefined && dataBehind(folder) === folder) {
+    say(`${folder} linked to ${former}, which is gone. This is a new cluster`);
+    removeLinks(folder);
+  }
+  const dataDir = dataDirFor(place);
+  refuse(clusterFolderFault(folder));
+  const isLinked = dataDir !== folder;
+  const inFolder = async (): Promise<T> => {
+    try {
+      if (isLinked) {
+        linkTo(dataDir, folder);
+        noteOrigin(dataDir, { links: realpathSync(folder) });
+      } else if (hasLostProject(dataDir)) noteOrigin(dataDir, { links: undefined }); // the user wants it without its project
+      return await work(dataDir);
+    } finally {
+      if (isLinked && hasCluster(dataDir)) linkTo(dataDir, folder);
+      else if (hasCluster(dataDir)) {
+        ignoreInGit(folder, isDefault);
+        rememberCluster(folder);
+        renewLinks(dataDir);
+      } else if (isLinked) {
+        removeLinks(folder);
+        rmSync(join(dataDir, 'origin.json'), { force: true });
+      }
+    }
+  };
+  const waiting = (pid: number): void => say(`Waiting for another \`kuorum\` command to finish (process ${pid})`);
+  if (isLinked) makeFolderSync(dataDir, 0o700);
+  try {
+    return await withClusterLock(dataDir, inFolder, waitMs, waiting);
+  } finally {
+    if (!hasCluster(dataDir)) for (const each of [dataDir, folder]) removeFolder(each);
+  }
+}

@@ -1,0 +1,72 @@
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { longWaits } from '../../../base/time/long-wait.ts';
+import { DataDirLockedError, lockDataDir } from '../../../raft/runtime/disk/data-dir-lock.ts';
+import type { DataDirLock } from '../../../raft/runtime/disk/data-dir-lock.ts';
+import { DiskError } from '../../../raft/runtime/disk/disk-error.ts';
+import { UserError } from '../../../base/user-error.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { loadState } from '../../state/layout/state.ts';
+import type { Say } from '../set-aside.ts';
+import { finishWork } from './unfinished-work.ts';
+
+/** Longer than a component's stop, and usually longer than a start. */
+const timeoutMs = 20_000;
+const pauseMs = 100;
+
+/** Called once if a command must wait, with the process that holds the lock. */
+type Waiting = (pid: number) => void;
+
+async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): Promise<DataDirLock> {
+  const deadline = systemClock.monotonicMs() + waitMs;
+  let isTold = false;
+  for (;;) {
+    try {
+      return await lockDataDir(dataDir);
+    } catch (error) {
+      // commands that only stop components must work on a full disk. Others fail at their first write with a clear error
+      if (error instanceof DiskError) return { release: () => Promise.resolve() };
+      if (!(error instanceof DataDirLockedError)) throw error;
+      if (!isTold) waiting(error.pid);
+      isTold = true;
+      if (systemClock.monotonicMs() >= deadline) {
+        throw new UserError(
+          `another \`kuorum\` command (process ${error.pid}) is changing the cluster in ${dataDir}. ` +
+            `Try again when it has finished, or end it with \`kill ${error.pid}\``,
+          1,
+          { cause: error },
+        );
+      }
+    }
+    await sleep(pauseMs);
+  }
+}
+
+/**
+ * Does `work` while no other command changes the cluster in `dataDir`. Otherwise two commands could both see that a replica
+ * does not run, and start it twice. It takes over the lock of a dead process.
+ */
+export async function withClusterLock<T>(
+  dataDir: string,
+  work: () => Promise<T>,
+  waitMs = timeoutMs,
+  waiting?: Waiting,
+): Promise<T> {
+  let holder = 0;
+  const locking = lockCluster(dataDir, waitMs, waiting ?? ((pid) => (holder = pid)));
+  const what = (): string => `another \`kuorum\` command to finish (process ${holder})`;
+  const lock = await (waiting ? locking : longWaits.during(what, locking));
+  try {
+    return await work();
+  } finally {
+    await lock.release();
+  }
+}
+
+/** Like `withClusterLock`, for an existing cluster. It first finishes the work of an interrupted command, and reports that to `say`. */
+export async function changeCluster<T>(dataDir: string, change: (layout: Layout) => Promise<T>, say: Say): Promise<T> {
+  loadState(dataDir); // check first, because the lock would create a missing folder
+  return withClusterLock(dataDir, async () => {
+    await finishWork(loadState(dataDir), say);
+    return change(loadState(dataDir));
+  });
+}

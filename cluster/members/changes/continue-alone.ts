@@ -1,0 +1,22 @@
+import { systemClock } from '../../../base/clock.ts';
+import { silentLog } from '../../../base/log.ts';
+import { forceNewCluster } from '../../../store/etcd/member/member.ts';
+import { saveTable, withOnlyOwnReplicas } from '../../state/config/machine-table.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { setReplicaRole } from '../replica-roles.ts';
+import { setAside } from '../set-aside.ts';
+import type { Say } from '../set-aside.ts';
+
+/** Makes the replica the only member. The others will copy its data. */
+export async function continueAlone(layout: Layout, replica: string, term: number, say: Say): Promise<void> {
+  for (const { name, dir } of layout.replicas) {
+    if (name === replica) continue;
+    setReplicaRole(layout, name, 'joins');
+    const aside = setAside(dir, 'before-recover');
+    if (aside !== undefined) say(`moved ${dir} to ${aside}`);
+  }
+  await forceNewCluster(layout.replicas.find(({ name }) => name === replica)!.dir, silentLog, term);
+  setReplicaRole(layout, replica, undefined);
+  const { machines } = layout.config;
+  if (machines !== undefined) saveTable(layout.dataDir, withOnlyOwnReplicas(machines, systemClock.nowMs()));
+}

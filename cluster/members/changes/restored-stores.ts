@@ -1,0 +1,22 @@
+import { existsSync, renameSync } from 'node:fs';
+import type { Layout } from '../../state/layout/layout.ts';
+import { noteRestored } from '../../state/layout/state.ts';
+import { setReplicaRole } from '../replica-roles.ts';
+import { setAside } from '../set-aside.ts';
+import type { Say } from '../set-aside.ts';
+
+/** Returns the folder for a replica's restored store, until it replaces the old one. */
+export const restoredDirOf = ({ dataDir }: Layout, name: string): string => `${dataDir}/${name}.restored`;
+
+/** Replaces the old stores by the restored ones. */
+export function putInPlace(layout: Layout, say: Say): void {
+  for (const { name, dir } of layout.replicas) {
+    if (existsSync(restoredDirOf(layout, name))) {
+      const aside = setAside(dir, 'before-restore');
+      if (aside !== undefined) say(`moved ${dir} to ${aside}`);
+      renameSync(restoredDirOf(layout, name), dir);
+    }
+    setReplicaRole(layout, name, undefined);
+  }
+  noteRestored(layout);
+}

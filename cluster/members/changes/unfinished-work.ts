@@ -1,0 +1,42 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { syncToDisk, writeWholeSync } from '../../../base/files/write-whole.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import type { Say } from '../set-aside.ts';
+
+/**
+ * The current change of all replicas, in <data-dir>/unfinished.json. The command writes the file before the first step and deletes it
+ * after the last. If it is interrupted, the next command finishes the change, because half of it would leave replicas of two clusters. Steps can repeat.
+ */
+export type Work =
+  | { readonly kind: 'restore' }
+  | { readonly kind: 'recover'; readonly replica: string; readonly highestTerm: number };
+
+const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'unfinished.json');
+
+async function perform(layout: Layout, work: Work, say: Say): Promise<void> {
+  // load these modules only now, because both load the whole store
+  if (work.kind === 'restore') (await import('./restored-stores.ts')).putInPlace(layout, say);
+  else {
+    const { continueAlone } = await import('./continue-alone.ts');
+    await continueAlone(layout, work.replica, work.highestTerm, say);
+  }
+  rmSync(fileOf(layout), { force: true });
+  syncToDisk(layout.dataDir);
+}
+
+export async function doWork(layout: Layout, work: Work, say: Say): Promise<void> {
+  writeWholeSync(fileOf(layout), `${JSON.stringify(work)}\n`);
+  await perform(layout, work, say);
+}
+
+export const unfinishedWork = (layout: Layout): Work | undefined =>
+  existsSync(fileOf(layout)) ? (JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Work) : undefined;
+
+/** Finishes the work of a killed command. Call it while no other command changes the cluster. */
+export async function finishWork(layout: Layout, say: Say): Promise<void> {
+  const work = unfinishedWork(layout);
+  if (work === undefined) return;
+  say(`finishing \`kuorum ${work.kind}\`, which was interrupted`);
+  await perform(layout, work, say);
+}

@@ -1,0 +1,78 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeWholeSync } from '../../base/files/write-whole.ts';
+import { hasOwnStore } from '../state/config/external-store.ts';
+import { type Layout, allReplicas } from '../state/layout/layout.ts';
+import { notedDamageOf } from '../processes/processes.ts';
+import { replicaRoles } from './replica-roles.ts';
+
+interface StoreError extends Error {
+  readonly file?: string;
+  readonly offset?: number;
+  readonly kind?: string;
+  readonly code?: string;
+}
+
+/**
+ * Describes the damage if this error of a member proves that its data is damaged. A full disk, missing rights, a newer format and the data
+ * of another cluster are no damage: a new member would not fix their cause. `isInTable` means that the table of machines wants this replica
+ * as a member.
+ */
+export function damageIn(error: unknown, isInTable = false): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const { name, file, offset, kind, code, cause } = error as StoreError;
+  if (name === 'CorruptFileError') return `${file} is corrupt at byte ${offset}`;
+  if (name === 'LogCorruptionError')
+    return 'its log lacks entries that it had acknowledged, as after a rollback of its disk';
+  if (name === 'MemberRemovedError' && isInTable) return 'its data is that of a former member';
+  if (name === 'DataLostError') return 'its database was lost';
+  if (name === 'DataInconsistencyError') return 'its data differs from that of the other replicas';
+  if ((name === 'BackendError' && kind === 'corrupt') || code === 'LEVEL_CORRUPTION') return 'its database is damaged';
+  return damageIn(cause, isInTable);
+}
+
+/** The last healing of a replica. */
+export interface Healing {
+  /** `joining`: the old member is being removed, or the new one is not a voter yet */
+  readonly state: 'joining' | 'healed';
+  /** the time of the last change of `state` */
+  readonly at: string;
+  readonly cause: string;
+  /** the folder with the damaged data; null if the data was lost */
+  readonly oldData: string | null;
+}
+
+const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'healed.json');
+
+/** Returns the healings by replica. */
+export function healingsOf(layout: Layout): Readonly<Record<string, Healing>> {
+  try {
+    return JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Record<string, Healing>;
+  } catch {
+    return {}; // without the record, `kuorum up` still finishes the join
+  }
+}
+
+/** Undefined deletes the record. */
+export function noteHealing(layout: Layout, replica: string, healing: Healing | undefined): void {
+  const all = healingsOf(layout);
+  if (healing !== all[replica]) writeWholeSync(fileOf(layout), JSON.stringify({ ...all, [replica]: healing }, null, 2));
+}
+
+/** Two replicas are no majority without each other, so only three or more can heal. */
+export const canHeal = (layout: Layout): boolean =>
+  layout.config.healReplicas && hasOwnStore(layout.config) && allReplicas(layout).length >= 3;
+
+/** Returns the damage that has ended a voting replica, if the cluster heals its replicas. */
+export const damageToHeal = (layout: Layout, replica: string): string | undefined =>
+  canHeal(layout) && replicaRoles(layout)[replica] === undefined ? notedDamageOf(layout, replica) : undefined;
+
+/** True from the removal of a damaged replica's member until its new member votes. */
+export const isRejoining = (layout: Layout, replica: string): boolean =>
+  replicaRoles(layout)[replica] === 'joins' && healingsOf(layout)[replica]?.state === 'joining';
+
+/** Tells users about a healing, in an event and in `kuorum status`. */
+export function healingText(replica: string, { state, cause, oldData }: Healing): string {
+  const kept = oldData === null ? '' : `. Its old data is in ${oldData}`;
+  return `${replica} ${state === 'healed' ? 'joined' : 'is joining'} as a new member, because ${cause}${kept}`;
+}

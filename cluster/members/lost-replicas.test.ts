@@ -1,0 +1,81 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import type { Test } from 'tap';
+import type { Layout } from '../state/layout/layout.ts';
+import { beginStart } from '../plan/start/start-one.ts';
+import { saveState } from '../state/layout/state.ts';
+import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { checkMajorityLeft, lostReplicas, noteStarted } from './lost-replicas.ts';
+import { setReplicaRole, votersOf } from './replica-roles.ts';
+
+function newCluster(t: Test, replicas = 3): Layout {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-lost-'));
+  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
+  return saveState({ ...parseClusterConfig(`replicas: ${replicas}`, 'cluster.yaml'), dataDir });
+}
+
+const folderOf = (layout: Layout, number: number): string => join(layout.dataDir, `replica-${number}`);
+const begin = (layout: Layout, ...numbers: number[]): void =>
+  numbers.forEach((n) => mkdirSync(join(folderOf(layout, n), 'raft'), { recursive: true }));
+const lose = (layout: Layout, ...numbers: number[]): void =>
+  numbers.forEach((n) => rmSync(folderOf(layout, n), { recursive: true }));
+const lostOf = (layout: Layout): string[] => lostReplicas(layout).map(({ name }) => name);
+
+void t.test('lostReplicas finds replicas whose log is gone, not those that never started', (t) => {
+  const layout = newCluster(t);
+  t.strictSame(lostOf(layout), [], 'a new cluster');
+  begin(layout, 1, 2);
+  t.strictSame(lostOf(layout), [], 'the first start was interrupted before replica-3 began');
+  lose(layout, 2);
+  t.strictSame(lostOf(layout), ['replica-2']);
+  saveState({ ...layout.config, nodes: { ...layout.config.nodes, count: 7 } });
+  t.strictSame(lostOf(layout), ['replica-2'], 'another configuration changes nothing about it');
+  setReplicaRole(layout, 'replica-2', 'joins');
+  t.strictSame(lostOf(layout), [], 'it is to join as a new member');
+  t.end();
+});
+
+void t.test('beginStart refuses a replica that was removed', async (t) => {
+  const layout = newCluster(t);
+  begin(layout, 1, 2, 3);
+  setReplicaRole(layout, 'replica-3', 'removed');
+  await t.rejects(beginStart(layout, 'replica-3'), {
+    message: /was removed from the cluster.*`kuorum member add replica-3`/,
+  });
+});
+
+void t.test('lostReplicas: in a cluster of an older version all replicas count as started if one has a log', (t) => {
+  const layout = newCluster(t);
+  const { started: _, ...old } = JSON.parse(readFileSync(layout.stateFile, 'utf8')) as Record<string, unknown>;
+  writeFileSync(layout.stateFile, JSON.stringify(old));
+  begin(layout, 1, 3);
+  t.strictSame(lostOf(layout), ['replica-2']);
+  lose(layout, 3);
+  t.strictSame(lostOf(layout), ['replica-2', 'replica-3'], 'and that is written down');
+  t.end();
+});
+
+const majorities: readonly [string, number, number[], number[], boolean][] = [
+  ['none of three', 3, [], [], true],
+  ['one of three', 3, [], [2], true],
+  ['two of three', 3, [], [2, 3], false],
+  ['two of five', 5, [], [1, 5], true],
+  ['one of two that a removed one left', 3, [1], [2], false],
+  ['the only one', 1, [], [1], false],
+];
+
+for (const [name, replicas, removed, lost, isLeft] of majorities) {
+  void t.test(`checkMajorityLeft: ${name} lost: ${isLeft ? 'the others go on' : 'refused'}`, (t) => {
+    const layout = newCluster(t, replicas);
+    begin(layout, ...layout.replicas.map((_, i) => i + 1));
+    noteStarted(layout);
+    for (const n of removed) setReplicaRole(layout, `replica-${n}`, 'removed');
+    lose(layout, ...lost);
+    const check = (): void => checkMajorityLeft(layout, lostOf(layout), votersOf(layout));
+    if (isLeft) t.doesNotThrow(check);
+    else t.throws(check, { name: 'UserError', message: /lost their data.*`kuorum recover`.*`kuorum restore FILE`/ });
+    t.end();
+  });
+}

@@ -1,0 +1,111 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { UserError } from '../../base/user-error.ts';
+import { hasOwnStore } from '../state/config/external-store.ts';
+import type { Layout, ReplicaPlace } from '../state/layout/layout.ts';
+import { notedDamageOf, stateOf } from '../processes/processes.ts';
+import { isRestored, startedReplicas, updateState } from '../state/layout/state.ts';
+import { canHeal, damageToHeal, isRejoining } from './damage.ts';
+import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
+
+/** True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and which a restored one has before its log. */
+export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
+
+/** Returns the replicas that have or ever had a log. */
+export function everStarted(layout: Layout): readonly string[] {
+  const have = layout.replicas.filter(hasLog).map(({ name }) => name);
+  // an older version created the cluster without this record. If one replica has a log, all had one
+  const before = startedReplicas(layout.dataDir) ?? (have.length > 0 ? layout.replicas.map(({ name }) => name) : []);
+  return [...new Set([...before, ...have])];
+}
+
+/** Records `everStarted`, and returns it. */
+export function noteStarted(layout: Layout): readonly string[] {
+  const started = everStarted(layout);
+  if (started.length !== startedReplicas(layout.dataDir)?.length) updateState(layout.dataDir, { started });
+  return started;
+}
+
+/** True if a replica of a restored cluster has no store. An empty one would belong to another cluster. */
+const hasLostStore = ({ dataDir }: Layout, { dir }: ReplicaPlace): boolean =>
+  isRestored(dataDir) && !existsSync(join(dir, 'store'));
+
+/**
+ * Returns members whose log is gone. They would vote without regard to their earlier promises. If 1 and 2 of
+ * three have acknowledged a write, and 2 returns empty, it may elect 3, which has never seen that write.
+ */
+export function lostReplicas(layout: Layout, started = noteStarted(layout)): ReplicaPlace[] {
+  if (!hasOwnStore(layout.config)) return [];
+  const roles = replicaRoles(layout);
+  return layout.replicas.filter(
+    (replica) =>
+      roles[replica.name] === undefined &&
+      !hasLog(replica) &&
+      (started.includes(replica.name) || hasLostStore(layout, replica)) &&
+      stateOf(layout, replica.name).pid === undefined,
+  );
+}
+
+export const lossText = ({ name, dir }: ReplicaPlace): string =>
+  `${name} was not started, because it has lost its data (expected in ${dir}). Bring the data back, or replace the ` +
+  `member with \`kuorum replace ${name}\``;
+
+/** True if the voters without the broken ones are no majority. Then no member can be replaced. */
+const costsMajority = (broken: readonly string[], voters: readonly string[]): boolean =>
+  broken.length > 0 && broken.length >= voters.length / 2;
+
+const recoveryAdvice =
+  'Bring the data back, recover what survives (`kuorum recover`), restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)';
+
+/** Throws if the remaining replicas are no majority. */
+export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
+  if (!costsMajority(lost, voters)) return;
+  // an interrupted removal has taken the member out of the store, but not yet out of the table
+  const ifServing =
+    '. If another machine still serves, remove this one there with `kuorum machine remove`, and join again';
+  throw new UserError(
+    `${lost.join(', ')} of ${voters.length} replicas in ${layout.dataDir} lost their data. The others are no ` +
+      `majority, so nothing was started. ${recoveryAdvice}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
+  );
+}
+
+/** Returns the causes by which voters cannot start with their data. Writes nothing. */
+export function damagesOf(layout: Layout): Record<string, string> {
+  const lost = lostReplicas(layout, everStarted(layout)).map(({ name }) => name);
+  const causeOf = (name: string) => (lost.includes(name) ? 'its data was lost' : notedDamageOf(layout, name));
+  const causes = votersOf(layout).map((name) => [name, causeOf(name)] as const);
+  return Object.fromEntries(causes.filter((pair): pair is [string, string] => pair[1] !== undefined));
+}
+
+const needsRecovery = (layout: Layout): boolean => costsMajority(Object.keys(damagesOf(layout)), votersOf(layout));
+
+/** Returns the command that repairs a damaged replica. Undefined if it heals when it starts. */
+export function repairOf(layout: Layout, replica: string): string | undefined {
+  if (needsRecovery(layout)) return 'kuorum recover';
+  return canHeal(layout) ? undefined : `kuorum replace ${replica}`;
+}
+
+/** Throws if so many replicas are damaged that none can be replaced. */
+export function checkDamage(layout: Layout): void {
+  if (!needsRecovery(layout)) return;
+  const lines = Object.entries(damagesOf(layout)).map(([name, cause]) => `${name} is damaged: ${cause}\n`);
+  throw new UserError(
+    `${lines.join('')}The other replicas are no majority, so none can be replaced. ${recoveryAdvice}`,
+  );
+}
+
+/** Returns the causes, by the names of the stopped replicas that need a new member. */
+export function damagedReplicas(layout: Layout): Record<string, string> {
+  const damaged = new Map(canHeal(layout) ? lostReplicas(layout).map(({ name }) => [name, 'its data was lost']) : []);
+  for (const { name } of layout.replicas) {
+    const damage = isRejoining(layout, name) ? notedDamageOf(layout, name) : damageToHeal(layout, name);
+    if (damage !== undefined) damaged.set(name, damage);
+  }
+  return Object.fromEntries(damaged);
+}
+
+/** Returns the names of the replicas that are damaged, or whose healing is unfinished. */
+export function replicasToHeal(layout: Layout): string[] {
+  const damaged = damagedReplicas(layout);
+  return layout.replicas.map(({ name }) => name).filter((name) => name in damaged || isRejoining(layout, name));
+}

@@ -1,0 +1,42 @@
+import { counted } from '../../base/text/counted.ts';
+import type { ClusterConfig } from '../state/config/config-schema.ts';
+import { hasOwnStore } from '../state/config/external-store.ts';
+import { linkName } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { machineWith, mayAnswer } from '../processes/other-machines.ts';
+import { votersOf } from './replica-roles.ts';
+
+/** Returns how many of the voting replicas must work: a majority, or one on an external etcd. */
+export const quorumOf = (config: ClusterConfig, voters: readonly string[]): number =>
+  hasOwnStore(config) ? Math.floor(voters.length / 2) + 1 : 1;
+
+/** Names the replicas to start so that the store can work. Undefined if a majority runs. */
+export function missingMajority(layout: Layout): string | undefined {
+  const members = votersOf(layout);
+  const idle = members.filter((name) => !mayAnswer(layout, name));
+  if (members.length - idle.length >= quorumOf(layout.config, members)) return undefined;
+  const places = idle.map((name) => [name, machineWith(layout, name)?.name].filter(Boolean).join(' on '));
+  return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${places.join(', ')}`;
+}
+
+/** Tells why the cluster would not serve while `component` restarts; undefined if it would. The link's restart cuts this machine off. */
+export function restartObstacle(
+  layout: Layout,
+  component: string,
+  voters: readonly string[],
+  healthy: readonly string[],
+): string | undefined {
+  const isQuorum = (names: readonly string[]): boolean =>
+    names.filter((name) => healthy.includes(name)).length >= quorumOf(layout.config, voters);
+  const own = voters.filter((name) => machineWith(layout, name) === undefined);
+  const missing = component === linkName && !isQuorum(own) ? own : [component];
+  const others = voters.filter((name) => !missing.includes(name));
+  if (others.length === voters.length || isQuorum(others)) return undefined;
+  const down = others.filter((name) => !healthy.includes(name));
+  const why =
+    down.length > 0 ? `${down.join(', ')} is not healthy` : `the cluster has ${counted(voters.length, 'replica')}`;
+  return `a restart of ${component} would cost the majority, because ${why}`;
+}
+
+export const outageAdvice = (voters: readonly string[]): string =>
+  `${voters.length < 3 ? 'Add' : 'Start the other replicas first, or add'} --allow-outage to accept a pause`;

@@ -1,0 +1,50 @@
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
+import { isVoting, otherMachines, ownMachine } from '../state/config/machine-table.ts';
+import type { Layout } from '../state/layout/layout.ts';
+
+/**
+ * The special roles of replicas, in <data-dir>/membership.json. A 'removed' one has left the cluster and never starts.
+ * One that 'joins' has no data, and `kuorum up` adds it to the running ones. One that 'leaves' may still be a member, and runs no API server.
+ */
+export type ReplicaRole = 'removed' | 'joins' | 'leaves';
+export type ReplicaRoles = Readonly<Record<string, ReplicaRole>>;
+
+const fileOf = (layout: Layout): string => join(layout.dataDir, 'membership.json');
+
+export function replicaRoles(layout: Layout): ReplicaRoles {
+  try {
+    return JSON.parse(readFileSync(fileOf(layout), 'utf8')) as ReplicaRoles;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return {};
+    throw error;
+  }
+}
+
+/** True on a machine whose replica gets its vote from the link, when the number of voters stays odd. */
+export const staysLearner = ({ config: { machines } }: Layout): boolean =>
+  machines !== undefined && ownMachine(machines)?.isLearner === true;
+
+/** Returns the names of the voters on other machines. */
+export const votersElsewhere = ({ config }: Layout): string[] =>
+  otherMachines(config.machines)
+    .filter(isVoting)
+    .flatMap(({ replicas }) => replicas.map((number) => `replica-${number}`));
+
+/** Returns the names of the ordinary members. */
+export function votersOf(layout: Layout): string[] {
+  const roles = replicaRoles(layout);
+  const own = staysLearner(layout) ? [] : layout.replicas.map(({ name }) => name);
+  return [...own.filter((name) => roles[name] === undefined), ...votersElsewhere(layout)];
+}
+
+/** Undefined makes the replica an ordinary member. */
+export function setReplicaRole(layout: Layout, replica: string, role: ReplicaRole | undefined): void {
+  const { [replica]: _, ...others } = replicaRoles(layout);
+  const roles = role === undefined ? others : { ...others, [replica]: role };
+  if (Object.keys(roles).length === 0) {
+    rmSync(fileOf(layout), { force: true });
+    syncToDisk(layout.dataDir);
+  } else writeWholeSync(fileOf(layout), `${JSON.stringify(roles, null, 2)}\n`);
+}

@@ -1,0 +1,361 @@
+import { Agent, request } from 'node:https';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
+import type { Node } from '../../../api/types/core-v1.ts';
+import type { Lease } from '../../../api/types/coordination-v1.ts';
+import { limitTime, timeoutSignal } from '../../../base/time/timeout.ts';
+import { createKubeClient } from '../../../client/kube-client.ts';
+import { loadKubeconfig } from '../../../client/kubeconfig.ts';
+import { leases, nodes } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import type { MemberDescription } from '../../../store/etcd/services/describe.ts';
+import { serviceUrlOf } from '../../balancer/names/names-port.ts';
+import { describeMember } from './describe.ts';
+import { fleetNodeState } from '../../processes/fleet.ts';
+import { routerName, fleetName } from '../../state/layout/layout.ts';
+import type { Layout, NodePlace, ReplicaPlace } from '../../state/layout/layout.ts';
+import { residentBytesOf } from '../../../base/system/process-table.ts';
+import { imagesFolder } from '../../../node/images/images-folder.ts';
+import { pullsUnderWay } from '../../../node/images/pull-progress.ts';
+import type { PullProgress } from '../../../node/images/pull-progress.ts';
+import { nodeNoteOf } from '../../../node/kubelet/node/node-notes.ts';
+import { runtimeNoteOf } from '../../processes/runtime/choose-runtime.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { damageToHeal, healingsOf, isRejoining } from '../damage.ts';
+import type { Healing } from '../damage.ts';
+import { damagesOf, repairOf } from '../lost-replicas.ts';
+import { replicaRoles } from '../replica-roles.ts';
+import { hasOwnStore } from '../../state/config/external-store.ts';
+import { hasRouter } from '../../processes/own-components.ts';
+import { stateOf, stopReasonOf } from '../../processes/processes.ts';
+import type { RunState } from '../../processes/processes.ts';
+
+/** The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions only add fields. Sizes are in bytes, and times in RFC 3339. */
+export interface ClusterStatus {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly kubeconfig: string;
+  readonly server: string;
+  /** the URL at which Services open by their names; null before the balancer's first start */
+  readonly serviceUrl: string | null;
+  /** the URLs of `store.endpoints`; absent if the cluster has its own store */
+  readonly externalStore?: readonly string[];
+  readonly front: ProcessStatus;
+  /** the process that connects real pods with the API, names and addresses outside */
+  readonly boundary?: ProcessStatus;
+  readonly replicas: readonly ReplicaStatus[];
+  readonly nodes: readonly NodeStatus[];
+  /** the process of all nodes, if they share one */
+  readonly fleet?: ProcessStatus;
+  /** the holder of each controller's Lease, or '' if there is none; null without an answer */
+  readonly leaders: Readonly<Record<string, string>> | null;
+  readonly lastLeaderChange: LeaderChange | null;
+  /** the current pulls of images for this user's clusters */
+  readonly pulls: readonly PullProgress[];
+  /** the process that connects this machine with the others. This and the next two are absent for a cluster of one machine */
+  readonly link?: ProcessStatus;
+  readonly machines?: readonly MachineStatus[];
+  /** says which losses of machines the cluster survives now */
+  readonly losses?: string;
+  /** differences between the machines, and other problems that concern several of them */
+  readonly warnings?: readonly string[];
+}
+
+export interface MachineStatus {
+  readonly name: string;
+  readonly state: 'this machine' | 'connected' | 'unreachable' | 'not asked';
+  /** why it gave no answer; null if it did */
+  readonly problem: string | null;
+  /** null without an answer, and for older versions */
+  readonly version: string | null;
+  readonly role: 'voter' | 'learner' | 'worker';
+  /** with their ports */
+  readonly addresses: readonly string[];
+  readonly replicas: readonly string[];
+  readonly nodes: readonly string[];
+}
+
+export interface ProcessStatus {
+  readonly name: string;
+  /** why it does not run; null if it runs */
+  readonly stopReason: string | null;
+  /** `unknown` if its machine gave no answer */
+  readonly state: RunState | 'unknown';
+  readonly pid: number | null;
+  readonly residentBytes: number;
+}
+
+export interface LeaderChange {
+  readonly at: string;
+  readonly term: number;
+  /** '' if the leader was lost */
+  readonly leader: string;
+  readonly reason: string;
+  /** how long there was no leader before this change, according to the replica */
+  readonly withoutLeaderMs: number;
+}
+
+export interface ReplicaStatus extends ProcessStatus {
+  /** 'healthy' if member and API server answer and are ready */
+  readonly health: 'healthy' | 'degraded' | 'unreachable' | 'stopped' | 'paused';
+  readonly problems: readonly string[];
+  readonly apiReady: boolean;
+  /** the replacement of its member because of damage; null if there was none in the last day, and no old data is left */
+  readonly healing: HealingStatus | null;
+  /** why it cannot start with its data, and the command that repairs that; the command is null if it heals. Null without damage */
+  readonly damage: { readonly cause: string; readonly repair: string | null } | null;
+  /** a change of its member that is under way, or was interrupted; absent otherwise */
+  readonly change?: 'joins' | 'leaves';
+  /** true if its member has no vote yet; absent if the member does not answer */
+  readonly isLearner?: boolean;
+  /** this and the following fields are null if the member does not answer */
+  readonly role: string | null;
+  readonly term: number | null;
+  readonly revision: number | null;
+  readonly appliedIndex: number | null;
+  readonly dbSizeBytes: number | null;
+  readonly hash: number | null;
+  readonly lastLeaderChange: LeaderChange | null;
+  /** the last few changes that it has seen, the oldest first; null if the member does not answer */
+  readonly recentLeaderChanges: readonly LeaderChange[] | null;
+}
+
+/** `waiting`: the replica is damaged, and the others are not healthy enough to replace its member. */
+export type HealingStatus = Healing | { readonly state: 'waiting'; readonly cause: string };
+
+export interface NodeStatus extends ProcessStatus {
+  /** the Ready condition: True, False or Unknown; null if the API does not answer or has no such node */
+  readonly ready: string | null;
+  readonly runtime: string | null;
+  /** why the node simulates containers without the user's wish, and which features real ones lack */
+  readonly runtimeNote: string | null;
+}
+
+/** Long enough for a busy machine, on which a TLS handshake alone may take a second. */
+const askTimeoutMs = 3000;
+/**
+ * Agents that repeated readiness checks share. Without them, each check would cost a TLS handshake and read the authority's
+ * certificate, which slows down the start that we wait for.
+ */
+const agents = new Map<string, Agent>();
+
+function agentFor(ca: string): Agent {
+  const known = agents.get(ca);
+  if (known !== undefined) return known;
+  const agent = new Agent({ keepAlive: true, secureContext: createSecureContext({ ca }) });
+  agents.set(ca, agent);
+  return agent;
+}
+
+/** Asks /readyz of the API server at `port`, which may be the balancer's. Resolves with the answer's text if it is not ready. */
+export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
+  const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));
+  return new Promise((resolve) => {
+    const probe = request({ host: '127.0.0.1', port, path: '/readyz', agent }, (answer) => {
+      let body = '';
+      answer.on('data', (chunk: Buffer) => (body += chunk.toString()));
+      answer.on('end', () =>
+        resolve(answer.statusCode === 200 ? undefined : `API server: ${body.trim().slice(0, 300)}`),
+      );
+    });
+    limitTime(probe, timeoutMs);
+    probe.on('error', (error) => resolve(`API server: ${error.message}`));
+    probe.end();
+  });
+}
+
+export function processStatus(layout: Layout, name: string): ProcessStatus {
+  const { state, pid } = stateOf(layout, name);
+  return {
+    name,
+    state,
+    stopReason: stopReasonOf(layout, name) ?? null,
+    pid: pid ?? null,
+    residentBytes: pid === undefined ? 0 : residentBytesOf(pid),
+  };
+}
+
+function healthOf(state: ProcessStatus['state'], answers: boolean, problems: string[]): ReplicaStatus['health'] {
+  if (state === 'stopped' || state === 'paused') return state;
+  if (!answers) return 'unreachable';
+  return problems.length === 0 ? 'healthy' : 'degraded';
+}
+
+const healedShownMs = 86_400_000;
+
+function healingOf(layout: Layout, replica: string): HealingStatus | null {
+  const cause = damageToHeal(layout, replica);
+  if (cause !== undefined) return { state: 'waiting', cause };
+  const healing = healingsOf(layout)[replica];
+  if (healing === undefined) return null;
+  if (healing.state === 'joining') return isRejoining(layout, replica) ? healing : null;
+  if (healing.oldData !== null && existsSync(healing.oldData)) return healing;
+  return systemClock.nowMs() - Date.parse(healing.at) < healedShownMs ? { ...healing, oldData: null } : null;
+}
+
+export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Promise<ReplicaStatus> {
+  const process = processStatus(layout, replica.name);
+  const problems: string[] = [];
+  const isOwn = hasOwnStore(layout.config);
+  const cause = process.state === 'stopped' ? damagesOf(layout)[replica.name] : undefined;
+  let member: MemberDescription | undefined;
+  if (process.state === 'running') {
+    const [description, apiProblem] = await Promise.all([
+      isOwn ? describeMember(layout, replica, askTimeoutMs).catch((error: Error) => error) : undefined,
+      apiReadiness(layout, replica.apiPort),
+    ]);
+    if (description instanceof Error) problems.push(`store member: ${description.message}`);
+    else if (description !== undefined) {
+      member = description;
+      problems.push(...description.errors);
+    }
+    if (apiProblem !== undefined) problems.push(apiProblem);
+  }
+  const nameOf = (id: string): string => member?.members.find((m) => m.id === id)?.name ?? id;
+  const named = (change: LeaderChange): LeaderChange => ({ ...change, leader: nameOf(change.leader) });
+  const change = member?.lastLeaderChange;
+  const role = replicaRoles(layout)[replica.name];
+  return {
+    ...process,
+    health: healthOf(process.state, member !== undefined || !isOwn, problems),
+    problems,
+    apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
+    healing: healingOf(layout, replica.name),
+    damage: cause === undefined ? null : { cause, repair: repairOf(layout, replica.name) ?? null },
+    ...((role === 'joins' || role === 'leaves') && { change: role }),
+    ...(member && { isLearner: member.members.some(({ id, learner }) => id === member.id && learner) }),
+    role: member?.role ?? null,
+    term: member?.term ?? null,
+    revision: member?.revision ?? null,
+    appliedIndex: member?.appliedIndex ?? null,
+    dbSizeBytes: member?.dbSizeBytes ?? null,
+    hash: member?.hash ?? null,
+    lastLeaderChange: change ? named(change) : null,
+    recentLeaderChanges: member?.recentLeaderChanges.map(named) ?? null,
+  };
+}
+
+const leaderElections = ['kube-controller-manager', 'kube-scheduler'];
+
+interface ApiView {
+  readonly nodes: readonly Node[];
+  readonly leaders: Record<string, string>;
+}
+
+async function askApi(client: KubeClient): Promise<ApiView> {
+  const signal = timeoutSignal(askTimeoutMs);
+  const [nodeList, leaseList] = await Promise.all([
+    client.resource<Node>(nodes).list({ signal, resourceVersion: '0' }),
+    client.resource<Lease>(leases).list({ namespace: 'kube-system', signal }),
+  ]);
+  const holderOf = (name: string): string =>
+    leaseList.items.find((lease) => lease.metadata?.name === name)?.spec?.holderIdentity ?? '';
+  return {
+    nodes: nodeList.items,
+    leaders: Object.fromEntries(leaderElections.map((name) => [name, holderOf(name)])),
+  };
+}
+
+/** Returns the API's view, or undefined if no API server answers in time. */
+export async function apiView(layout: Layout): Promise<ApiView | undefined> {
+  // a failed first start leaves no kubeconfig
+  if (!existsSync(layout.kubeconfig)) return undefined;
+  const client = createKubeClient({ ...loadKubeconfig(layout.kubeconfig), userAgent: 'kuorum-status' });
+  try {
+    return await askApi(client);
+  } catch {
+    return undefined;
+  } finally {
+    await client.close();
+  }
+}
+
+/** Returns the change with the highest term, if possible from the leader itself, which knows why it campaigned. */
+export function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange | null {
+  const changes = replicas.flatMap((replica) => {
+    const change = replica.lastLeaderChange;
+    return change ? [{ change, firstHand: change.leader === replica.name ? 1 : 0 }] : [];
+  });
+  return changes.sort((a, b) => b.change.term - a.change.term || b.firstHand - a.firstHand)[0]?.change ?? null;
+}
+
+export const reportOf = (node: Node | undefined): Pick<NodeStatus, 'ready' | 'runtime'> => ({
+  ready: node?.status?.conditions?.find(({ type }) => type === 'Ready')?.status ?? null,
+  runtime: node?.status?.nodeInfo?.containerRuntimeVersion ?? null,
+});
+
+/** Returns the status of a fleet's nodes, which have no process of their own. */
+function fleetStatus(layout: Layout, view: ApiView | undefined): NodeStatus[] {
+  const known = new Map(view?.nodes.map((node) => [node.metadata?.name, node]));
+  const stateOfNode = fleetNodeState(layout);
+  return layout.fleet.map(({ name }) => {
+    return {
+      name,
+      state: stateOfNode(name),
+      stopReason: null,
+      pid: null,
+      residentBytes: 0,
+      ...reportOf(known.get(name)),
+      runtimeNote: null,
+    };
+  });
+}
+
+function noteOf(place: NodePlace, node: Node | undefined): string | null {
+  // a node with simulated containers also reports the reason
+  const notes = new Set([runtimeNoteOf(place), node && nodeNoteOf(node)].filter((note) => note !== undefined));
+  return notes.size > 0 ? [...notes].join('; ') : null;
+}
+
+/** `node` is its object in the API. */
+export function nodeStatus(layout: Layout, place: NodePlace, node: Node | undefined): NodeStatus {
+  const process = processStatus(layout, place.name);
+  return { ...process, ...reportOf(node), runtimeNote: process.state === 'stopped' ? null : noteOf(place, node) };
+}
+
+/** Returns the status of this machine's components. */
+export async function clusterStatus(layout: Layout, viewing = apiView(layout)): Promise<ClusterStatus> {
+  const [replicas, view, pulls] = await Promise.all([
+    Promise.all(layout.replicas.map((replica) => replicaStatus(layout, replica))),
+    viewing,
+    pullsUnderWay(imagesFolder()),
+  ]);
+  return {
+    name: layout.config.name,
+    dataDir: layout.dataDir,
+    kubeconfig: layout.kubeconfig,
+    server: layout.balancerUrl,
+    serviceUrl: serviceUrlOf(layout) ?? null,
+    ...(!hasOwnStore(layout.config) && { externalStore: layout.config.store.endpoints }),
+    front: processStatus(layout, 'front'),
+    ...(hasRouter(layout) && { boundary: processStatus(layout, routerName) }),
+    replicas,
+    ...(layout.fleet.length > 0 && { fleet: processStatus(layout, fleetName) }),
+    nodes:
+      layout.fleet.length > 0
+        ? fleetStatus(layout, view)
+        : layout.nodes.map((place) =>
+            nodeStatus(
+              layout,
+              place,
+              view?.nodes.find((n) => n.metadata?.name === place.name),
+            ),
+          ),
+    leaders: view?.leaders ?? null,
+    lastLeaderChange: lastChangeOf(replicas),
+    pulls,
+  };
+}
+
+/** Returns the leading replica. If several claim to lead, the highest term counts. */
+export async function findLeader(layout: Layout): Promise<string | undefined> {
+  const answers = await Promise.all(
+    layout.replicas.map(async (replica) => {
+      if (stateOf(layout, replica.name).state !== 'running') return undefined;
+      const member = await describeMember(layout, replica, askTimeoutMs).catch(() => undefined);
+      return member?.role === 'leader' ? { name: replica.name, term: member.term } : undefined;
+    }),
+  );
+  return answers.filter((a) => a !== undefined).sort((a, b) => b.term - a.term)[0]?.name;
+}

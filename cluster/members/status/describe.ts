@@ -1,0 +1,15 @@
+import { callMember } from '../call-member.ts';
+import type { Layout, ReplicaPlace } from '../../state/layout/layout.ts';
+import type { MemberDescription } from '../../../store/etcd/services/describe.ts';
+
+const describePath = '/kuorum.Member/Describe';
+
+/** Asks a replica's store member for its status. Rejects if it does not answer within `timeoutMs`. */
+export async function describeMember(
+  layout: Layout,
+  replica: ReplicaPlace,
+  timeoutMs = 1000,
+): Promise<MemberDescription> {
+  const answer = await callMember(layout, replica, (client) => client.unary(describePath, new Uint8Array(), timeoutMs));
+  return JSON.parse(Buffer.from(answer).toString()) as MemberDescription;
+}

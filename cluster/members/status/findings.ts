@@ -1,0 +1,118 @@
+import { checkDataVersion } from '../../../store/etcd/machine/data-version.ts';
+import { messageOf } from '../../../base/user-error.ts';
+import { clusterStatus } from './cluster-status.ts';
+import { linkName } from '../../state/config/machine-table.ts';
+import { componentsOf } from '../../state/layout/layout.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { portAdvice, takenPorts } from '../../processes/ports.ts';
+import { awaitedMachines, awaitedText } from '../../processes/other-machines.ts';
+import { everyComponent, stateOf, stopReasonOf } from '../../processes/processes.ts';
+import { prefersOci } from '../../state/layout/node-network.ts';
+import { checkIpv6 } from '../../state/config/check-kernel.ts';
+import { checkNetworks } from '../../state/config/check-networks.ts';
+import { damagesOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
+import { familiesOf } from '../../state/config/network-ranges.ts';
+import { networkLack } from '../../processes/runtime/network-note.ts';
+import { probeOci } from '../../processes/runtime/probe-oci.ts';
+import { runtimeProblem } from '../../processes/runtime/probe-runtime.ts';
+import { containerdSocket } from '../../processes/runtime/choose-runtime.ts';
+import { fault, faultOf, ok, warning } from '../../../base/system/finding.ts';
+import type { Finding } from '../../../base/system/finding.ts';
+import { hasOwnStore } from '../../state/config/external-store.ts';
+
+export async function checkPorts(layout: Layout, hasData: boolean): Promise<Finding> {
+  try {
+    const taken = await takenPorts(layout);
+    if (taken.length === 0)
+      return ok('ports', `${layout.config.port} and the ports of the replicas are free or used by this cluster`);
+    const list = taken.map(({ port, purpose }) => `port ${port} (${purpose})`).join(', ');
+    return fault('ports', `in use by another program: ${list}`, portAdvice(layout, taken, hasData));
+  } catch (error) {
+    return faultOf('ports', messageOf(error));
+  }
+}
+
+export function checkRanges({ config }: Layout): Finding {
+  try {
+    checkNetworks(config);
+    checkIpv6(config.network);
+    return ok('networks', `Services ${config.network.serviceCidr}, pods ${config.network.podCidr}`);
+  } catch (error) {
+    return faultOf('networks', messageOf(error));
+  }
+}
+
+export async function checkRuntime(layout: Layout): Promise<Finding[]> {
+  const { count, runtime } = layout.config.nodes;
+  if (count === 0 || runtime === 'embedded') return [ok('runtime', 'containers are simulated, as configured')];
+  if (!prefersOci(layout)) return [await checkSocket(runtime)];
+  const probed = await probeOci(familiesOf(layout.config.network.podCidr));
+  if (probed.problem !== undefined) {
+    const { what, next } = probed.problem;
+    return [
+      runtime === 'oci'
+        ? fault('runtime', what, next)
+        : warning('runtime', `containers are simulated, because ${what}`, next),
+    ];
+  }
+  const lacks = [networkLack(), ...probed.lacks].flatMap((lack) =>
+    lack ? [warning('runtime', lack.what, lack.next)] : [],
+  );
+  return [...lacks, ok('runtime', `${probed.runtime} runs the containers of all nodes`)];
+}
+
+async function checkSocket(runtime: string): Promise<Finding> {
+  const endpoint = runtime === 'auto' ? `unix://${containerdSocket}` : runtime;
+  const problem = await runtimeProblem(endpoint);
+  if (problem === undefined) return ok('runtime', `${endpoint} runs the containers of node-1`);
+  if (runtime !== 'auto') return fault('runtime', `${endpoint}: ${problem.what}`, problem.next);
+  if (problem.isAbsent) return ok('runtime', 'containers are simulated: containerd is not installed or not running');
+  return warning('runtime', `containers are simulated, because ${endpoint} is unusable: ${problem.what}`, problem.next);
+}
+
+/** Finds data of an unknown version, and lost data. */
+export function checkData(layout: Layout): Finding[] {
+  if (!hasOwnStore(layout.config)) return [ok('data', 'the data is in the etcd of store.endpoints')];
+  const findings: Finding[] = [];
+  for (const { name, dir } of layout.replicas) {
+    try {
+      checkDataVersion(dir);
+    } catch (error) {
+      findings.push(faultOf('data', `${name}: ${messageOf(error)}`));
+    }
+  }
+  for (const replica of lostReplicas(layout)) findings.push(faultOf('data', lossText(replica)));
+  return findings.length > 0
+    ? findings
+    : [ok('data', 'every replica has its data, in a format that this version reads')];
+}
+
+/** Finds leftovers of crashes, and components that run but are unhealthy. */
+export async function checkProcesses(layout: Layout): Promise<Finding[]> {
+  const components = everyComponent(layout);
+  const states = components.map((component) => stateOf(layout, component));
+  const findings: Finding[] = [];
+  const damages = damagesOf(layout);
+  const running = states.filter(({ state }) => state === 'running').length;
+  for (const { component, state } of states) {
+    if (state === 'paused') findings.push(warning('processes', `${component} is paused`, `kuorum resume ${component}`));
+    const reason = stopReasonOf(layout, component);
+    const start = (component in damages && repairOf(layout, component)) || `kuorum start ${component}`;
+    if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${component} ${reason}`, start));
+    else if (reason !== undefined && running > 0 && componentsOf(layout).includes(component)) {
+      findings.push(warning('processes', `${component} does not run: ${reason}`, start));
+    }
+  }
+  if (running > 0) {
+    const awaited = stateOf(layout, linkName).state === 'running' ? awaitedMachines(layout) : [];
+    if (awaited.length > 0)
+      findings.push(fault('machines', awaitedText(awaited), 'Check that they run, and the network'));
+    const { replicas } = await clusterStatus(layout);
+    for (const { name, problems } of replicas)
+      for (const problem of problems)
+        findings.push(warning('processes', `${name}: ${problem}`, `kuorum logs ${name} --tail 50`));
+  }
+  return findings.length > 0
+    ? findings
+    : [ok('processes', `${running} of ${components.length} are running, none has crashed`)];
+}

@@ -1,0 +1,54 @@
+/** What `kuorum status` concludes from the answers of the machines. Pure. */
+import { isRecoveredFrom, isVoting } from '../../state/config/machine-table.ts';
+import type { Machine, MachineTable } from '../../state/config/machine-table.ts';
+import { answerOf } from '../../link/asked.ts';
+import type { Reports } from './machine-report.ts';
+
+/** Returns the newest table among the answers, because that of a stopped machine may be old. */
+export function newestTable(own: MachineTable, reports: Reports): MachineTable {
+  const heard = own.machines.flatMap(({ key, replicas }) =>
+    replicas.length > 0 ? (answerOf(reports.get(key))?.facts?.table ?? []) : [],
+  );
+  const tables = [own, ...heard.filter((table) => table.id === own.id && !isRecoveredFrom(own, table))];
+  return tables.reduce((newest, table) => (table.version > newest.version ? table : newest));
+}
+
+const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }) => name).join(', ');
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+/** Says which machines the store can lose now. `reports` includes this machine's. A silent machine may still work. */
+export function lossesText({ machines }: MachineTable, reports: Reports): string {
+  const voting = machines.filter(isVoting);
+  const replicasOf = ({ key }: Machine) => answerOf(reports.get(key))?.replicas;
+  const votesOf = (machine: Machine): number =>
+    replicasOf(machine)?.filter(({ role, isLearner }) => role !== null && isLearner !== true).length ?? 0;
+  const majority = Math.floor(sum(voting.map(({ replicas }) => replicas.length)) / 2) + 1;
+  const working = voting.toSorted((a, b) => votesOf(b) - votesOf(a));
+  const leftAfter = (lost: number): number => sum(working.slice(lost).map(votesOf));
+  const silent = voting.filter((machine) => replicasOf(machine) === undefined);
+  const down = voting.filter((machine) => votesOf(machine) < machine.replicas.length);
+  const bringBack = `Bring back the replicas of ${namesOf(down)} with \`kuorum up\` there`;
+  const serves = machines.some((machine) =>
+    replicasOf(machine)?.some(({ role, apiReady }) => role === 'leader' || apiReady),
+  );
+  if (!serves && leftAfter(0) >= majority) {
+    return 'A majority of the replicas runs, but none of them serves now. If that lasts, check the network between their machines';
+  }
+  if (!serves && silent.length === 0) return `The cluster has no majority, and takes no writes. ${bringBack}`;
+  if (!serves) {
+    const maySuffice = sum(silent.map(({ replicas }) => replicas.length)) >= majority;
+    const known = maySuffice
+      ? 'Whether the cluster takes writes is unknown here'
+      : 'The machines that answer have no majority';
+    return `${known}, because no answer comes from ${namesOf(silent)}. ${bringBack}, or name new addresses with \`kuorum machine find ADDRESS\``;
+  }
+  if (leftAfter(0) < majority) return `The cluster serves, but not all of its voters answer here. ${bringBack}`;
+  const survived = working.findIndex((_, i) => leftAfter(i + 1) < majority);
+  if (survived > 0)
+    return `The cluster survives the loss of any ${survived === 1 ? 'one machine' : `${survived} machines`}`;
+  const needed = working.filter((machine) => leftAfter(0) - votesOf(machine) < majority).map(({ name }) => name);
+  const missing = 3 - machines.filter(({ replicas }) => replicas.length > 0).length;
+  const invite = `Add ${missing === 1 ? 'one more machine' : 'two more machines'} with \`kuorum invite --replica\``;
+  const cure = down.length > 0 ? bringBack : missing > 0 ? invite : 'Learners vote once all of them have caught up';
+  return `The cluster does not survive the loss of ${needed.join(' or ')}. ${cure}`;
+}

@@ -1,0 +1,123 @@
+/** The report of a machine about itself, and the call that asks the others for theirs. */
+import { join } from 'node:path';
+import { systemClock } from '../../../base/clock.ts';
+import { longWaits } from '../../../base/time/long-wait.ts';
+import { messageOf } from '../../../base/user-error.ts';
+import { version } from '../../../base/version.ts';
+import { haltOf, linkName, otherMachines } from '../../state/config/machine-table.ts';
+import type { Machine, MachineTable } from '../../state/config/machine-table.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { readAddressFile } from '../../link/addresses.ts';
+import { askLink } from '../../link/ask-link.ts';
+import type { Asked } from '../../link/asked.ts';
+import { ensureIdentity } from '../../link/identity.ts';
+import { addressFileOf } from '../../link/link.ts';
+import { RefusalError, readAnswer, sendMessage } from '../../link/messages.ts';
+import { dialMachine } from '../../link/port.ts';
+import { refusedCopies } from '../../link/twins.ts';
+import type { RefusedCopy } from '../../link/twins.ts';
+import { answeringMachines } from '../../processes/other-machines.ts';
+import { apiReadiness, nodeStatus, replicaStatus } from './cluster-status.ts';
+import type { NodeStatus, ReplicaStatus } from './cluster-status.ts';
+import { type KeyHashes, hasWaitingKeys, keysInUse, sharedSettingsOf } from './shared-settings.ts';
+
+export interface MachineReport {
+  readonly replicas: readonly ReplicaStatus[];
+  readonly nodes: readonly NodeStatus[];
+  /** absent if the machine runs an older version */
+  readonly facts?: MachineFacts;
+  /** the least distance of its clock from that of the machine that asked; negative if it is behind */
+  readonly clockAheadMs?: number;
+}
+
+export interface MachineFacts {
+  readonly version: string;
+  readonly nowMs: number;
+  readonly table: MachineTable;
+  /** true if a worker reaches an API server that works */
+  readonly isServed: boolean;
+  readonly copies: readonly RefusedCopy[];
+  readonly settings: Readonly<Record<string, string>>;
+  /** undefined on a worker */
+  readonly keys: KeyHashes | undefined;
+  readonly hasWaitingKeys?: boolean;
+}
+
+/** The answers of the other machines, by their keys. */
+export type Reports = ReadonlyMap<string, Asked<MachineReport>>;
+
+const dialMs = 3000;
+const askMs = 8000;
+
+/** True if one of this machine's API servers, or on a worker the balancer, reads from a majority now. */
+export async function isServing(layout: Layout): Promise<boolean> {
+  const ports = layout.replicas.length > 0 ? layout.replicas.map(({ apiPort }) => apiPort) : [layout.config.port];
+  return (await Promise.all(ports.map((port) => apiReadiness(layout, port)))).includes(undefined);
+}
+
+export const ownFacts = async (layout: Layout, isServed: boolean): Promise<MachineFacts> => ({
+  version,
+  table: layout.config.machines!,
+  isServed,
+  copies: refusedCopies(layout.dataDir),
+  settings: sharedSettingsOf(layout),
+  keys: layout.replicas.length > 0 ? await keysInUse(layout) : undefined,
+  hasWaitingKeys: await hasWaitingKeys(layout),
+  nowMs: systemClock.nowMs(),
+});
+
+export async function ownReport(layout: Layout): Promise<MachineReport> {
+  const replicas = await Promise.all(layout.replicas.map((replica) => replicaStatus(layout, replica)));
+  const isServed = replicas.length === 0 && (await isServing(layout));
+  return {
+    replicas,
+    nodes: layout.nodes.map((place) => nodeStatus(layout, place, undefined)),
+    facts: await ownFacts(layout, isServed),
+  };
+}
+
+const request = { service: 'status' };
+
+/** Dials the machine from this process, so that it works while this machine's components are stopped. */
+async function askDirectly({ dataDir }: Layout, { key }: Machine): Promise<Asked<MachineReport>> {
+  const place = readAddressFile(addressFileOf(dataDir))?.addresses.find((each) => each.key === key);
+  if (place === undefined) return { state: 'not asked', why: 'no address is known' };
+  try {
+    const socket = await dialMachine(await ensureIdentity(join(dataDir, linkName)), key, place, dialMs);
+    sendMessage(socket, request);
+    return { state: 'answered', answer: await readAnswer<MachineReport>(socket, askMs) };
+  } catch (error) {
+    return { state: error instanceof RefusalError ? 'refused' : 'no answer', why: messageOf(error) };
+  }
+}
+
+async function askAnyWay(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
+  if (haltOf(layout.dataDir) !== undefined) return { state: 'not asked', why: 'this machine is out of the cluster' };
+  // the link also reaches machines that nobody can dial
+  if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
+  try {
+    return { state: 'answered', answer: await askLink<MachineReport>(layout, machine, request, askMs) };
+  } catch (error) {
+    return { state: 'no answer', why: messageOf(error) };
+  }
+}
+
+async function ask(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
+  const fromMs = systemClock.nowMs();
+  const asked = await askAnyWay(layout, machine);
+  if (asked.state !== 'answered' || asked.answer.facts === undefined) return asked;
+  const { nowMs } = asked.answer.facts;
+  const clockAheadMs = Math.max(0, nowMs - systemClock.nowMs()) + Math.min(0, nowMs - fromMs);
+  return { ...asked, answer: { ...asked.answer, clockAheadMs } };
+}
+
+/** Asks these machines at the same time, by default all others. */
+export async function askMachines(layout: Layout, machines = otherMachines(layout.config.machines)): Promise<Reports> {
+  return new Map(
+    await Promise.all(
+      machines.map(
+        async (each) => [each.key, await longWaits.during(`machine ${each.name}`, ask(layout, each))] as const,
+      ),
+    ),
+  );
+}

@@ -1,0 +1,100 @@
+/** The settings that all machines of a cluster must agree on, in a form that they can send and compare. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { yamlText } from '../../../base/text/yaml-text.ts';
+import { type FlagMap, namesPath } from '../../state/config/component-flags.ts';
+import { valuesOf } from '../../state/config/config-keys.ts';
+import type { ClusterConfig } from '../../state/config/config-schema.ts';
+import { readLinkFile } from '../../state/config/machine-table.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { hashOf } from '../../link/identity.ts';
+
+const ofAll = /^(timeouts\.|network\.(serviceCidr|podCidr|nodeCidr|proxy)$)/;
+const ofReplicas = /^(apiServer\.|flags\.kube-|schedulerConfig$|cloud$)/;
+
+/** Files may have another path on each machine. */
+const flagsText = (flags: FlagMap): string =>
+  Object.entries(flags)
+    .map(([name, value]) => (namesPath(name) ? `--${name}` : `--${name}=${String(value)}`))
+    .sort()
+    .join(' ');
+
+/** Returns the values as texts, by their keys in cluster.yaml. */
+export function sharedSettingsOf({ config, replicas }: Layout): Record<string, string> {
+  const textOf = (key: string, value: unknown): string => {
+    if (key.startsWith('flags.')) return flagsText(value as FlagMap);
+    if (key === 'schedulerConfig') return value === '' ? '' : 'a file';
+    return key.startsWith('timeouts.') ? `${String(value)}ms` : [value].flat().map(String).sort().join();
+  };
+  const values = Object.entries(valuesOf(config)).filter(
+    ([key]) => ofAll.test(key) || (replicas.length > 0 && ofReplicas.test(key)),
+  );
+  return Object.fromEntries(values.map(([key, value]) => [key, textOf(key, value) || 'not set']));
+}
+
+/** The hashes of the keys that decrypt a resource, by names such as `secrets.` and `*.apps`. The first one also encrypts. */
+export type KeyHashes = Readonly<Record<string, readonly string[]>>;
+
+/** Stands for the provider `identity`. */
+export const unencrypted = 'unencrypted';
+
+interface EncryptionFile {
+  readonly resources: readonly {
+    readonly resources: readonly string[];
+    readonly providers: readonly Record<
+      string,
+      { keys?: readonly { name: string; secret: string }[] } | null | undefined
+    >[];
+  }[];
+}
+
+export function keyHashesIn(file: EncryptionFile): KeyHashes {
+  const hashes: Record<string, string[]> = {};
+  for (const { resources, providers } of file.resources) {
+    const keys = providers
+      .flatMap((provider) => Object.entries(provider).filter(([, fields]) => fields !== null))
+      .flatMap(
+        ([kind, fields]) => fields?.keys?.map(({ name, secret }) => hashOf(`${kind} ${name} ${secret}`)) ?? unencrypted,
+      );
+    for (const name of resources) (hashes[name.includes('.') ? name : `${name}.`] ??= []).push(...keys);
+  }
+  return hashes;
+}
+
+const flag = 'encryption-provider-config';
+
+export async function keysInText(text: string): Promise<KeyHashes> {
+  const { readYamlFile } = await import('../../../api/codec/yaml.ts');
+  return keyHashesIn(readYamlFile(text) as EncryptionFile);
+}
+
+/** Reads the keys that an API server would get now. Undefined if the file is unusable, which its start reports. */
+export async function configuredKeys({ flags }: ClusterConfig): Promise<KeyHashes | undefined> {
+  const path = [flags['kube-apiserver'][flag] ?? []].flat().at(-1);
+  if (path === undefined) return {};
+  try {
+    return await keysInText(yamlText(readFileSync(path)));
+  } catch {
+    return undefined;
+  }
+}
+
+const fileOf = ({ runDir }: Layout): string => join(runDir, 'keys-in-use');
+
+export const noteKeysInUse = (layout: Layout, keys: KeyHashes): void =>
+  writeWholeSync(fileOf(layout), JSON.stringify(keys));
+
+export const notedKeys = (layout: Layout): KeyHashes | undefined => readLinkFile<KeyHashes>(fileOf(layout));
+
+/** Returns the keys that this machine's API servers last took, at their start or by a reload. */
+export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> =>
+  notedKeys(layout) ?? configuredKeys(layout.config);
+
+/** True if the API servers reload their keys, and have not taken those of the file yet. */
+export async function hasWaitingKeys(layout: Layout): Promise<boolean> {
+  if (layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`] !== 'true') return false;
+  const configured = await configuredKeys(layout.config);
+  return configured !== undefined && !isDeepStrictEqual(configured, await keysInUse(layout));
+}

@@ -1,0 +1,186 @@
+import { sleep, systemClock } from '../../base/clock.ts';
+import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
+import type { Member, StatusResponse } from '../../wire/proto/etcd-types.ts';
+import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
+import { longWaits } from '../../base/time/long-wait.ts';
+import { UserError } from '../../base/user-error.ts';
+import { requireOwnStore } from '../state/config/external-store.ts';
+import type { Layout } from '../state/layout/layout.ts';
+import { explainRefusal } from './store-refusal.ts';
+import { localReach } from './store-reach.ts';
+import type { ReachedMember, StoreReach } from './store-reach.ts';
+
+const callTimeoutMs = 8000;
+const pauseMs = 200;
+/** Long enough for a learner, and for a member, which counts as healthy only after a connection of 5 s. */
+const defaultTimeoutMs = 30_000;
+/** A learner shows no progress while it receives a snapshot. */
+const catchUpTimeoutMs = 600_000;
+
+export const hexId = (id: bigint): string => id.toString(16).padStart(16, '0');
+
+type Placed = Pick<ReachedMember, 'peerUrl'>;
+
+interface Answer {
+  readonly member: ReachedMember;
+  readonly status: StatusResponse;
+}
+
+const isAt = ({ peerURLs }: Member, urls: readonly string[]): boolean => peerURLs.some((url) => urls.includes(url));
+
+export const memberOf = (members: readonly Member[], { peerUrl }: Placed): Member | undefined =>
+  members.find((member) => isAt(member, [peerUrl]));
+
+const call = <Res>(member: ReachedMember, method: string, request: object): Promise<Res> =>
+  member.call((client) => callEtcd<Res>(client, method, request, callTimeoutMs));
+
+const later = (why: string): GrpcError => new GrpcError(grpcCode.unavailable, why);
+
+/** True for errors after which a later call or another replica may succeed. */
+const passing = ({ code, message }: GrpcError): boolean =>
+  code === grpcCode.unavailable ||
+  code === grpcCode.deadlineExceeded ||
+  /not supported for learner|in sync with leader|not leader/.test(message);
+
+/** Manages the members of a store through any member that answers. Each method can repeat after an interruption. */
+export class StoreAdmin {
+  readonly #reach: StoreReach;
+  readonly #timeoutMs: number;
+
+  /** A layout means the replicas of this machine. */
+  constructor(store: Layout | StoreReach, timeoutMs = defaultTimeoutMs) {
+    this.#timeoutMs = timeoutMs;
+    if ('config' in store) requireOwnStore(store.config, 'a command for members', 'Use `etcdctl member`');
+    this.#reach = 'config' in store ? localReach(store) : store;
+  }
+
+  async list(): Promise<Member[]> {
+    const { members } = await this.#call<{ members: Member[] }>('MemberList', { linearizable: true });
+    return members;
+  }
+
+  async addLearner(peerUrl: string): Promise<Member> {
+    try {
+      const request = { peerURLs: [peerUrl], isLearner: true };
+      return (await this.#call<{ member: Member }>('MemberAdd', request)).member;
+    } catch (error) {
+      // an earlier call may have succeeded although its answer was lost
+      const added = (await this.list()).find(({ peerURLs, name }) => name === '' && peerURLs.includes(peerUrl));
+      if (added !== undefined) return added;
+      throw error;
+    }
+  }
+
+  /** `replica` is the member's own replica, which is called last. */
+  async remove(ID: bigint, replica?: Placed): Promise<void> {
+    try {
+      await this.#call('MemberRemove', { ID }, replica);
+    } catch (error) {
+      if ((await this.list()).some((member) => member.ID === ID)) throw error;
+    }
+  }
+
+  /** Promotes a learner when it has caught up. */
+  async promote(ID: bigint): Promise<void> {
+    try {
+      await this.#call('MemberPromote', { ID });
+    } catch (error) {
+      if (!(await this.list()).some((member) => member.ID === ID && !member.isLearner)) throw error;
+    }
+  }
+
+  /** Promotes the learners with these peer URLs when all have caught up. The reach must include them. */
+  async promoteTogether(peerUrls: readonly string[]): Promise<void> {
+    const learners = (await this.list()).filter((member) => member.isLearner && isAt(member, peerUrls));
+    const { raftIndex } = (await this.#repeat(() => this.#leader())).status;
+    for (const learner of learners) await this.#untilApplied(learner, raftIndex);
+    for (const { ID } of learners) await this.promote(ID);
+  }
+
+  /** Makes a voter with one of these peer URLs the leader, unless one leads already. Resolves with true if the leader has changed. */
+  async handOver(toPeerUrls: readonly string[]): Promise<boolean> {
+    let hasMoved = false;
+    return this.#repeat(async () => {
+      const { member: leader, all } = await this.#leader();
+      if (toPeerUrls.includes(leader.peerUrl)) return hasMoved;
+      const [next] = all
+        .filter(({ member, status }) => toPeerUrls.includes(member.peerUrl) && !status.isLearner)
+        .sort((a, b) => b.status.raftIndex - a.status.raftIndex);
+      if (next === undefined) throw later('no other voter answers');
+      hasMoved = true;
+      await call(leader, 'Maintenance/MoveLeader', { targetID: next.status.header?.memberId });
+      return true;
+    });
+  }
+
+  /** Waits until the member has applied the log up to `index`. The time limit begins anew while it makes progress. */
+  async #untilApplied(learner: Member, index: number): Promise<void> {
+    const name = learner.name || learner.peerURLs.join();
+    for (let applied = -1; applied < index;) {
+      const before = applied;
+      applied = await this.#repeat(async () => {
+        const reached = this.#reach.members().find(({ peerUrl }) => isAt(learner, [peerUrl]));
+        if (reached === undefined) throw new UserError(`${name} is not running`);
+        const { raftAppliedIndex } = await call<StatusResponse>(reached, 'Maintenance/Status', {});
+        if (raftAppliedIndex <= before) throw later(`${name} does not catch up with the leader`);
+        return raftAppliedIndex;
+      }, catchUpTimeoutMs);
+    }
+  }
+
+  async #leader(): Promise<Answer & { readonly all: readonly Answer[] }> {
+    const ask = async (member: ReachedMember): Promise<Answer> => ({
+      member,
+      status: await call<StatusResponse>(member, 'Maintenance/Status', {}),
+    });
+    const all = (await Promise.all(this.#reach.members().map((member) => ask(member).catch(() => [])))).flat();
+    const [leader] = all
+      .filter(({ status }) => status.leader === status.header?.memberId)
+      .sort((a, b) => b.status.raftTerm - a.status.raftTerm);
+    if (leader === undefined) throw later('the store has no leader');
+    return { ...leader, all };
+  }
+
+  #call<Res>(method: string, request: object, last?: Placed): Promise<Res> {
+    return this.call(`Cluster/${method}`, request, last);
+  }
+
+  /** Calls a method of etcd's API, such as `KV/Range`. A call may arrive twice. */
+  call<Res>(method: string, request: object, last?: Placed): Promise<Res> {
+    const isLast = ({ peerUrl }: ReachedMember): number => Number(peerUrl === last?.peerUrl);
+    return this.#repeat(async () => {
+      let trouble: Error = new UserError('no replica is running; start them with `kuorum up`');
+      for (const member of this.#reach.members().toSorted((a, b) => isLast(a) - isLast(b))) {
+        try {
+          return await call<Res>(member, method, request);
+        } catch (error) {
+          if (!(error instanceof GrpcError && passing(error))) throw error;
+          trouble = error;
+        }
+      }
+      throw trouble;
+    });
+  }
+
+  /** Repeats `attempt` while its errors may pass. */
+  #repeat<T>(attempt: () => Promise<T>, limitMs = this.#timeoutMs): Promise<T> {
+    const deadlineMs = systemClock.monotonicMs() + limitMs;
+    let trouble = '';
+    const repeat = async (): Promise<T> => {
+      for (; ; await sleep(pauseMs)) {
+        try {
+          return await attempt();
+        } catch (error) {
+          if (!(error instanceof GrpcError)) throw error;
+          const explained = explainRefusal(error.message);
+          const reason = passing(error) ? this.#reach.obstacle() : explained;
+          if (reason !== undefined) throw new UserError(reason, 1, { cause: error });
+          if (systemClock.monotonicMs() >= deadlineMs) throw new UserError(`after ${limitMs / 1000} s, ${explained}`);
+          trouble = ` (${error.message.replace('etcdserver: ', '')})`;
+        }
+      }
+    };
+    // calls with a shorter limit run in the background
+    return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${trouble}`, repeat());
+  }
+}

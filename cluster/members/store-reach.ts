@@ -1,0 +1,40 @@
+import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
+import { GrpcJsClient } from '../../wire/grpc/grpc-js-client.ts';
+import { type Layout, allReplicas } from '../state/layout/layout.ts';
+import { mayAnswer } from '../processes/other-machines.ts';
+import { memberEndpoint } from './call-member.ts';
+import { missingMajority } from './majority.ts';
+
+/** The client port of a member, on this machine or another one. */
+export interface ReachedMember {
+  /** identifies the member in the store's list */
+  readonly peerUrl: string;
+  /** rejects with a GrpcError */
+  call<T>(call: (client: Pick<GrpcClient, 'unary'>) => Promise<T>): Promise<T>;
+}
+
+/** How a command reaches the members of a store. */
+export interface StoreReach {
+  /** returns the members that may answer now */
+  members(): readonly ReachedMember[];
+  /** returns why calls cannot succeed until the user acts; undefined if waiting may help */
+  obstacle(): string | undefined;
+}
+
+/** Reaches the replicas that run on this machine, and those of other machines through its link. */
+export const localReach = (layout: Layout): StoreReach => ({
+  members: () =>
+    allReplicas(layout)
+      .filter(({ name }) => mayAnswer(layout, name))
+      .map((replica) => ({
+        peerUrl: replica.peerUrl,
+        async call(call) {
+          const client = new GrpcJsClient(...memberEndpoint(layout, replica));
+          return call(client).finally(() => client.close());
+        },
+      })),
+  obstacle() {
+    const missing = missingMajority(layout);
+    return missing && `${missing}; or, if their data is permanently lost, run \`kuorum down\` and \`kuorum recover\``;
+  },
+});

@@ -1,0 +1,93 @@
+/** Decides how the table of machines changes. Pure. */
+import { UserError } from '../../base/user-error.ts';
+import { checkNetworks } from '../state/config/check-networks.ts';
+import type { ClusterConfig } from '../state/config/config-schema.ts';
+import { isVoting, removedKeysMax } from '../state/config/machine-table.ts';
+import type { Machine, MachineTable } from '../state/config/machine-table.ts';
+import { nodesApartMax } from '../state/config/network-ranges.ts';
+import { machinesMax, replicaNumberMax } from '../link/shapes.ts';
+
+export interface Newcomer {
+  readonly name: string;
+  readonly key: string;
+  readonly isReplica: boolean;
+  readonly nodeCount: number;
+}
+
+const freeNumbers = (taken: readonly number[], max: number): number[] =>
+  Array.from({ length: max }, (_, i) => i + 1).filter((number) => !taken.includes(number));
+
+/** Gives the newcomer the lowest free numbers. A key that the table has keeps its place, so that a join can repeat. */
+export function withMachine(table: MachineTable, newcomer: Newcomer, network: ClusterConfig['network']): MachineTable {
+  const { name, key, isReplica, nodeCount } = newcomer;
+  const { machines } = table;
+  if (machines.some((machine) => machine.key === key)) return table;
+  if (machines.some((machine) => machine.name === name)) {
+    throw new UserError(
+      `the cluster already has a machine named ${name}. Choose another name with --name. If this machine was ` +
+        `installed anew, first run \`kuorum machine remove ${name}\` on another one`,
+    );
+  }
+  if (machines.length >= machinesMax) throw new UserError(`a cluster has at most ${machinesMax} machines. Remove one`);
+  const replicas = freeNumbers(
+    machines.flatMap((each) => each.replicas),
+    replicaNumberMax,
+  ).slice(0, Number(isReplica));
+  if (isReplica && replicas.length === 0) {
+    throw new UserError(`a cluster has at most ${replicaNumberMax} replicas. Remove one, or invite without --replica`);
+  }
+  const free = freeNumbers(
+    machines.flatMap((each) => each.nodes),
+    nodesApartMax,
+  );
+  if (free.length < nodeCount) {
+    const room = `there is room for ${free.length} more`;
+    throw new UserError(`a cluster of several machines has at most ${nodesApartMax} nodes, and ${room}. Lower --nodes`);
+  }
+  const nodes = free.slice(0, nodeCount);
+  checkNetworks({ network, nodes: { count: nodes.at(-1) ?? 0 } });
+  return { ...table, machines: [...machines, { name, key, replicas, nodes, isLearner: isReplica, isFirst: false }] };
+}
+
+/** Throws if the store would lose its last voter. */
+export function withoutMachine(table: MachineTable, key: string): MachineTable {
+  const gone = table.machines.find((machine) => machine.key === key);
+  if (gone === undefined) return table;
+  const machines = table.machines.filter((machine) => machine !== gone);
+  if (!machines.some(isVoting)) {
+    throw new UserError(
+      `${gone.name} has the only replicas that vote. First let two more machines join with \`kuorum invite --replica\`, ` +
+        'or delete the cluster with `kuorum reset` on each machine',
+    );
+  }
+  return { ...table, machines, removed: [...table.removed, key].slice(-removedKeysMax) };
+}
+
+export const withChanged = (table: MachineTable, keys: readonly string[], change: Partial<Machine>): MachineTable => ({
+  ...table,
+  machines: table.machines.map((machine) => (keys.includes(machine.key) ? { ...machine, ...change } : machine)),
+});
+
+export type VoterChange =
+  /** `by` is the machine that does it */
+  | { readonly do: 'promote'; readonly by: Machine; readonly machines: readonly Machine[] }
+  | { readonly do: 'keep-one'; readonly by: Machine };
+
+/**
+ * Returns the next step towards an odd number of voting machines with one replica each. Capitals vote:
+ *
+ *     AAA b  ──▶  AAA b c  ──promote──▶  AAA B C  ──keep one──▶  A B C  ──▶  A B C d
+ */
+export function nextVoterChange(
+  { machines }: MachineTable,
+  isUp: (machine: Machine) => boolean,
+): VoterChange | undefined {
+  const voting = machines.filter(isVoting);
+  const needed = voting.length % 2 === 0 ? 1 : 2;
+  const waiting = machines.filter((machine) => machine.isLearner && isUp(machine)).slice(0, needed);
+  if (waiting.length === needed) return { do: 'promote', by: waiting.at(-1)!, machines: waiting };
+  const crowded = voting.find(({ replicas }) => replicas.length > 1);
+  return crowded !== undefined && voting.length >= 3 && voting.every(isUp)
+    ? { do: 'keep-one', by: crowded }
+    : undefined;
+}

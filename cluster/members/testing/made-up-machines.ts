@@ -1,0 +1,41 @@
+/** Tables of machines and their answers, for tests of pure decisions. */
+import type { MachineTable } from '../../state/config/machine-table.ts';
+import type { Asked } from '../../link/asked.ts';
+import type { ReplicaStatus } from '../status/cluster-status.ts';
+import type { MachineReport, Reports } from '../status/machine-report.ts';
+
+/** `AAA b -w`: a has three voters, b a learner, and w no replica. Each has one node. */
+export function tableOf(text: string): MachineTable {
+  let number = 0;
+  const machines = text.split(' ').map((word, i) => ({
+    name: word.at(-1)!.toLowerCase(),
+    key: word.at(-1)!.toLowerCase(),
+    replicas: word.startsWith('-') ? [] : word.split('').map(() => ++number),
+    nodes: [i + 1],
+    isLearner: /^[a-z]/.test(word),
+    isFirst: i === 0,
+  }));
+  return { id: 'id', version: 1, machines, removed: [] };
+}
+
+const replicaStates: Readonly<Record<string, Partial<ReplicaStatus>>> = {
+  serves: { role: 'follower', apiReady: true, appliedIndex: 10 },
+  waits: { role: 'follower', appliedIndex: 10 },
+  learns: { role: 'follower', isLearner: true, apiReady: true, appliedIndex: 10 },
+  stopped: {},
+  damaged: { damage: { cause: 'its data was lost', repair: null } },
+};
+
+/** `a:serves b:stopped c:refused`. Machines that the text lacks give no answer. */
+export function reportsOf({ machines }: MachineTable, text: string): Reports {
+  const states = new Map(text.split(' ').map((word) => word.split(':') as [string, string]));
+  const askedOf = (name: string, numbers: readonly number[]): Asked<MachineReport> => {
+    const state = states.get(name);
+    if (state === undefined) return { state: 'no answer', why: 'timeout' };
+    if (state === 'refused' || state === 'unasked')
+      return { state: state === 'refused' ? state : 'not asked', why: state };
+    const replica = { role: null, apiReady: false, appliedIndex: null, damage: null, ...replicaStates[state] };
+    return { state: 'answered', answer: { replicas: numbers.map(() => replica as ReplicaStatus), nodes: [] } };
+  };
+  return new Map(machines.map(({ key, name, replicas }) => [key, askedOf(name, replicas)]));
+}

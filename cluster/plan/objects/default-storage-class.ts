@@ -1,0 +1,34 @@
+import type { StorageClass } from '../../../api/types/storage-v1.ts';
+import { defaultStorageClassAnnotation } from '../../../api/volumes/default-storage-class.ts';
+import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
+import { isAlreadyExists } from '../../../client/api-errors.ts';
+import { storageClasses } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+
+/** The class has the same name and behaviour as kind's. */
+const standard: StorageClass = {
+  metadata: { name: 'standard', annotations: { [defaultStorageClassAnnotation]: 'true' } },
+  provisioner: localProvisioner,
+  reclaimPolicy: 'Delete',
+  volumeBindingMode: 'WaitForFirstConsumer',
+  allowVolumeExpansion: true,
+};
+
+/** Creates a default storage class if the cluster has none. */
+export async function ensureDefaultStorageClass(client: KubeClient): Promise<void> {
+  const classes = client.resource(storageClasses);
+  const { items } = await classes.list();
+  const ours = items.find(
+    ({ metadata, provisioner }) => metadata?.name === 'standard' && provisioner === localProvisioner,
+  );
+  if (ours && ours.allowVolumeExpansion === undefined) {
+    // an older version created the class, when volumes could not grow
+    await classes.patch('standard', 'merge', { allowVolumeExpansion: true });
+  }
+  if (items.length > 0) return;
+  try {
+    await classes.create(standard);
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+  }
+}

@@ -1,0 +1,45 @@
+import { isAlreadyExists, isInvalid } from '../../../client/api-errors.ts';
+import { services } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { hasNodeNetwork } from '../../state/layout/node-network.ts';
+import { ensureEndpoints } from './ensure-endpoints.ts';
+
+/** Programs find the cluster's nameserver by this name. */
+const metadata = {
+  name: 'kube-dns',
+  namespace: 'kube-system',
+  labels: { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true' },
+};
+const ports = [
+  { name: 'dns', port: 53, protocol: 'UDP' },
+  { name: 'dns-tcp', port: 53, protocol: 'TCP' },
+];
+
+/** Returns undefined if the object exists, or if another one has its address, such as the Service of a user's own CoreDNS. */
+const created = <T>(creation: Promise<T>): Promise<T | undefined> =>
+  creation.catch((error: unknown) => {
+    if (isAlreadyExists(error) || isInvalid(error)) return undefined;
+    throw error;
+  });
+
+/**
+ * Creates the Service of the cluster's nameserver. Without a selector it routes to the nameserver of `kuorum up`. With one, as in
+ * CoreDNS' manifests, it routes to the selected pods.
+ */
+export async function ensureDnsService(client: KubeClient, layout: Layout): Promise<void> {
+  const { apiAddresses, dnsServiceAddresses: clusterIPs } = layout;
+  const { name, namespace } = metadata;
+  const all = client.resource(services);
+  const made = await created(
+    all.create({
+      metadata,
+      spec: { clusterIP: clusterIPs[0], clusterIPs: [...clusterIPs], ipFamilyPolicy: 'PreferDualStack', ports },
+    }),
+  );
+  if (!hasNodeNetwork(layout)) return;
+  const service = made ?? (await all.get(name, namespace).catch(() => undefined));
+  if (service === undefined || Object.keys(service.spec?.selector ?? {}).length > 0) return;
+  const subsets = [{ addresses: apiAddresses.map((ip) => ({ ip })), ports }];
+  await ensureEndpoints(client, { metadata, subsets });
+}

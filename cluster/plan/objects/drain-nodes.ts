@@ -1,0 +1,129 @@
+import pLimit from 'p-limit';
+import type { Node, Pod } from '../../../api/types/core-v1.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { StoredTimes } from '../../../base/time/stored-times.ts';
+import { ifFound } from '../../../client/api-errors.ts';
+import { nodes, pods } from '../../../client/resources.ts';
+import { ApiError, controllerOf, keyOf } from '../../../client/types.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import type { Say } from '../../members/set-aside.ts';
+
+/** Marks a node that a drain has cordoned. The user's own cordons have no mark, and stay. */
+const drainAnnotation = 'kuorum.dev/draining';
+
+export const isDraining = ({ metadata }: Node): boolean => metadata?.annotations?.[drainAnnotation] !== undefined;
+
+/** Returns the merge patch that begins or ends a drain. */
+export const cordonPatch = (isCordoned: boolean): object => ({
+  metadata: { annotations: { [drainAnnotation]: isCordoned ? 'true' : null } },
+  spec: { unschedulable: isCordoned || null },
+});
+
+export interface DrainOptions {
+  readonly say?: Say;
+  /** how long evictions may be refused without any progress; default 2 minutes */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+  readonly clock?: Clock;
+}
+
+const pauseMs = 500;
+const requestsMax = 20;
+/** The time beyond a pod's grace period in which its kubelet must confirm the end. */
+const confirmationMs = 30_000;
+const namedPodsMax = 10;
+
+/** As with `kubectl drain`, the pods of DaemonSets and static pods stay until the node stops. */
+const mustLeave = (pod: Pod): boolean =>
+  controllerOf(pod)?.kind !== 'DaemonSet' && pod.metadata?.annotations?.['kubernetes.io/config.mirror'] === undefined;
+
+async function setCordons(client: KubeClient, names: ReadonlySet<string>, isCordoned: boolean): Promise<void> {
+  const { items } = await client.resource(nodes).list();
+  const changed = items
+    .filter((node) => (isCordoned ? node.spec?.unschedulable !== true : isDraining(node)))
+    .map(keyOf)
+    .filter((name) => names.has(name));
+  await pLimit(requestsMax).map(changed, (name) =>
+    ifFound(client.resource(nodes).patch(name, 'merge', cordonPatch(isCordoned))),
+  );
+}
+
+/** Resolves with the reason if the API refuses the eviction. */
+async function evict(client: KubeClient, { metadata = {} }: Pod): Promise<string | undefined> {
+  const { name = '', namespace, uid } = metadata;
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
+  try {
+    const body = { ...eviction, deleteOptions: { preconditions: { uid } } };
+    await ifFound(client.resource(pods).createSubresource(name, 'eviction', body, namespace));
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return error.status?.details?.causes?.[0]?.message ?? error.message;
+  }
+}
+
+function refusalText(names: readonly string[], refused: ReadonlyMap<string, string>, timeoutMs: number): string {
+  const lines = [...refused].slice(0, namedPodsMax).map(([pod, reason]) => `\n  ${pod}: ${reason}`);
+  const more = refused.size > namedPodsMax ? `\n  and ${refused.size - namedPodsMax} more` : '';
+  return (
+    `${nodesText(names)} could not be drained, because no pod was allowed to leave for ${timeoutMs / 1000} s:${lines.join('')}${more}\n` +
+    'Make room for these pods on other nodes, or change their budgets (`kubectl get pdb -A`), and try again. ' +
+    'To ignore the budgets, stop the node first with `kuorum stop NODE`'
+  );
+}
+
+export const nodesText = (names: readonly string[]): string =>
+  names.length > 4 ? `${names[0]} to ${names.at(-1)}` : names.join(', ');
+
+async function evictAll(client: KubeClient, names: readonly string[], options: DrainOptions): Promise<void> {
+  const { say, timeoutMs = 120_000, signal, clock = systemClock } = options;
+  const drained = new Set(names);
+  const told = new Set<string>();
+  const correct = new StoredTimes(clock).of('drain');
+  const isOverdue = ({
+    metadata: { uid = '', deletionTimestamp = '', deletionGracePeriodSeconds = 0 } = {},
+  }: Pod): boolean => {
+    const graceMs = deletionGracePeriodSeconds * 1000;
+    return clock.nowMs() > correct(uid, Date.parse(deletionTimestamp) - graceMs) + graceMs + confirmationMs;
+  };
+  let [fewest, progressAtMs] = [Infinity, 0];
+  for (;;) {
+    const { items } = await client.resource(pods).list({ omitManagedFields: true });
+    const left = items.filter((pod) => drained.has(pod.spec?.nodeName ?? '') && mustLeave(pod) && !isOverdue(pod));
+    if (left.length === 0) return;
+    const refused = new Map<string, string>();
+    const staying = left.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
+    await pLimit(requestsMax).map(staying, async (pod) => {
+      const [key, reason] = [keyOf(pod), await evict(client, pod)];
+      if (reason === undefined) return say?.(`evicted ${key}${controllerOf(pod) ? '' : '; no controller replaces it'}`);
+      refused.set(key, reason);
+      if (!told.has(key)) say?.(`waiting to evict ${key}: ${reason}`);
+      told.add(key);
+    });
+    if (refused.size < fewest) [fewest, progressAtMs] = [refused.size, clock.monotonicMs()];
+    if (refused.size > 0 && clock.monotonicMs() - progressAtMs >= timeoutMs) {
+      throw new UserError(refusalText(names, refused, timeoutMs));
+    }
+    await sleep(pauseMs, clock, signal);
+  }
+}
+
+/**
+ * Cordons the nodes, evicts their pods as their disruption budgets allow, and waits until these have ended. It needs only the API, so the nodes
+ * may be on any machine. If it fails, the nodes take pods again.
+ */
+export async function drainNodes(
+  client: KubeClient,
+  names: readonly string[],
+  options: DrainOptions = {},
+): Promise<void> {
+  await setCordons(client, new Set(names), true);
+  try {
+    await evictAll(client, names, options);
+  } catch (error) {
+    await setCordons(client, new Set(names), false).catch(() => {}); // the next `kuorum up` does it, too
+    throw error;
+  }
+}

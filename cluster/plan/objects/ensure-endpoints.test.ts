@@ -1,0 +1,16 @@
+import t from 'tap';
+import { createKubeClient } from '../../../client/kube-client.ts';
+import { endpoints } from '../../../client/resources.ts';
+import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
+import { ensureEndpoints } from './ensure-endpoints.ts';
+
+void t.test('ensureEndpoints follows a changed address', async (t) => {
+  const server = new FakeApiServer([endpoints]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  t.teardown(() => client.close().then(() => server.close()));
+  for (const ip of ['10.95.0.1', '10.95.0.1', '10.97.0.1']) {
+    const subsets = [{ addresses: [{ ip }] }];
+    await ensureEndpoints(client, { metadata: { name: 'dns', namespace: 'ns' }, subsets });
+    t.strictSame((await client.resource(endpoints).get('dns', 'ns')).subsets, subsets);
+  }
+});

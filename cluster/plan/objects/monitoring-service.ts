@@ -1,0 +1,31 @@
+import { isAlreadyExists } from '../../../client/api-errors.ts';
+import { services } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { hasOwnStore } from '../../state/config/external-store.ts';
+import { type Layout, allReplicas } from '../../state/layout/layout.ts';
+import { monitoredParts, monitoredPorts } from '../../state/layout/monitored-ports.ts';
+import { ensureEndpoints } from './ensure-endpoints.ts';
+
+const metadata = {
+  name: 'kuorum-replicas',
+  namespace: 'kube-system',
+  labels: { 'app.kubernetes.io/name': 'kuorum-replicas' },
+};
+
+const unlessExists = (error: unknown): undefined => {
+  if (!isAlreadyExists(error)) throw error;
+  return undefined;
+};
+
+/** Creates the Service by which Prometheus finds the metrics of all replicas, and updates its addresses. */
+export async function ensureMonitoringService(client: KubeClient, layout: Layout): Promise<void> {
+  const replicas = allReplicas(layout).sort((a, b) => a.apiPort - b.apiPort);
+  const ports = monitoredParts
+    .filter((name) => name !== 'kube-etcd' || hasOwnStore(layout.config))
+    .map((name) => ({ name, port: monitoredPorts[name], protocol: 'TCP' }));
+  const addresses = replicas.flatMap(({ addresses: own }) => own.slice(0, 1)).map((ip) => ({ ip }));
+  if (addresses.length === 0) return;
+  const spec = { clusterIP: 'None', ports };
+  await client.resource(services).create({ metadata, spec }).catch(unlessExists);
+  await ensureEndpoints(client, { metadata, subsets: [{ addresses, ports }] });
+}

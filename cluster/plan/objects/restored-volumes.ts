@@ -1,0 +1,37 @@
+import { existsSync, renameSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { provisionedBy } from '../../../api/volumes/binding.ts';
+import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { persistentVolumes } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { copyAsRoot, removeAsRoot } from '../../../node/namespaces/container-files.ts';
+import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+
+/**
+ * A backup has the objects of volumes, but not their files. If it was restored into another folder, this copies the volumes from where
+ * they were made. Nodes report the volumes that are not there either.
+ */
+export async function copyRestoredVolumes(
+  client: KubeClient,
+  layout: Layout,
+  copied: (from: string, ms: number) => void,
+): Promise<void> {
+  const folder = join(layout.dataDir, 'node-volumes');
+  for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {
+    const [name = '', from = ''] = [metadata?.name, spec?.hostPath?.path];
+    // anybody who may create volumes chooses the path, so copy only from folders of volumes
+    const isOurs = metadata?.annotations?.[provisionedBy] === localProvisioner && basename(from) === name;
+    if (!isOurs || !/\/(node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.test(from)) continue;
+    const to = join(folder, name);
+    if (from.startsWith(`${layout.dataDir}/`) || existsSync(to) || !existsSync(from)) continue;
+    const began = systemClock.monotonicMs();
+    const partial = `${to}.partial`;
+    makeFolderSync(folder, 0o755);
+    if (existsSync(partial)) await removeAsRoot([partial]);
+    await copyAsRoot([`${from}/.`], partial);
+    renameSync(partial, to);
+    copied(from, systemClock.monotonicMs() - began);
+  }
+}

@@ -1,0 +1,99 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Node } from '../../../api/types/core-v1.ts';
+import { sharedVolumesLabel, volumesFolderAnnotation } from '../../../api/volumes/local-volumes.ts';
+import { ifFound, isConflict } from '../../../client/api-errors.ts';
+import { nodes, pods } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import type { ClusterConfig } from '../../state/config/config-schema.ts';
+import { ownMachine } from '../../state/config/machine-table.ts';
+import { marksOf, taintId } from '../../state/config/node-groups.ts';
+import type { NodeMarks } from '../../state/config/node-groups.ts';
+import { cordonPatch, isDraining } from './drain-nodes.ts';
+
+/** Lists the labels and taints that came from `nodes.groups`, so that they can be taken away again. */
+const marksAnnotation = 'kuorum.dev/group-marks';
+
+export type NodeStep =
+  | { readonly do: 'remove'; readonly name: string }
+  | { readonly do: 'patch'; readonly name: string; readonly patch: object };
+
+/** False for a kubelet that the user has started, whatever its name. Nodes of a fleet have no folder for volumes. */
+export const isOfUp = ({ metadata }: Node): boolean =>
+  /^node-[1-9]\d*$/.test(metadata?.name ?? '') &&
+  (metadata?.labels?.[sharedVolumesLabel] !== undefined ||
+    /^$|\/node-\d+\/volumes$/.test(metadata?.annotations?.[volumesFolderAnnotation] ?? '-'));
+
+/** Returns a merge patch that gives the node these marks. Labels and taints from other sources stay. */
+function patchOf({ metadata, spec }: Node, wanted: NodeMarks): object | undefined {
+  const noted = metadata?.annotations?.[marksAnnotation];
+  const former = noted?.split(',') ?? [];
+  const ids = [...Object.keys(wanted.labels), ...wanted.taints.map(taintId)];
+  const gone = former.filter((id) => !id.includes(':') && !ids.includes(id));
+  const has = spec?.taints ?? [];
+  const isThere =
+    Object.entries(wanted.labels).every(([key, value]) => metadata?.labels?.[key] === value) &&
+    wanted.taints.every((taint) => has.some((own) => taintId(own) === taintId(taint) && own.value === taint.value));
+  if (isThere && isDeepStrictEqual(former, ids)) return undefined;
+  return {
+    metadata: {
+      // the patch replaces all taints, so it must not overwrite a newer list
+      resourceVersion: metadata?.resourceVersion,
+      labels: { ...Object.fromEntries(gone.map((key) => [key, null])), ...wanted.labels },
+      annotations: { [marksAnnotation]: ids.join(',') || null },
+    },
+    spec: { taints: [...has.filter((taint) => ![...former, ...ids].includes(taintId(taint))), ...wanted.taints] },
+  };
+}
+
+/** Compares the API's nodes with `nodes` of cluster.yaml. */
+export const planNodes = ({ count, groups }: ClusterConfig['nodes'], all: readonly Node[]): NodeStep[] =>
+  all.filter(isOfUp).flatMap((node): NodeStep[] => {
+    const name = node.metadata?.name ?? '';
+    if (Number(name.slice('node-'.length)) > count) return [{ do: 'remove', name }];
+    const patch = patchOf(node, marksOf(groups, name));
+    const patches = [...(patch ? [patch] : []), ...(isDraining(node) ? [cordonPatch(false)] : [])]; // of an interrupted drain
+    return patches.map((each) => ({ do: 'patch', name, patch: each }));
+  });
+
+/** Deletes stopped nodes, and their pods at once, so that controllers replace them. */
+export async function removeNodes(client: KubeClient, names: readonly string[]): Promise<void> {
+  for (const name of names) await ifFound(client.resource(nodes).delete(name));
+  for (const name of names) {
+    const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${name}` });
+    for (const { metadata: { name: pod = '', namespace, uid } = {} } of items) {
+      const options = { gracePeriodSeconds: 0, preconditions: { uid } };
+      await ifFound(client.resource(pods).delete(pod, namespace, options)).catch(unlessConflict);
+    }
+  }
+}
+
+/** Returns false for a conflict, and throws all other errors. */
+function unlessConflict(error: unknown): false {
+  if (!isConflict(error)) throw error;
+  return false;
+}
+
+const roundsMax = 20;
+
+/** Removes the nodes that the cluster no longer has from the API, and gives the others their labels and taints. */
+export async function ensureWantedNodes(client: KubeClient, config: ClusterConfig): Promise<void> {
+  for (let round = 1; round <= roundsMax; round++) {
+    const { items } = await client.resource(nodes).list();
+    const own = config.machines && ownMachine(config.machines);
+    // each machine marks its own nodes, and the links remove those of former machines
+    const isOwn = ({ metadata }: Node): boolean => own?.nodes.some((n) => metadata?.name === `node-${n}`) === true;
+    const steps = own
+      ? planNodes({ ...config.nodes, count: Infinity }, items.filter(isOwn))
+      : planNodes(config.nodes, items);
+    await removeNodes(
+      client,
+      steps.filter((step) => step.do === 'remove').map(({ name }) => name),
+    );
+    let isDone = true;
+    for (const { name, patch } of steps.filter((step) => step.do === 'patch')) {
+      const patched = ifFound(client.resource(nodes).patch(name, 'merge', patch));
+      if ((await patched.catch(round === roundsMax ? undefined : unlessConflict)) === false) isDone = false;
+    }
+    if (isDone) return;
+  }
+}

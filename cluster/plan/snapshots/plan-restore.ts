@@ -1,0 +1,112 @@
+import { isDeepStrictEqual } from 'node:util';
+import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
+import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
+import type { StoredState, StoredValue } from './stored-state.ts';
+
+export interface RestorePlan {
+  readonly removed: readonly string[];
+  /** written after the removals. `expires`: needs a new lease */
+  readonly written: readonly { readonly key: string; readonly value: Uint8Array; readonly expires: boolean }[];
+}
+
+/** Any object. The types of spec and status are true only for pods, whose fields the plan reads. */
+type StoredObject = Pod;
+
+const nodesPrefix = '/registry/minions/';
+const podsPrefix = '/registry/pods/';
+export const leasesPrefix = '/registry/leases/';
+
+/** These say which parts of the cluster run now. */
+const alwaysCurrent: readonly RegExp[] = [
+  /^\/registry\/(masterleases\/|create-fence$)/,
+  /^\/registry\/leases\/(kube-node-lease|kube-system)\//,
+  /^\/registry\/(services\/endpoints|endpointslices)\/default\/kubernetes$/,
+];
+
+/** True for the heartbeats of the cluster's own components. */
+export const saysWhoLives = (key: string): boolean => alwaysCurrent.some((pattern) => pattern.test(key));
+
+/** Undefined for encrypted values. */
+function objectOf({ value }: StoredValue): StoredObject | undefined {
+  try {
+    if (hasProtobufPrefix(value)) return decodeObject(value);
+    return JSON.parse(new TextDecoder().decode(value)) as StoredObject;
+  } catch {
+    return undefined;
+  }
+}
+
+const containersOf = ({ containerStatuses, initContainerStatuses, ephemeralContainerStatuses }: PodStatus): unknown =>
+  [containerStatuses, initContainerStatuses, ephemeralContainerStatuses].map((list) =>
+    list?.map(({ name, containerID, restartCount, state }) => [
+      name,
+      containerID,
+      restartCount,
+      Object.keys(state ?? {}),
+    ]),
+  );
+
+/** True if the kubelet must end this pod's containers, and continue those of the snapshot. */
+function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, status: before = {} }: Pod): boolean {
+  return (
+    nowSpec?.nodeName !== spec?.nodeName ||
+    now.phase !== before.phase ||
+    !isDeepStrictEqual(containersOf(now), containersOf(before))
+  );
+}
+
+/** True if watchers must see a deletion and a new object, because they cannot undo what they did for the current one. */
+function isOther(key: string, now: StoredValue, before: StoredValue): boolean {
+  const current = objectOf(now);
+  const wanted = objectOf(before);
+  if (current === undefined || wanted === undefined) return false;
+  return (
+    current.metadata?.uid !== wanted.metadata?.uid ||
+    (current.metadata?.deletionTimestamp !== undefined && wanted.metadata?.deletionTimestamp === undefined) ||
+    (key.startsWith(podsPrefix) && hasOtherContainers(current, wanted))
+  );
+}
+
+/** Heartbeats change the status, and the time in managedFields. */
+const withoutReports = (node: StoredObject): StoredObject => ({
+  ...node,
+  metadata: { ...node.metadata, managedFields: undefined },
+  status: undefined,
+});
+
+/** Returns the snapshot's node with the status that its kubelet reports now. Undefined if nothing else has changed. */
+function nodeWithStatus(now: StoredValue, before: StoredValue): StoredValue | undefined {
+  const current = objectOf(now);
+  const wanted = objectOf(before);
+  if (current === undefined || wanted === undefined) return before;
+  if (isDeepStrictEqual(withoutReports(current), withoutReports(wanted))) return undefined;
+  return { ...before, value: Buffer.from(JSON.stringify({ ...wanted, status: current.status })) };
+}
+
+const isEqual = (a: StoredValue, b: StoredValue): boolean => Buffer.compare(a.value, b.value) === 0;
+
+/**
+ * Returns the writes that turn the current objects into those of the snapshot:
+ *
+ *     only in the snapshot                        written, with its old uid
+ *     only there now                              removed
+ *     changed                                     written
+ *     created again, being deleted, or a pod      removed, then written
+ *     whose containers have changed
+ *
+ * Heartbeats do not go back: Leases, and the status of nodes.
+ */
+export function planRestore(now: StoredState, snapshot: StoredState): RestorePlan {
+  const removed = [...now.keys()].filter((key) => !snapshot.has(key) && !saysWhoLives(key));
+  const written: { key: string; value: Uint8Array; expires: boolean }[] = [];
+  for (const [key, before] of snapshot) {
+    if (saysWhoLives(key)) continue;
+    const current = now.get(key);
+    if (current !== undefined && (isEqual(current, before) || key.startsWith(leasesPrefix))) continue;
+    const wanted = current && key.startsWith(nodesPrefix) ? nodeWithStatus(current, before) : before;
+    if (wanted === undefined) continue;
+    if (current !== undefined && isOther(key, current, before)) removed.push(key);
+    written.push({ key, value: wanted.value, expires: before.lease !== '0' });
+  }
+  return { removed, written };
+}

@@ -1,0 +1,40 @@
+import { randomBytes } from 'node:crypto';
+import { restoreBackup } from '../../../store/etcd/backup/restore.ts';
+import { writeBackup } from '../../../store/etcd/backup/write-backup.ts';
+import { bootstrapOf } from '../../../store/etcd/options/member-options.ts';
+import type { ClusterConfig } from '../../state/config/config-schema.ts';
+import { checkBackupFile } from '../../state/folders/refuse-folder.ts';
+import { layoutOf } from '../../state/layout/layout.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { noteRestored, saveState } from '../../state/layout/state.ts';
+import { storeFlagsOf } from '../../state/layout/store-flags.ts';
+import { leasesPrefix, saysWhoLives } from './plan-restore.ts';
+import type { StoredState } from './stored-state.ts';
+
+/** How long restored events live, as new ones by default. */
+export const eventSeconds = 3600;
+const eventLease = 1n;
+
+/** Writes the objects into a file for new clusters. It has the format of etcd's snapshots. */
+export function saveSnapshotFile(state: StoredState, file: string): Promise<void> {
+  // nobody who held a Lease lives in a new cluster
+  const kept = [...state].filter(([key]) => !saysWhoLives(key) && !key.startsWith(leasesPrefix));
+  const puts = kept.map(([key, { value, lease }]) => ({
+    put: { key: Buffer.from(key), value, ...(lease !== '0' && { lease: eventLease }) },
+  }));
+  return writeBackup(file, [{ leaseGrant: { ID: eventLease, TTL: eventSeconds } }, ...puts]);
+}
+
+/** Creates the stores of a new cluster from a snapshot file. Throws a UserError if the file is not one. */
+export async function beginWithSnapshotFile(config: ClusterConfig, file: string): Promise<Layout> {
+  checkBackupFile(file);
+  const salt = randomBytes(16).toString('hex');
+  const layout = layoutOf(config);
+  for (const replica of layout.replicas) {
+    const bootstrap = bootstrapOf(storeFlagsOf(layout, replica));
+    await restoreBackup({ file, dataDir: replica.dir, bootstrap, salt });
+  }
+  saveState(config);
+  noteRestored(layout);
+  return layout;
+}

@@ -1,0 +1,143 @@
+import { isReady } from '../../../api/meta/conditions.ts';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { changeGatePath } from '../../../apiserver/change-gate.ts';
+import { GrpcEtcdClient } from '../../../apiserver/storage/grpc-etcd-client.ts';
+import type { EtcdClient, Operation } from '../../../apiserver/storage/etcd-client.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { configMaps, namespaces, nodes, serviceAccounts } from '../../../client/resources.ts';
+import type { KubeClient, KubeObject } from '../../../client/types.ts';
+import { controllerNames } from '../../../controllers/manager/controller-manager.ts';
+import { chosenControllers } from '../../../controllers/manager/controller-names.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { adminClient } from '../../state/pki/admin-client.ts';
+import { readPair } from '../../state/pki/cluster-pki.ts';
+import { planRestore } from './plan-restore.ts';
+import { eventSeconds } from './snapshot-file.ts';
+import { readState } from './stored-state.ts';
+import type { StoredState } from './stored-state.ts';
+import { requireOwnStore } from '../../state/config/external-store.ts';
+
+/** The store's default limits are 128 operations and 1.5 MB for a transaction. */
+const operationsMax = 100;
+const batchBytesMax = 1024 * 1024;
+/** A cluster without changes for this time has done what it was told. */
+const quietMs = 200;
+const quietWithinMs = 5_000;
+const startedWithinMs = 30_000;
+const pollMs = 20;
+
+/** The objects that controllers put into each namespace. Pods cannot start without them. */
+const namespaceDefaults = [
+  { controller: 'serviceaccount-controller', ref: serviceAccounts, name: 'default' },
+  { controller: 'root-ca-certificate-publisher-controller', ref: configMaps, name: 'kube-root-ca.crt' },
+] as const;
+
+/** Splits operations into transactions, in order. */
+export function batchesOf(operations: readonly Operation[]): Operation[][] {
+  const batches: Operation[][] = [];
+  let bytes = Infinity;
+  for (const operation of operations) {
+    const size = 'put' in operation ? operation.put.value.length : 0;
+    if (bytes + size > batchBytesMax || (batches.at(-1)?.length ?? 0) >= operationsMax) {
+      batches.push([]);
+      bytes = 0;
+    }
+    bytes += size;
+    batches.at(-1)?.push(operation);
+  }
+  return batches;
+}
+
+/** Reads a running cluster's objects, and returns the cluster to them later. */
+export class Snapshots {
+  readonly #layout: Layout;
+  /** the addresses of the API servers that run now */
+  readonly #apiUrls: () => readonly string[];
+  readonly #store: EtcdClient;
+  readonly #clients = new Map<string, KubeClient>();
+
+  constructor(layout: Layout, apiUrls: () => readonly string[]) {
+    requireOwnStore(layout.config, 'a snapshot');
+    this.#layout = layout;
+    this.#apiUrls = apiUrls;
+    const ca = readFileSync(join(layout.pkiDir, 'etcd-ca.crt'), 'utf8');
+    const servers = layout.replicas.map(({ clientUrl }) => clientUrl);
+    this.#store = new GrpcEtcdClient({ servers, tls: { ca, ...readPair(layout.pkiDir, 'apiserver-etcd-client') } });
+  }
+
+  async close(): Promise<void> {
+    await this.#store.close();
+    await Promise.all([...this.#clients.values()].map((client) => client.close()));
+  }
+
+  /** Waits until the cluster has started and its controllers rest, and returns its objects. `controllers` is as in `--controllers`. */
+  async take(controllers: readonly string[]): Promise<StoredState> {
+    const running = chosenControllers(controllers, controllerNames);
+    const untilMs = systemClock.monotonicMs() + startedWithinMs;
+    while (!(await this.#hasStarted(running)) && systemClock.monotonicMs() < untilMs) await sleep(pollMs);
+    await this.#untilQuiet();
+    return readState(this.#store);
+  }
+
+  /** Resolves when the API shows the snapshot's objects again, and accepts changes. */
+  async restore(snapshot: StoredState): Promise<void> {
+    const clients = this.#apiUrls().map((url) => this.#clientOf(url));
+    let version = 0;
+    try {
+      await Promise.all(clients.map((client) => client.request('PUT', changeGatePath)));
+      version = await this.#write(snapshot);
+    } finally {
+      await Promise.all(
+        clients.map((client) => client.request('DELETE', `${changeGatePath}?resourceVersion=${version}`)),
+      );
+    }
+  }
+
+  /** Returns the version of the last write, or 0 if there was nothing to write. */
+  async #write(snapshot: StoredState): Promise<number> {
+    const { removed, written } = planRestore(await readState(this.#store), snapshot);
+    const lease = written.some(({ expires }) => expires) ? await this.#store.leaseGrant(eventSeconds) : undefined;
+    const batches = [
+      ...batchesOf(removed.map((key) => ({ delete: { key } }))),
+      ...batchesOf(written.map(({ key, value, expires }) => ({ put: { key, value, ...(expires && { lease }) } }))),
+    ];
+    let version = 0;
+    for (const operations of batches) version = (await this.#store.write({ guards: [], operations })).revision;
+    return version;
+  }
+
+  #clientOf(url: string): KubeClient {
+    const known = this.#clients.get(url) ?? adminClient(this.#layout, [url], 'kuorum-snapshots');
+    this.#clients.set(url, known);
+    return known;
+  }
+
+  async #hasStarted(controllers: readonly string[]): Promise<boolean> {
+    const [url] = this.#apiUrls();
+    if (url === undefined) return true;
+    const client = this.#clientOf(url);
+    if ((await client.resource(nodes).list()).items.filter(isReady).length < this.#layout.nodes.length) return false;
+    const active = (await client.resource(namespaces).list()).items.filter(
+      ({ metadata }) => !metadata?.deletionTimestamp,
+    );
+    for (const { ref, name } of namespaceDefaults.filter(({ controller }) => controllers.includes(controller))) {
+      const { items } = await client.resource<KubeObject>(ref).list({ fieldSelector: `metadata.name=${name}` });
+      const filled = new Set(items.map(({ metadata }) => metadata?.namespace));
+      if (!active.every(({ metadata }) => filled.has(metadata?.name))) return false;
+    }
+    return true;
+  }
+
+  async #untilQuiet(): Promise<void> {
+    const beganMs = systemClock.monotonicMs();
+    let [changedMs, last] = [beganMs, 0];
+    for (;;) {
+      const { revision } = await this.#store.range({ key: '/registry/health', countOnly: true });
+      const nowMs = systemClock.monotonicMs();
+      if (revision !== last) [changedMs, last] = [nowMs, revision];
+      if (nowMs - changedMs >= quietMs || nowMs - beganMs >= quietWithinMs) return;
+      await sleep(pollMs);
+    }
+  }
+}

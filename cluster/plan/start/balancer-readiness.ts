@@ -1,0 +1,20 @@
+import { connect } from 'node:net';
+import { portOwner } from '../../processes/port-owner.ts';
+
+const accepts = (port: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    const probe = connect({ port, host: '127.0.0.1' });
+    const done = (isOpen: boolean): void => {
+      probe.destroy();
+      resolve(isOpen);
+    };
+    probe.once('connect', () => done(true)).once('error', () => done(false));
+  });
+
+/** Returns why clients cannot connect to the balancer with this pid. Undefined if they can, even without an API server. */
+export async function balancerReadiness(port: number, pid: number | undefined): Promise<string | undefined> {
+  if (!(await accepts(port))) return `port ${port} takes no connections`;
+  const owner = portOwner(port);
+  // another program may use the port, and the balancer has not noticed yet
+  return owner === undefined || owner.pid === pid ? undefined : `${owner.command} listens on port ${port}`;
+}

@@ -1,0 +1,24 @@
+import { connect, createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import { messageOf } from '../../../base/user-error.ts';
+import { fault, ok } from '../../../base/system/finding.ts';
+import type { Finding } from '../../../base/system/finding.ts';
+
+/** Checks the loopback interface, which is down in a new network namespace. */
+export async function checkLoopback(): Promise<Finding> {
+  const server = createServer((socket) => socket.end());
+  try {
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject);
+      server.listen(0, '127.0.0.1', () => {
+        const { port } = server.address() as AddressInfo;
+        connect(port, '127.0.0.1').once('connect', resolve).once('error', reject).resume();
+      });
+    });
+    return ok('loopback', '127.0.0.1 answers');
+  } catch (error) {
+    return fault('loopback', `127.0.0.1 cannot be reached: ${messageOf(error)}`, 'ip link set lo up');
+  } finally {
+    server.close();
+  }
+}

@@ -1,0 +1,65 @@
+import { isReady } from '../../../api/meta/conditions.ts';
+import type { Node } from '../../../api/types/core-v1.ts';
+import { messageOf } from '../../../client/api-errors.ts';
+import { nodes } from '../../../client/resources.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { linkName } from '../../state/config/machine-table.ts';
+import { routerName, fleetName } from '../../state/layout/layout.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { hasLog, noteStarted } from '../../members/lost-replicas.ts';
+import { haltsOf } from '../../processes/fleet.ts';
+import { linkReadiness } from '../../processes/other-machines.ts';
+import { apiReadiness } from '../../members/status/cluster-status.ts';
+
+/** Returns why the node is not ready, or undefined. Its status may be that of an earlier kubelet, so the kubelet must answer, too. */
+export async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
+  try {
+    const { status } = await client.resource<Node>(nodes).get(name);
+    const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
+    if (ready?.status !== 'True') return `Ready is ${ready?.status ?? 'not set'}`;
+    // kubelets of old clusters have no port
+    if (status?.daemonEndpoints?.kubeletEndpoint?.Port) {
+      await client.request('GET', `/api/v1/nodes/${name}/proxy/configz`);
+    }
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** Checks the nodes of a fleet, except for halted ones. */
+async function fleetReadiness(layout: Layout, client: KubeClient): Promise<string | undefined> {
+  try {
+    const { items } = await client.resource<Node>(nodes).list({ resourceVersion: '0' });
+    const ready = items.filter(isReady);
+    const wanted = layout.fleet.length - Object.keys(haltsOf(layout)).length;
+    return ready.length >= wanted ? undefined : `${ready.length} of ${wanted} nodes are ready`;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** Returns a check for the components of a cluster that start together. It tells why one is not ready, or returns undefined. */
+export function readinessChecks(layout: Layout, client: KubeClient): (name: string) => Promise<string | undefined> {
+  let isServed = layout.config.machines !== undefined; // other machines have API servers
+  const noted = new Set<string>();
+  return async (name) => {
+    const replica = layout.replicas.find((each) => each.name === name);
+    if (replica !== undefined) {
+      // note each start at once, because this process may die while the replicas accept writes
+      if (!noted.has(name) && hasLog(replica)) {
+        noteStarted(layout);
+        noted.add(name);
+      }
+      const problem = await apiReadiness(layout, replica.apiPort);
+      isServed ||= problem === undefined;
+      return problem;
+    }
+    if (name === routerName) return undefined;
+    if (name === linkName) return linkReadiness(layout);
+    // do not check the others before there is an API server, because checks would slow its start
+    if (!isServed) return 'no API server is ready';
+    if (name === 'front') return apiReadiness(layout, layout.config.port);
+    return name === fleetName ? fleetReadiness(layout, client) : nodeReadiness(client, name);
+  };
+}

@@ -1,0 +1,98 @@
+import { existsSync } from 'node:fs';
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { longWaits } from '../../../base/time/long-wait.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { hasOwnStore } from '../../state/config/external-store.ts';
+import { linkName } from '../../state/config/machine-table.ts';
+import { type Layout, type ReplicaPlace, allReplicas } from '../../state/layout/layout.ts';
+import { programFolders } from '../../state/layout/own-program.ts';
+import type { ChangeLease } from '../../members/change-lease.ts';
+import { outageAdvice, restartObstacle } from '../../members/majority.ts';
+import { votersOf } from '../../members/replica-roles.ts';
+import { StoreAdmin, memberOf } from '../../members/store-admin.ts';
+import { endClients, killComponent } from '../../processes/component-signals.ts';
+import { mayAnswer } from '../../processes/other-machines.ts';
+import { stopProcesses } from '../../processes/processes.ts';
+import { namespacesOf } from '../../processes/real-nodes.ts';
+import { apiReadiness } from '../../members/status/cluster-status.ts';
+import { describeMember } from '../../members/status/describe.ts';
+import { endStart, runningStart, startOne } from './start-one.ts';
+
+const askTimeoutMs = 5000;
+const healthyWithinMs = 60_000;
+const pauseMs = 200;
+const graceMs = 10_000;
+
+/** True if the replica's API server is ready, and its member votes and follows a leader. A ready API server may use another member. */
+async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean> {
+  if ((await apiReadiness(layout, replica.apiPort, askTimeoutMs)) !== undefined) return false;
+  if (!hasOwnStore(layout.config)) return true;
+  const member = await describeMember(layout, replica, askTimeoutMs).catch(() => undefined);
+  if (member === undefined || member.members.some(({ id, learner }) => id === member.id && learner)) return false;
+  return member.leader !== '' && member.errors.length === 0;
+}
+
+/** Returns the names of those that are healthy. */
+export async function healthyOf(layout: Layout, replicas: readonly ReplicaPlace[]): Promise<string[]> {
+  const asked = replicas.filter(({ name }) => mayAnswer(layout, name));
+  const answers = await Promise.all(asked.map((replica) => isHealthy(layout, replica)));
+  return asked.filter((_, i) => answers[i]).map(({ name }) => name);
+}
+
+/** Returns the replicas that vote according to the store. None on a single machine, whose roles say that, and without a majority. */
+export async function votingInStore(layout: Layout): Promise<string[]> {
+  if (layout.config.machines === undefined || layout.replicas.length === 0) return [];
+  const members = await new StoreAdmin(layout, askTimeoutMs).list().catch(() => []);
+  return allReplicas(layout).flatMap((place) => (memberOf(members, place)?.isLearner === false ? place.name : []));
+}
+
+/** Waits until the other replicas can serve without this component. */
+async function untilDispensable(layout: Layout, name: string): Promise<void> {
+  const deadlineMs = systemClock.monotonicMs() + healthyWithinMs;
+  const voters = [...new Set([...votersOf(layout), ...(await votingInStore(layout))])];
+  const others = allReplicas(layout).filter((each) => each.name !== name);
+  for (;;) {
+    const obstacle = restartObstacle(layout, name, voters, await healthyOf(layout, others));
+    if (obstacle === undefined) return;
+    if (systemClock.monotonicMs() > deadlineMs) throw new UserError(`${obstacle}. ${outageAdvice(voters)}`);
+    await sleep(pauseMs);
+  }
+}
+
+/** Refuses if a running node cannot see this program. It has its own /tmp and /run, with only the folders that it needed at its start. */
+export function checkNodesSeeProgram(layout: Layout): void {
+  for (const { name } of layout.nodes) {
+    const { pid } = namespacesOf(layout).initOf(name);
+    const root = `/proc/${pid}/root`;
+    const hidden = existsSync(`${root}/proc`) && programFolders().find((folder) => !existsSync(root + folder));
+    if (!hidden) continue;
+    throw new UserError(
+      `Nothing was changed: ${name} cannot see ${hidden}. Install Kuorum and Node.js outside of /tmp and /run, or ` +
+        `end the node's containers with \`kuorum stop ${name}\` and start it after the upgrade`,
+    );
+  }
+}
+
+/** Ends a running component and starts it with this program. A node's containers keep running. Without `lease`, it accepts an outage. */
+export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
+  const isReplica = layout.replicas.some((replica) => replica.name === name);
+  if (lease !== undefined && (isReplica || name === linkName)) {
+    await longWaits.during(
+      `the other replicas, which must be healthy before ${name} restarts`,
+      untilDispensable(layout, name),
+    );
+    await lease.hold();
+  }
+  if (isReplica) await endClients(layout, name);
+  // a kubelet that gets SIGTERM ends its pods
+  if (layout.nodes.some((node) => node.name === name)) await killComponent(layout, name, true);
+  else await stopProcesses(layout, [name], graceMs);
+  await startOne(layout, name).catch((error: unknown) => {
+    const next = `The other components keep running. Start it with \`kuorum start ${name}\` of either version`;
+    throw new UserError(`${messageOf(error)}\n${next}`, 1, { cause: error });
+  });
+  // the next machine may restart only when this one's replicas are back
+  if (name !== linkName || lease === undefined) return;
+  const running = layout.replicas.filter((replica) => mayAnswer(layout, replica.name));
+  await Promise.all(running.map((replica) => endStart(layout, runningStart(layout, replica.name))));
+}

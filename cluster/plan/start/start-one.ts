@@ -1,0 +1,130 @@
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { longWaits } from '../../../base/time/long-wait.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { checkMajorityLeft, lossText, lostReplicas } from '../../members/lost-replicas.ts';
+import { missingMajority } from '../../members/majority.ts';
+import { replicaRoles, votersOf } from '../../members/replica-roles.ts';
+import { adminClient } from '../../state/pki/admin-client.ts';
+import { nodeReadiness } from './readiness.ts';
+import { ensurePki } from '../../state/pki/cluster-pki.ts';
+import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
+import { apiReadiness } from '../../members/status/cluster-status.ts';
+import { balancerReadiness } from './balancer-readiness.ts';
+import { exitMessage } from '../../processes/exit-message.ts';
+import { linkName, refuseRemoved } from '../../state/config/machine-table.ts';
+import { type Layout, allReplicas } from '../../state/layout/layout.ts';
+import { linkReadiness } from '../../processes/other-machines.ts';
+import { lastLogLines, logBytesOf, logFileOf, stateOf } from '../../processes/processes.ts';
+import { startComponent } from '../../processes/real-nodes.ts';
+
+/** Long enough for a busy machine. The end of a process is reported at once. */
+const readyTimeoutMs = 180_000;
+const pollMs = 100;
+
+export interface Start {
+  readonly component: string;
+  readonly atMs: number;
+  /** the log's length before the start */
+  readonly logBytes: number;
+  /** resolves when its process runs, which for a node may need new namespaces first */
+  readonly begun: Promise<void>;
+}
+
+/** Lets the caller wait for a component that runs already. */
+export function runningStart(layout: Layout, component: string): Start {
+  const logBytes = logBytesOf(layout, component);
+  return { component, atMs: systemClock.monotonicMs(), logBytes, begun: Promise.resolve() };
+}
+
+export function startNow(layout: Layout, component: string): Start {
+  const start = runningStart(layout, component);
+  const begun = startComponent(layout, component);
+  begun.catch(() => {}); // the caller handles the error
+  return { ...start, begun };
+}
+
+/** Returns the component's own reason for its end, or the end of its log. */
+function whyEnded(layout: Layout, { component, logBytes }: Start): UserError {
+  const lines = lastLogLines(layout, component, 8, logBytes);
+  const path = logFileOf(layout, component);
+  const words = exitMessage(lines);
+  if (words !== undefined)
+    return new UserError(`${words.startsWith(component) ? '' : `${component}: `}${words} (log: ${path})`);
+  return new UserError(
+    `${component} exited while starting. Run \`kuorum doctor\` to find the cause. Last lines of ${path}:\n  ${lines.join('\n  ')}`,
+  );
+}
+
+/** Waits until `ready` confirms that the component works. If its process ends, throws with its last message. */
+export const untilReady = (layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> =>
+  longWaits.during(`${start.component} to become ready`, pollUntilReady(layout, start, ready));
+
+async function pollUntilReady(layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> {
+  const { component, atMs } = start;
+  await start.begun;
+  let problem: string | undefined;
+  while (systemClock.monotonicMs() - atMs < readyTimeoutMs) {
+    if (stateOf(layout, component).state === 'stopped') throw whyEnded(layout, start);
+    refuseRemoved(layout.config); // the link may have learned it meanwhile
+    problem = await ready();
+    if (problem === undefined) return systemClock.monotonicMs() - atMs;
+    await sleep(pollMs);
+  }
+  throw new UserError(
+    `${component} was not ready after ${readyTimeoutMs / 1000} s (${problem ?? ''}); see \`kuorum logs ${component}\` and \`kuorum doctor\``,
+  );
+}
+
+/** Starts a stopped component. Refuses a replica that has lost its data. */
+export async function beginStart(layout: Layout, component: string): Promise<Start> {
+  const lost = lostReplicas(layout);
+  const own = lost.find(({ name }) => name === component);
+  if (own !== undefined) {
+    checkMajorityLeft(
+      layout,
+      lost.map(({ name }) => name),
+      votersOf(layout),
+    );
+    throw new UserError(lossText(own));
+  }
+  if (replicaRoles(layout)[component] === 'removed') {
+    throw new UserError(
+      `${component} was removed from the cluster. Add it again with \`kuorum member add ${component}\``,
+    );
+  }
+  if (replicaRoles(layout)[component] === 'leaves') {
+    throw new UserError(`the removal of ${component} was interrupted. Run \`kuorum up\``);
+  }
+  refuseRemoved(layout.config);
+  await ensurePki(layout);
+  renewKubeconfigs(layout);
+  const start = startNow(layout, component);
+  await start.begun;
+  return start;
+}
+
+/** Waits until this component is ready. Resolves with the milliseconds since its start. */
+export async function endStart(layout: Layout, start: Start): Promise<number> {
+  const replica = layout.replicas.find(({ name }) => name === start.component);
+  if (replica) return untilReady(layout, start, () => apiReadiness(layout, replica.apiPort));
+  if (start.component === linkName) return untilReady(layout, start, () => Promise.resolve(linkReadiness(layout)));
+  if (start.component === 'front') {
+    return untilReady(layout, start, () => balancerReadiness(layout.config.port, stateOf(layout, 'front').pid));
+  }
+  // without an API server, nobody can tell when the node is ready
+  const isNode = layout.nodes.some(({ name }) => name === start.component);
+  if (!isNode || missingMajority(layout) !== undefined) return systemClock.monotonicMs() - start.atMs;
+  const client = adminClient(
+    layout,
+    allReplicas(layout).map(({ apiUrl }) => apiUrl),
+    'kuorum-start',
+  );
+  try {
+    return await untilReady(layout, start, () => nodeReadiness(client, start.component));
+  } finally {
+    await client.close();
+  }
+}
+
+export const startOne = async (layout: Layout, component: string): Promise<number> =>
+  endStart(layout, await beginStart(layout, component));

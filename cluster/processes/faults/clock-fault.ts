@@ -1,0 +1,28 @@
+import { readFileSync } from 'node:fs';
+import { shiftWallClock } from '../../../base/time/wall-clock-shift.ts';
+
+/** For tests: the path of a file with the milliseconds by which to shift this process' wall clock. */
+const shiftFile = process.env['KUORUM_CLOCK_SHIFT_FILE'] ?? '';
+
+/** Shifts the clock by the file's current value. Each thread has its own clock. */
+export function shiftClockAsTold(): void {
+  if (shiftFile === '') return;
+  try {
+    shiftWallClock(Number(readFileSync(shiftFile, 'utf8')) || 0);
+  } catch {
+    shiftWallClock(0); // without a file there is no shift
+  }
+}
+
+/** Calls `action` at each SIGUSR2, after which the file must be read again. The returned function ends this. Threads get no signals. */
+export function onClockFault(action: () => void): () => void {
+  if (shiftFile === '') return () => {};
+  process.on('SIGUSR2', action);
+  return () => process.off('SIGUSR2', action);
+}
+
+/** Reads the file at once and at each SIGUSR2. */
+export function installClockFault(): void {
+  onClockFault(shiftClockAsTold);
+  shiftClockAsTold();
+}

@@ -1,0 +1,39 @@
+import type { Method, ServerStream } from '../../../wire/grpc/server.ts';
+import type { ReachFaultPoint } from '../../../raft/runtime/fault-point.ts';
+
+type Stream = ServerStream<unknown, unknown>;
+type Reach = ReachFaultPoint<'beforeSendWatchResponse'>;
+
+/** While the fault point acts, the stream keeps its answers in order and looks like that of a slow client. */
+function held(stream: Stream, reach: Reach): Stream {
+  let waiting: Promise<unknown> | undefined;
+  return {
+    metadata: (name) => stream.metadata(name),
+    signal: stream.signal,
+    peer: stream.peer,
+    peerCommonName: stream.peerCommonName,
+    requests: stream.requests,
+    send: (message) => {
+      const before = waiting ?? reach('beforeSendWatchResponse')?.catch(() => {});
+      if (before === undefined) return stream.send(message);
+      const sent = before.then(() => {
+        if (waiting === sent) waiting = undefined;
+        return void stream.send(message);
+      });
+      waiting = sent;
+      return false;
+    },
+    drained: async () => {
+      await waiting;
+      await stream.drained();
+    },
+  };
+}
+
+/** Returns the methods of a client port, with a fault point before the answers of watches. */
+export const withHeldWatches = (methods: readonly Method[], reach: Reach): Method[] =>
+  methods.map((method) =>
+    method.kind === 'unary' || method.path !== '/etcdserverpb.Watch/Watch'
+      ? method
+      : { ...method, handle: (stream: Stream) => method.handle(held(stream, reach)) },
+  );

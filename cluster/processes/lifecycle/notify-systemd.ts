@@ -1,0 +1,42 @@
+import { execFile } from 'node:child_process';
+import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../base/user-error.ts';
+
+/** Returns the socket, and removes it from the environment, so that child processes do not send messages for this one. */
+function takeSocket(): string | undefined {
+  const path = process.env['NOTIFY_SOCKET'];
+  delete process.env['NOTIFY_SOCKET'];
+  return path === '' ? undefined : path;
+}
+
+/** Sends from this process itself, because a unit without `NotifyAccess=all` accepts only messages from its main process. */
+async function sendFromHere(path: string, text: string): Promise<void> {
+  const { DgramSocket } = await import('node-unix-socket');
+  const socket = new DgramSocket();
+  const message = Buffer.from(text);
+  try {
+    await new Promise<void>((resolve, reject) => {
+      socket.sendTo(message, 0, message.length, path, (error) => (error ? reject(error) : resolve()));
+    });
+  } finally {
+    socket.close();
+  }
+}
+
+/** Sends by systemd's own tool, for abstract sockets and for platforms without a build of the package. */
+const sendByTool = (path: string, text: string): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const options = { env: { ...process.env, NOTIFY_SOCKET: path }, timeout: 10_000 };
+    execFile('systemd-notify', [`--pid=${process.pid}`, text], options, (error) => (error ? reject(error) : resolve()));
+  });
+
+/** Tells systemd that this process is ready, if a unit of `Type=notify` started it. */
+export async function notifyReady(log: Pick<Log, 'warn'>): Promise<void> {
+  const path = takeSocket();
+  if (path === undefined) return;
+  try {
+    await sendFromHere(path, 'READY=1').catch(() => sendByTool(path, 'READY=1'));
+  } catch (error) {
+    log.warn({ socket: path, error: messageOf(error) }, 'could not notify systemd that this process is ready');
+  }
+}

@@ -1,0 +1,62 @@
+import type { Log } from '../../../base/log.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/user-error.ts';
+import { notifyReady } from './notify-systemd.ts';
+
+/** A part of a component's process. */
+export interface Part {
+  readonly name: string;
+  stop(): Promise<void>;
+  /** resolves with an error if the part fails. The process then ends with exit code 1 */
+  readonly failed?: Promise<Error>;
+  /** resolves when the part is ready; absent if it is ready from the start */
+  readonly ready?: Promise<void>;
+}
+
+const stopGraceMs = 8000;
+/** After a failure, the process ends soon, because its other parts would only make clients wait. */
+const failureGraceMs = 500;
+
+async function stopAll(parts: readonly Part[], log: Log): Promise<void> {
+  for (const part of [...parts].reverse()) {
+    try {
+      await part.stop();
+    } catch (error) {
+      log.warn({ part: part.name, error: messageOf(error) }, 'did not stop cleanly');
+    }
+  }
+}
+
+/**
+ * Tells systemd when all parts are ready. Runs until SIGTERM or SIGINT, and then stops the parts, the newest first, or until a part
+ * fails. `moreMs` is the additional time for the stop.
+ */
+export async function liveUntilSignal(parts: readonly Part[], log: Log, moreMs = 0): Promise<void> {
+  const signalled = new Promise<string>((resolve) => {
+    for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(name, () => resolve(name));
+  });
+  const readiness = parts.flatMap(({ ready }) => ready ?? []);
+  void Promise.all(readiness).then(() => notifyReady(log));
+  const failures = parts.flatMap((part) =>
+    part.failed ? [part.failed.then((error) => ({ part: part.name, error }))] : [],
+  );
+  const end = await Promise.race([signalled, ...failures]);
+  if (typeof end === 'string') log.info({ signal: end }, 'stopping');
+  else log.error({ part: end.part, error: end.error.message }, `${end.part} failed: ${end.error.message}`);
+  const failed = typeof end !== 'string';
+  systemClock.after(failed ? failureGraceMs : stopGraceMs + moreMs, () => process.exit(failed ? 1 : 0));
+  await stopAll(parts, log);
+  process.exit(failed ? 1 : 0);
+}
+
+/** Logs unhandled errors and ends the process, because its state is unknown after them. */
+export function dieLoudly(log: Log): void {
+  process.on('uncaughtException', (error) => {
+    log.error({ error: error.stack ?? error.message }, 'uncaught exception');
+    systemClock.after(100, () => process.exit(1));
+  });
+  process.on('unhandledRejection', (reason) => {
+    log.error({ error: reason instanceof Error ? reason.stack : String(reason) }, 'unhandled rejection');
+    systemClock.after(100, () => process.exit(1));
+  });
+}

@@ -1,0 +1,118 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { RuntimeEndpoint } from '../../../node/kubelet/runtime/runtime-connection.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { familiesOf } from '../../state/config/network-ranges.ts';
+import type { Layout, NodePlace } from '../../state/layout/layout.ts';
+import { machineAddresses } from '../../state/layout/machine-addresses.ts';
+import { prefersOci } from '../../state/layout/node-network.ts';
+import { autoRuntimeOf } from '../../state/layout/state.ts';
+import type { AutoRuntime } from '../../state/layout/state.ts';
+import { networkNote } from './network-note.ts';
+import { probeOci } from './probe-oci.ts';
+import type { OciProbe } from './probe-oci.ts';
+import { runtimeProblem } from './probe-runtime.ts';
+
+export const containerdSocket = '/run/containerd/containerd.sock';
+
+export interface RuntimeChoice {
+  readonly endpoint: RuntimeEndpoint;
+  /** why `auto` simulates containers and how to change that; undefined if there is nothing to report */
+  readonly note?: string;
+  /** the features that real containers lack on this machine, each with its fix */
+  readonly lacks?: readonly string[];
+  /** the programs that the node must not use for rules */
+  readonly refusedRules?: readonly string[];
+}
+
+interface Surroundings {
+  /** the preference of `auto` */
+  readonly auto?: AutoRuntime;
+  readonly socket?: string;
+  readonly probe?: () => Promise<OciProbe>;
+}
+
+/** Resolves `nodes.runtime` for this machine. Throws if a named runtime cannot run pods. */
+export async function chooseRuntime(
+  runtime: string,
+  { auto = 'containerd', socket = containerdSocket, probe = probeOci }: Surroundings = {},
+): Promise<RuntimeChoice> {
+  if (runtime === 'embedded') return { endpoint: 'embedded' };
+  const isOci = runtime === 'oci' || (runtime === 'auto' && auto === 'oci');
+  const endpoint = isOci ? 'oci' : runtime === 'auto' ? (`unix://${socket}` as const) : (runtime as RuntimeEndpoint);
+  const probed = isOci ? await probe() : undefined;
+  if (probed !== undefined && probed.problem === undefined) {
+    const { lacks, refusedRules } = probed;
+    return { endpoint, lacks: lacks.map(({ what, next }) => `${what}. ${next}`), refusedRules };
+  }
+  const problem = probed === undefined ? await runtimeProblem(endpoint) : { ...probed.problem, isAbsent: false };
+  if (problem === undefined) return { endpoint };
+  const { what, next, isAbsent } = problem;
+  if (runtime !== 'auto') {
+    throw new UserError(`nodes.runtime is ${runtime}, but ${what}. ${next}, or set nodes.runtime to auto or simulated`);
+  }
+  if (isAbsent) return { endpoint: 'embedded' };
+  const why = isOci ? what : `${socket} is unusable: ${what}`;
+  return { endpoint: 'embedded', note: `containers are simulated, because ${why}. ${next}` };
+}
+
+const noteFileOf = (node: NodePlace): string => join(node.dir, 'runtime-choice.json');
+
+/**
+ * Chooses the runtime for a node's start, and saves it for `up` and `status`. A runtime behind a socket belongs to the first node, because two
+ * kubelets would take each other's pods for their own. If the node had real containers before, throws instead of simulating them.
+ */
+export async function runtimeForNode(
+  layout: Layout,
+  node: NodePlace,
+  surroundings: Surroundings = {},
+): Promise<RuntimeChoice> {
+  const { runtime } = layout.config.nodes;
+  const isForNode = prefersOci(layout) || node.name === layout.nodes[0]?.name;
+  const auto = autoRuntimeOf(layout.dataDir);
+  const probe = (): Promise<OciProbe> => probeOci(familiesOf(node.podCidr));
+  const choice = await chooseRuntime(isForNode ? runtime : 'embedded', { probe, ...surroundings, auto });
+  if (choice.note !== undefined && runtimeOf(node)?.endpoint === 'oci') {
+    const simulate = 'To simulate its pods from now on, run `kuorum up --runtime simulated`';
+    throw new UserError(`${node.name} has run real containers, but now ${choice.note}. ${simulate}`);
+  }
+  writeWholeSync(noteFileOf(node), `${JSON.stringify(choice, null, 2)}\n`);
+  return choice;
+}
+
+/** Returns the node's runtime. Undefined if the node has never started. */
+export function runtimeOf(node: NodePlace): RuntimeChoice | undefined {
+  try {
+    return JSON.parse(readFileSync(noteFileOf(node), 'utf8')) as RuntimeChoice;
+  } catch {
+    return undefined;
+  }
+}
+
+/** For nodes that share the network of a machine without an address. */
+const hostNetworkNote =
+  'pods with hostNetwork have the address 127.0.0.1, because this machine has no other one. ' +
+  'So they cannot be endpoints of Services. Once the machine has a network, run `kuorum down` and `kuorum up`';
+
+/** Returns why the node simulates containers without the user's wish, or which features its real ones lack. */
+export function runtimeNoteOf(node: NodePlace): string | undefined {
+  const choice = runtimeOf(node);
+  if (choice?.endpoint.startsWith('unix:') === true) {
+    return machineAddresses(node.podCidr).length === 0 ? hostNetworkNote : undefined;
+  }
+  if (choice?.endpoint !== 'oci') return choice?.note;
+  return [networkNote(), ...(choice.lacks ?? [])].filter((text) => text !== undefined).join('. Also, ') || undefined;
+}
+
+/** If an older cluster simulates containers that this machine could run, tells how to change that. */
+export async function switchHint(layout: Layout): Promise<string | undefined> {
+  const [node] = layout.nodes;
+  const isOld = layout.config.nodes.runtime === 'auto' && !prefersOci(layout);
+  if (!isOld || node === undefined || runtimeOf(node)?.endpoint !== 'embedded') return undefined;
+  if ((await probeOci()).problem !== undefined) return undefined;
+  return (
+    'This cluster was made when Kuorum simulated all containers, and still simulates them. ' +
+    'To run real ones: `kuorum down`, then `kuorum up --runtime oci`'
+  );
+}

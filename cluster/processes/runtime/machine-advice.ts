@@ -1,0 +1,153 @@
+/** Causes and fixes for what a trial found. Kuorum never changes the machine itself, and no advice removes or weakens anything if there is another way. */
+import { existsSync, readFileSync } from 'node:fs';
+import { installCommand } from '../../../base/system/install-command.ts';
+import { isInstalled } from '../../../base/system/programs.ts';
+import type { TrialReport } from './node-trial.ts';
+
+export interface Lack {
+  /** the feature that is missing, and the reason */
+  readonly what: string;
+  /** how to get it */
+  readonly next: string;
+}
+
+export interface MachineFacts {
+  readonly platform: string;
+  readonly isRoot: boolean;
+  readonly has: (program: string) => boolean;
+  readonly exists: (path: string) => boolean;
+  /** the value of a kernel setting, such as `user.max_user_namespaces` */
+  readonly setting: (name: string) => string | undefined;
+}
+
+export const thisMachine: MachineFacts = {
+  platform: process.platform,
+  isRoot: process.getuid?.() === 0,
+  has: isInstalled,
+  exists: existsSync,
+  setting(name) {
+    const file = `/proc/sys/${name.replaceAll('.', '/')}`;
+    try {
+      return readFileSync(file, 'utf8').trim();
+    } catch {
+      return undefined; // this kernel does not have the setting
+    }
+  },
+};
+
+const install = (packages: readonly string[], { exists, isRoot }: MachineFacts): string =>
+  `Run \`${installCommand(packages.join(' '), exists, isRoot)}\``;
+
+const hasCgroupV2 = ({ exists }: MachineFacts): boolean => exists('/sys/fs/cgroup/cgroup.controllers');
+
+/** The programs without which no node starts, with Debian's packages. */
+const needed = { ip: 'iproute2', unshare: 'util-linux', nsenter: 'util-linux', mount: 'mount', tar: 'tar' };
+
+/** Returns what this machine must have before a trial makes sense. */
+export function missingPrograms(machine: MachineFacts): Lack | undefined {
+  const { has, isRoot } = machine;
+  const missing = Object.entries(needed).filter(([program]) => !has(program));
+  const hasRuntime = has('crun') || has('runc');
+  if (missing.length === 0 && hasRuntime) return undefined;
+  const causes = [
+    ...(hasRuntime ? [] : ['neither crun nor runc is installed']),
+    ...missing.map(([program]) => `${program} is not installed`),
+  ];
+  const packages = [
+    // crun refuses cgroup v1 beside v2. The package runc replaces Docker's own, but a machine without any runc has no Docker
+    ...(hasRuntime ? [] : [hasCgroupV2(machine) ? 'crun' : 'runc']),
+    ...missing.map(([, name]) => name),
+    ...(isRoot || has('newuidmap') ? [] : ['uidmap']),
+    ...(has('nft') || has('iptables') ? [] : ['nftables']),
+  ];
+  return { what: causes.join(', and '), next: install(packages, machine) };
+}
+
+const appArmorSetting = 'kernel.apparmor_restrict_unprivileged_userns';
+/** Kernel settings that can forbid namespaces for users, with the necessary values. */
+const settings: readonly (readonly [name: string, refuses: string, allows: string])[] = [
+  ['user.max_user_namespaces', '0', '15000'],
+  ['kernel.unprivileged_userns_clone', '0', '1'],
+];
+
+export function namespacesAdvice(machine: MachineFacts): string {
+  const { isRoot, has, setting } = machine;
+  if (isRoot) return 'If this is a container, start it with `--privileged`';
+  const found = settings.find(([name, refuses]) => setting(name) === refuses);
+  if (found !== undefined) return `Run \`sudo sysctl -w ${found[0]}=${found[2]}\``;
+  if (setting(appArmorSetting) !== '1') return 'Run Kuorum with `sudo`';
+  if (!has('crun')) return `${install(['crun'], machine)}, because AppArmor lets crun create user namespaces`;
+  return (
+    "AppArmor lets only programs with a profile create user namespaces: load crun's with `sudo apparmor_parser -r /etc/apparmor.d/crun`. " +
+    `If that fails, \`sudo sysctl -w ${appArmorSetting}=0\` allows them for all programs`
+  );
+}
+
+/** Never advises runc beside another runc, which may be Docker's. */
+export function containerAdvice(machine: MachineFacts): string {
+  const other = ['crun', 'runc'].find((name) => !machine.has(name));
+  return other === undefined ? 'Update crun or runc' : install([other], machine);
+}
+
+export const layersAdvice = ({ isRoot }: MachineFacts): string =>
+  `Run \`${isRoot ? '' : 'sudo '}modprobe overlay\`. Ordinary users need Linux 5.11 or newer`;
+
+/** Returns the reason and the fix. */
+function whyUnlimited(unlimited: readonly string[], machine: MachineFacts): readonly [string, string] {
+  const { isRoot, exists } = machine;
+  const sudo = 'Run Kuorum with `sudo`';
+  if (isRoot) {
+    const move =
+      'mkdir /sys/fs/cgroup/init && xargs -rn1 </sys/fs/cgroup/cgroup.procs >/sys/fs/cgroup/init/cgroup.procs';
+    return exists('/sys/fs/cgroup/cgroup.type')
+      ? ['the top cgroup of this container has processes', `Before Kuorum starts, run \`${move}\``]
+      : ['the cgroups for them are missing or read-only', 'If this is a container, start it with `--privileged`'];
+  }
+  if (!hasCgroupV2(machine)) {
+    return ['ordinary users need cgroup v2 for them', `${sudo}, or boot with systemd.unified_cgroup_hierarchy=1`];
+  }
+  if (!exists('/run/systemd/system')) return ['no systemd delegates cgroups to this user', sudo];
+  if (unlimited.includes('memory')) {
+    const next = 'Run `sudo loginctl enable-linger $USER`, and start Kuorum with XDG_RUNTIME_DIR=/run/user/$UID';
+    return ['no systemd session of this user delegates cgroups', next];
+  }
+  const next =
+    'Run `sudo systemctl edit user@.service`, add `Delegate=cpu memory pids` below `[Service]`, and log in again';
+  return ['systemd does not delegate this controller to users', next];
+}
+
+function limitsLack({ unlimited }: TrialReport, machine: MachineFacts): Lack[] {
+  if (unlimited.length === 0) return [];
+  const [why, next] = whyUnlimited(unlimited, machine);
+  return [{ what: `limits of ${unlimited.join(' and ').replace('cpu', 'CPU')} do not hold, because ${why}`, next }];
+}
+
+function usersLack({ hasUsers }: TrialReport, machine: MachineFacts): Lack[] {
+  if (hasUsers) return [];
+  const what = 'all containers run as root, so images that switch users fail, because';
+  if (!machine.has('newuidmap'))
+    return [{ what: `${what} newuidmap is not installed`, next: install(['uidmap'], machine) }];
+  const range = '1000000-1065535';
+  const next = `Run \`sudo usermod --add-subuids ${range} --add-subgids ${range} $USER\`, with a range that no other user has`;
+  return [{ what: `${what} this user has no ids in /etc/subuid and /etc/subgid`, next }];
+}
+
+function rulesLack({ refusedRules }: TrialReport, machine: MachineFacts): Lack[] {
+  if (refusedRules.length === 0) return [];
+  const why = `the first rules were refused (${refusedRules.map(({ reason }) => reason).join('; ')})`;
+  const kernel = 'Use a kernel with nf_tables and nft_fib; on WSL2, run `wsl --update`';
+  const other = refusedRules[0]?.program === 'nft' ? 'iptables' : 'nft';
+  if (refusedRules.length === 1 && machine.has(other))
+    return [{ what: `Services use iptables, because ${why}`, next: kernel }];
+  const next = machine.has(other) ? kernel : install([other === 'nft' ? 'nftables' : other], machine);
+  return [{ what: `NetworkPolicies have no effect and Services are slower, because ${why}`, next }];
+}
+
+function terminalLack(_: TrialReport, machine: MachineFacts): Lack[] {
+  const what = '`kubectl exec -t` and containers with `tty: true` fail, because script is not installed';
+  return machine.has('script') ? [] : [{ what, next: install(['bsdutils'], machine) }];
+}
+
+/** Returns the features that real containers lack on a machine that can run them. */
+export const lacksOf = (report: TrialReport, machine: MachineFacts): Lack[] =>
+  [limitsLack, usersLack, rulesLack, terminalLack].flatMap((find) => find(report, machine));

@@ -1,0 +1,86 @@
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { IpFamily } from '../../../base/net/ip-block.ts';
+import { silentLog } from '../../../base/log.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { trialVariable } from '../../../node/namespaces/try-in-node.ts';
+import { IptablesServices } from '../../../node/proxy/iptables/iptables-services.ts';
+import { KernelServices } from '../../../node/proxy/kernel-services.ts';
+import type { ServiceBackend } from '../../../node/proxy/kernel-services.ts';
+import { hasIptables, hasNft, runNft } from '../../../node/proxy/nftables/nft.ts';
+import { isWhole, ownIds } from '../../../node/runtime/id-ranges.ts';
+import { Cgroups } from '../../../node/runtime/oci/cgroups.ts';
+import { findOciRuntime } from '../../../node/runtime/oci/find-oci-runtime.ts';
+import { makeRoot } from '../../../node/runtime/oci/root-file-system.ts';
+
+export interface RefusedRules {
+  readonly program: 'nft' | 'iptables';
+  readonly reason: string;
+}
+
+/** The results of a node's checks of this machine. */
+export interface TrialReport {
+  /** why an image cannot be mounted */
+  readonly layersError?: string | undefined;
+  /** why no container runs */
+  readonly containerError?: string | undefined;
+  /** the runtime that ran a container, such as `crun 1.21` */
+  readonly runtime?: string;
+  readonly refusedRules: readonly RefusedRules[];
+  /** those of `cpu` and `memory` whose limits do not hold */
+  readonly unlimited: readonly string[];
+  /** true if containers can have other users than root */
+  readonly hasUsers: boolean;
+}
+
+const errorOf = (step: Promise<unknown>): Promise<string | undefined> => step.then(() => undefined, messageOf);
+
+/** The layers have names as long as those in the image store, because mount limits the length of their list. */
+async function mountLayers(inUserNamespace: boolean): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'layers-'));
+  const layers = ['1', '2', '3', '4', '5', '6'].map((digit) => join(folder, digit.repeat(64)));
+  for (const layer of layers) {
+    mkdirSync(layer);
+    writeFileSync(join(layer, 'file'), '');
+  }
+  await makeRoot(folder, layers, { inUserNamespace, onCopy: () => {} });
+}
+
+const podRanges = { IPv4: '10.244.0.0/16', IPv6: 'fd00:10:244::/56' } as const;
+
+/** Loads the rules of a proxy without Services, with each installed program until one works. */
+async function loadRules(families: readonly IpFamily[]): Promise<RefusedRules[]> {
+  const podCidrs = families.map((family) => podRanges[family]);
+  const options = { families, podCidrs, log: silentLog };
+  const view = { nodeName: 'trial', zone: '', isSimulated: () => false, podCidrs };
+  const noServices = { services: [], service: () => undefined, slicesOf: () => [], view };
+  const ways: readonly (readonly [RefusedRules['program'], boolean, ServiceBackend])[] = [
+    ['nft', hasNft(), new KernelServices({ ...options, run: runNft })],
+    ['iptables', hasIptables(), new IptablesServices(options)],
+  ];
+  const refused: RefusedRules[] = [];
+  for (const [program, , backend] of ways.filter(([, isThere]) => isThere)) {
+    const error = await errorOf(backend.write([], noServices));
+    if (error === undefined) break;
+    refused.push({ program, reason: error.split('\n')[0] ?? '' });
+  }
+  return refused;
+}
+
+/** Does what pods need, with the kubelet's and the proxy's own code. It leaves mounts and rules behind, so it runs in a node for this purpose. */
+export async function runNodeTrial(families: readonly IpFamily[]): Promise<TrialReport> {
+  if (process.env[trialVariable] === undefined)
+    throw new UserError('this command changes the firewall, so only `kuorum doctor` runs it, in a node');
+  const { uids } = await ownIds();
+  const [layersError, refusedRules, container] = await Promise.all([
+    errorOf(mountLayers(!isWhole(uids))),
+    loadRules(families),
+    findOciRuntime().then(
+      ({ name, version }) => ({ runtime: `${name} ${version}` }),
+      (error: unknown) => ({ containerError: messageOf(error) }),
+    ),
+  ]);
+  const { missing } = (await Cgroups.ofMachine()).heldLimits({ cpu: { quota: 1 }, memory: { limit: 1 } });
+  return { layersError, ...container, refusedRules, unlimited: missing, hasUsers: uids.length > 1 || isWhole(uids) };
+}

@@ -1,0 +1,62 @@
+import { dirname } from 'node:path';
+import type { IpFamily } from '../../../base/net/ip-block.ts';
+import { shellQuote } from '../../../base/text/shell-quote.ts';
+import { messageOf } from '../../../base/user-error.ts';
+import { tryInNode } from '../../../node/namespaces/try-in-node.ts';
+import { ownProgram, programFolders } from '../../state/layout/own-program.ts';
+import * as advice from './machine-advice.ts';
+import type { Lack } from './machine-advice.ts';
+import type { TrialReport } from './node-trial.ts';
+
+export type OciProbe =
+  /** why this machine cannot run containers with runc or crun, and how to change that */
+  | { readonly problem: Lack }
+  | {
+      readonly problem?: undefined;
+      /** such as `crun 1.21` */
+      readonly runtime: string;
+      readonly lacks: readonly Lack[];
+      /** the programs that nodes must not use for rules */
+      readonly refusedRules: readonly string[];
+    };
+
+const outputLengthMax = 500;
+
+async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> {
+  const { file, flags } = ownProgram();
+  const words = [process.execPath, ...flags, file, 'try-node', ...families].map(shellQuote).join(' ');
+  // the machine's /tmp may forbid programs, and the node's /run does not
+  const commands = `cd ${shellQuote(dirname(file))} && unset NODE_EXTRA_CA_CERTS && TMPDIR=/run ${words}`;
+  const output = await tryInNode(commands, programFolders());
+  const report = /^\{.*\}$/m.exec(output)?.[0];
+  if (report === undefined) throw new Error(`Kuorum does not run in it: ${output.trim().slice(0, outputLengthMax)}`);
+  return JSON.parse(report) as TrialReport;
+}
+
+/** One trial serves all nodes that this process starts. */
+const trials = new Map<string, Promise<TrialReport>>();
+function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
+  const trial = trials.get(families.join()) ?? trialInNode(families);
+  trials.set(families.join(), trial);
+  return trial;
+}
+
+/** Starts a node for a trial, which mounts six layers, loads the rules for Services of these families, and runs a container. */
+export async function probeOci(
+  families: readonly IpFamily[] = ['IPv4'],
+  machine = advice.thisMachine,
+  trial = sharedTrial,
+): Promise<OciProbe> {
+  const failed = (what: string, next: string): OciProbe => ({ problem: { what, next } });
+  if (machine.platform !== 'linux')
+    return failed('real containers need Linux', 'Run Kuorum in a Linux virtual machine');
+  const missing = advice.missingPrograms(machine);
+  if (missing !== undefined) return { problem: missing };
+  const report = await trial(families).catch(messageOf);
+  if (typeof report === 'string') return failed(`no node starts (${report})`, advice.namespacesAdvice(machine));
+  const { layersError, containerError, runtime, refusedRules } = report;
+  if (layersError !== undefined)
+    return failed(`images cannot be mounted (${layersError})`, advice.layersAdvice(machine));
+  if (runtime === undefined) return failed(`no container starts (${containerError})`, advice.containerAdvice(machine));
+  return { runtime, lacks: advice.lacksOf(report, machine), refusedRules: refusedRules.map(({ program }) => program) };
+}

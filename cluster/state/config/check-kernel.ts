@@ -1,0 +1,17 @@
+import { existsSync } from 'node:fs';
+import { hasProc } from '../../../base/system/process-table.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { familiesOf } from './network-ranges.ts';
+import type { NetworkRanges } from './network-ranges.ts';
+
+/**
+ * Refuses IPv6 ranges if the kernel has no IPv6. If only a setting turns it off, as in many containers, nodes turn it on in their own
+ * networks. `settings` is the kernel's folder for IPv6.
+ */
+export function checkIpv6({ podCidr }: Pick<NetworkRanges, 'podCidr'>, settings = '/proc/sys/net/ipv6'): void {
+  if (!hasProc || existsSync(settings) || !familiesOf(podCidr).includes('IPv6')) return;
+  throw new UserError(
+    `network.podCidr (${podCidr}) has an IPv6 range, but this machine's kernel runs without IPv6. ` +
+      'Remove ipv6.disable=1 from its command line, or choose IPv4 ranges only',
+  );
+}

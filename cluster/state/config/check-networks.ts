@@ -1,0 +1,81 @@
+import { UserError } from '../../../base/user-error.ts';
+import { blocksOf, familiesOf, nodeBits, nodesApartMax } from './network-ranges.ts';
+import type { NetworkRanges } from './network-ranges.ts';
+
+const overlap = (a: string, b: string): boolean =>
+  blocksOf(a).some((block) => blocksOf(b).some((other) => block.overlaps(other)));
+
+/** The ranges of loopback, of links and of multicast. */
+const notForClusters = {
+  IPv4: { range: '127.0.0.0/8', name: 'the loopback addresses of this machine' },
+  IPv6: { range: '::/127', name: 'the loopback address of this machine' },
+  links: { range: 'fe80::/10', name: 'addresses that each link has for itself' },
+  groups: { range: 'ff00::/8', name: 'the addresses of groups' },
+} as const;
+
+/** Enough for the API server's own address and some others. */
+const serviceHostBitsMin = 3;
+
+function checkFamilies({ podCidr, serviceCidr, nodeCidr }: NetworkRanges): void {
+  const wanted = familiesOf(podCidr);
+  for (const [key, range] of Object.entries({ serviceCidr, nodeCidr })) {
+    const families = familiesOf(range);
+    if (families.join() === wanted.join()) continue;
+    throw new UserError(
+      `network.podCidr (${podCidr}) is for ${wanted.join(' and ')}, but network.${key} (${range}) for ${families.join(' and ')}. ` +
+        'Choose ranges of the same families, in the same order',
+    );
+  }
+}
+
+function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: number): void {
+  for (const block of blocksOf(serviceCidr)) {
+    const bitsMax = block.addressBits - serviceHostBitsMin;
+    if (block.bits <= bitsMax) continue;
+    throw new UserError(`network.serviceCidr (${String(block)}) is too small. Choose a range of at least /${bitsMax}`);
+  }
+  for (const block of blocksOf(podCidr)) {
+    const bits = nodeBits[block.family];
+    if (count <= 1 || count < block.countOf(bits)) continue;
+    throw new UserError(
+      `network.podCidr (${String(block)}) is too small for ${count} nodes: each needs a /${bits} of its own. Choose a larger range`,
+    );
+  }
+  for (const block of blocksOf(nodeCidr)) {
+    // the network needs its own address, the API server's, one for each node, and the broadcast address
+    if (count > nodesApartMax || count + 3 <= Number(block.size)) continue;
+    throw new UserError(`network.nodeCidr (${String(block)}) is too small for ${count} nodes. Choose a larger range`);
+  }
+}
+
+/** Refuses ranges that would give the same addresses to nodes, Services and pods, or to pods of two nodes. */
+export function checkNetworks({
+  network,
+  nodes,
+}: {
+  readonly network: NetworkRanges;
+  readonly nodes: { readonly count: number };
+}): void {
+  const { serviceCidr, podCidr, nodeCidr } = network;
+  if (overlap(serviceCidr, podCidr)) {
+    throw new UserError(
+      `network.serviceCidr (${serviceCidr}) and network.podCidr (${podCidr}) overlap: a Service and a pod could get the same ` +
+        'address. Choose separate ranges in cluster.yaml, such as 10.96.0.0/16 and 10.244.0.0/16',
+    );
+  }
+  if (overlap(nodeCidr, serviceCidr) || overlap(nodeCidr, podCidr)) {
+    const other = overlap(nodeCidr, serviceCidr) ? `serviceCidr (${serviceCidr})` : `podCidr (${podCidr})`;
+    throw new UserError(
+      `network.nodeCidr (${nodeCidr}) and network.${other} overlap: a node could get the address of a Service or a pod. ` +
+        'Choose separate ranges in cluster.yaml, or leave out nodeCidr',
+    );
+  }
+  for (const [key, ranges] of Object.entries({ serviceCidr, podCidr, nodeCidr })) {
+    for (const { range, name } of Object.values(notForClusters)) {
+      if (!overlap(ranges, range)) continue;
+      throw new UserError(`network.${key} (${ranges}) overlaps ${range}, ${name}. Choose another range`);
+    }
+  }
+  checkFamilies(network);
+  checkSizes(network, nodes.count);
+}

@@ -1,0 +1,31 @@
+import { readFileSync } from 'node:fs';
+import type { ClientPem } from '../../../base/crypto/client-pem.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import type { ClusterConfig } from './config-schema.ts';
+
+type WithStore = Pick<ClusterConfig, 'store'>;
+
+/** False if the cluster runs on an external etcd. Its replicas then have no members, and no data. */
+export const hasOwnStore = ({ store }: WithStore): boolean => store.endpoints.length === 0;
+
+/** Refuses `what`, such as "a backup", on an external etcd. `instead` is the advice. */
+export function requireOwnStore(config: WithStore, what: string, instead = "Use etcd's own tools"): void {
+  if (hasOwnStore(config)) return;
+  const where = config.store.endpoints.join(', ');
+  throw new UserError(`${what} needs Kuorum's own store, and this cluster runs on the etcd at ${where}. ${instead}`);
+}
+
+/** Reads the certificates for the external etcd. */
+export function externalTls({ store }: WithStore): ClientPem {
+  const read = (key: 'caFile' | 'certFile' | 'keyFile'): string | undefined => {
+    if (store[key] === '') return undefined;
+    try {
+      const text = readFileSync(store[key], 'utf8');
+      if (text.includes('-----BEGIN ')) return text;
+    } catch (error) {
+      throw new UserError(`store.${key}: ${messageOf(error)}`);
+    }
+    throw new UserError(`store.${key}: ${store[key]} is no PEM file`);
+  };
+  return { ca: read('caFile'), cert: read('certFile'), key: read('keyFile') };
+}

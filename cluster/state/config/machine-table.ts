@@ -1,0 +1,150 @@
+/** The machines of a cluster that has more than one, or has invited one. docs/internals/machines.md has the design. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+
+export interface Machine {
+  readonly name: string;
+  /** the hash of its public key, which identifies it at any address */
+  readonly key: string;
+  /** the numbers of its replicas. A machine without any is a worker, and has no key of an authority */
+  readonly replicas: readonly number[];
+  readonly nodes: readonly number[];
+  /** true while its replica does not vote */
+  readonly isLearner: boolean;
+  /** true for the machine on which the cluster began */
+  readonly isFirst: boolean;
+}
+
+/** The store has the original, and each machine a copy on its disk. */
+export interface MachineTable {
+  /** tells this table from another cluster's, which a restored backup may contain */
+  readonly id: string;
+  /** grows with each change */
+  readonly version: number;
+  readonly machines: readonly Machine[];
+  /** the keys of the machines that were removed last */
+  readonly removed: readonly string[];
+  /** the last `kuorum recover` */
+  readonly recovery?: Recovery | undefined;
+}
+
+export interface Recovery {
+  readonly atMs: number;
+  /** the keys of the machines that it has removed without their consent */
+  readonly lost: readonly string[];
+}
+
+/** A machine's copy of the table. */
+export interface Machines extends MachineTable {
+  /** this machine's key */
+  readonly own: string;
+}
+
+/** The component that connects a machine with the others. */
+export const linkName = 'link';
+
+/** The ports after the API's are those for names of Services, and for other machines. */
+export const linkPortOffset = 2;
+
+export const linkFileOf = (dataDir: string, name: string): string => join(dataDir, linkName, name);
+export const tableFileOf = (dataDir: string): string => linkFileOf(dataDir, 'machines.json');
+
+/** A file that describes the cluster cannot be read. `kuorum reset` still works. */
+export class DamagedStateError extends UserError {}
+
+/** Returns undefined if the file does not exist. */
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what it has written
+export function readLinkFile<T>(path: string): T | undefined {
+  if (!existsSync(path)) return undefined;
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')) as T;
+  } catch (error) {
+    throw new DamagedStateError(
+      `${path} is damaged (${messageOf(error)}). Restore the file, or run \`kuorum reset\` and join again`,
+    );
+  }
+}
+
+/** Undefined if this machine was removed. */
+export const ownMachine = ({ machines, own }: Machines): Machine | undefined => machines.find(({ key }) => key === own);
+
+export const otherMachines = (table: Machines | undefined): Machine[] =>
+  table?.machines.filter(({ key }) => key !== table.own) ?? [];
+
+export const isVoting = ({ replicas, isLearner }: Machine): boolean => replicas.length > 0 && !isLearner;
+
+/** True if the replicas on these machines are a majority of the voters. */
+export function isMajority({ machines }: MachineTable, some: (machine: Machine) => boolean): boolean {
+  const votes = (list: readonly Machine[]): number => list.filter(isVoting).flatMap(({ replicas }) => replicas).length;
+  return votes(machines.filter(some)) > votes(machines) / 2;
+}
+
+/** Refuses a command that works only on a cluster of one machine. */
+export function refuseOnMachines(
+  { machines }: { readonly machines?: Machines | undefined },
+  what: string,
+  cure: string,
+): void {
+  if (machines !== undefined) throw new UserError(`${what} does not work on a cluster of several machines. ${cure}`);
+}
+
+/** The MTU of pods and nodes. Large packets cost the link little, and the MTU between the machines does not matter. */
+export const linkedMtu = 60_000;
+/** The same with `network.vxlan`: Ethernet's, less the headers of VXLAN. */
+export const vxlanMtu = 1450;
+
+export const removedText =
+  'this machine was removed from the cluster. `kuorum reset` deletes its data; then it can join again';
+
+/** Says why this machine must stay down, although its table still has it. Only the user deletes the file. */
+export const haltFileOf = (dataDir: string): string => linkFileOf(dataDir, 'halted');
+
+export const haltOf = (dataDir: string): string | undefined =>
+  existsSync(haltFileOf(dataDir)) ? readFileSync(haltFileOf(dataDir), 'utf8').trim() : undefined;
+
+interface MachinePlace {
+  readonly dataDir: string;
+  readonly machines?: Machines | undefined;
+}
+
+/** Returns why this machine is out of its cluster; undefined if it is not. */
+export function dismissalOf({ dataDir, machines }: MachinePlace): string | undefined {
+  if (machines === undefined) return undefined;
+  return ownMachine(machines) === undefined ? removedText : haltOf(dataDir);
+}
+
+export function refuseRemoved(config: MachinePlace): void {
+  const why = dismissalOf(config);
+  if (why !== undefined) throw new UserError(why);
+}
+
+export const saveTable = (dataDir: string, table: Machines): void =>
+  writeWholeSync(tableFileOf(dataDir), `${JSON.stringify(table, null, 2)}\n`);
+
+export const removedKeysMax = 200;
+/** More changes than a lost majority can have made without this machine. */
+const recoveryLead = 1_000_000;
+
+/** True if only a recovery explains the step from one table to the other. Older versions leave no other trace of it. */
+export const isRecoveredFrom = (before: MachineTable, after: MachineTable): boolean =>
+  after.version - before.version > recoveryLead / 2;
+
+/** Returns the table after `kuorum recover`. The other machines with replicas are out, because their logs have other histories. */
+export function withOnlyOwnReplicas(table: Machines, atMs: number): Machines {
+  const lost = otherMachines(table).filter(({ replicas }) => replicas.length > 0);
+  const lostKeys = lost.map(({ key }) => key);
+  return {
+    ...table,
+    version: table.version + recoveryLead,
+    machines: table.machines
+      .filter((machine) => !lost.includes(machine))
+      .map((machine) => ({ ...machine, isLearner: false })),
+    removed: [...table.removed, ...lostKeys].slice(-removedKeysMax),
+    recovery: { atMs, lost: [...(table.recovery?.lost ?? []), ...lostKeys].slice(-removedKeysMax) },
+  };
+}
+
+/** The label of a Node with the name of its machine. */
+export const machineLabel = 'kuorum.dev/machine';

@@ -1,0 +1,103 @@
+import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+
+import { decodeSegmentHeader, segmentHeaderBytes } from '../../../raft/runtime/wal/record.ts';
+
+/**
+ * Guesses a folder's content from file names and first bytes.
+ *
+ *     cluster   cluster.json, replica-1 …            of `kuorum up`
+ *     member    store and raft                       a replica, or a member of `kuorum etcd`
+ *     part      a member's raft, wal, store, db-1
+ *     etcd      member/snap/db, member/wal           a real etcd's data directory, or a folder in it
+ *     other     anything else, except for certificates, settings and logs
+ */
+export type FolderContent = 'cluster' | 'member' | 'part' | 'etcd' | 'other';
+
+/** Files that may lie beside the data. `fixtures` has the certificates of --auto-tls, and `lost+found` belongs to the file system. */
+const besideData =
+  /^\.|^(lost\+found|fixtures|pki|certs?|tls|ssl|conf|config|logs?|run)$|\.(crt|cer|pem|key|pub|csr|ya?ml|json|conf|cfg|ini|env|log|txt|md|sock|pid|addr|tmp)$|^lock\./;
+
+export function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder).sort();
+  } catch {
+    return []; // the folder is absent, a file, or unreadable. The next step reports that
+  }
+}
+
+const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+
+/** True for a log of Kuorum. etcd's segments have similar names, but ours begin with our own word. */
+export function isOurLog(folder: string): boolean {
+  const segment = namesIn(folder).find((name) => name.endsWith('.wal'));
+  if (segment === undefined) return true;
+  const head = Buffer.alloc(segmentHeaderBytes);
+  const file = openSync(join(folder, segment), 'r');
+  try {
+    readSync(file, head);
+  } finally {
+    closeSync(file);
+  }
+  // a damaged header still counts as ours, because etcd's files begin with the length of a small record
+  return decodeSegmentHeader(head) !== undefined || head.toString('latin1', 0, 4) === 'KUOR';
+}
+
+/** True for a member's Raft folder, even with a damaged log, which the member itself reports. */
+const isRaft = (folder: string): boolean => {
+  const names = namesIn(folder);
+  return names.every((name) => besideData.test(name)) || names.includes('wal') || names.includes('snap');
+};
+
+const isStore = (folder: string): boolean => {
+  const names = namesIn(folder);
+  return names.every((name) => besideData.test(name)) || names.some((name) => /^(current|db-\d+)$/.test(name));
+};
+
+/** True for the folder `member` in a real etcd's data directory. */
+const isEtcdMember = (folder: string): boolean =>
+  basename(folder) !== 'raft' &&
+  (existsSync(join(folder, 'snap', 'db')) || (isFolder(join(folder, 'wal')) && !isOurLog(join(folder, 'wal'))));
+
+function isMember(folder: string, names: readonly string[]): boolean {
+  const [raft, store] = [names.includes('raft'), names.includes('store')];
+  if (!raft && !store) return names.includes('version.json');
+  return (!raft || isRaft(join(folder, 'raft'))) && (!store || isStore(join(folder, 'store')));
+}
+
+/** Returns undefined if the folder contains no data. */
+export function contentOf(folder: string): FolderContent | undefined {
+  const names = namesIn(folder);
+  if (names.includes('cluster.json')) return 'cluster';
+  if (isMember(folder, names)) return 'member';
+  if (etcdFolderOf(folder) !== undefined) return 'etcd';
+  if (names.includes('wal') || names.some((name) => name.endsWith('.wal'))) return 'part';
+  if (names.some((name) => /^db-\d+$/.test(name)) || (names.includes('CURRENT') && /^db-\d+$/.test(basename(folder)))) {
+    return 'part';
+  }
+  return names.every((name) => besideData.test(name)) ? undefined : 'other';
+}
+
+/** Returns the data directory of a real etcd if the folder is one or a part of it. */
+export function etcdFolderOf(folder: string): string | undefined {
+  if (isEtcdMember(join(folder, 'member'))) return folder;
+  if (isEtcdMember(folder)) return dirname(folder);
+  const isPart = ['snap', 'wal'].includes(basename(folder)) && isEtcdMember(dirname(folder));
+  return isPart ? dirname(dirname(folder)) : undefined;
+}
+
+/** The depth of a member's parts: raft/wal, store/db-1. */
+const partDepth = 2;
+
+/** Returns the nearest folder above with this kind of data. */
+export function holderAbove(folder: string, kind: FolderContent): string | undefined {
+  let above = dirname(folder);
+  for (let i = 0; i < partDepth; i++, above = dirname(above)) if (contentOf(above) === kind) return above;
+  return undefined;
+}
+
+/** Returns the folders directly below with this kind of data. */
+export const holdersBelow = (folder: string, kind: FolderContent): string[] =>
+  namesIn(folder)
+    .map((name) => join(folder, name))
+    .filter((path) => isFolder(path) && contentOf(path) === kind);

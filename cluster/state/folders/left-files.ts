@@ -1,0 +1,30 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { removeAsRoot } from '../../../node/namespaces/container-files.ts';
+import { namesIn } from './folder-content.ts';
+
+/** The folders of a node in which containers can have files. */
+const ofNode = /^(kubelet|log|run|tmp|cni-config|cni-plugins)$/;
+const ofVolumes = /^pvc-/;
+
+/**
+ * Returns the folders that `rm -r` by an ordinary user has left of a cluster, because users of containers own files in them. Returns none if the
+ * folder holds anything else.
+ */
+export function leftFolders(dataDir: string): string[] {
+  const names = namesIn(dataDir);
+  const isLeft = (name: string): boolean => {
+    if (!/^node-(\d+|volumes)$/.test(name)) return false;
+    const inside = namesIn(join(dataDir, name));
+    return inside.length > 0 && inside.every((each) => (name === 'node-volumes' ? ofVolumes : ofNode).test(each));
+  };
+  return names.every(isLeft) ? names.map((name) => join(dataDir, name)) : [];
+}
+
+/** Deletes what `leftFolders` finds. Returns false if there is nothing of a cluster, or it cannot be deleted. */
+export async function deleteLeftFolders(dataDir: string): Promise<boolean> {
+  const folders = leftFolders(dataDir);
+  if (folders.length === 0) return false;
+  await removeAsRoot(folders);
+  return readdirSync(dataDir).length === 0;
+}

@@ -1,0 +1,93 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import t from 'tap';
+import { checkBackupFile, clusterFolderFault, logFolderFault, memberFolderFault, unusedData } from './refuse-folder.ts';
+import { shellQuote } from '../../../base/text/shell-quote.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'kuorum-folders-'));
+t.teardown(() => rmSync(root, { recursive: true, force: true }));
+
+/** `files`: with `KUOR` a log of ours begins, with a record's length one of an etcd. */
+function folder(name: string, ...files: readonly string[]): string {
+  for (const file of ['', ...files]) {
+    const path = join(root, name, file);
+    mkdirSync(file === '' || file.endsWith('/') ? path : dirname(path), { recursive: true });
+    if (file !== '' && !file.endsWith('/'))
+      writeFileSync(path, file.includes('raft/') && name !== 'damaged' ? 'KUORWAL1' : '\x04\0\0\0');
+  }
+  return join(root, name);
+}
+
+const segment = '0000000000000001-0000000000000001.wal';
+const member = ['raft/snap/', `raft/wal/${segment}`, 'store/current', 'store/db-1/CURRENT', 'version.json'];
+const etcd = folder("an etcd's", 'member/snap/db', `member/wal/${segment}`);
+const nested = folder('cluster', 'cluster.json', 'pki/ca.crt', ...member.map((file) => `replica-1/${file}`));
+const single = folder('m1', ...member);
+const url = 'http://127.0.0.1:2380';
+const flags = { name: 'm1', initialCluster: { m1: [url] }, initialAdvertisePeerUrls: [url] };
+
+void t.test('memberFolderFault refuses folders with other data and suggests the right one', (t) => {
+  const accepted = {
+    'a folder that is not there': join(root, 'new'),
+    'an empty one': folder('empty'),
+    'certificates and settings beside the data': folder(
+      'beside',
+      'pki/ca.crt',
+      'etcd.conf.yml',
+      'lost+found/',
+      'm1.log',
+    ),
+    'a log elsewhere, not begun': folder('placed', 'raft/'),
+    'a member': single,
+    'a replica': join(nested, 'replica-1'),
+    'a member with a damaged log': folder('damaged', `raft/wal/${segment}`, 'store/current', 'version.json'),
+    'a member without its store': folder('no store', `raft/wal/${segment}`),
+  };
+  for (const [name, dir] of Object.entries(accepted)) t.equal(memberFolderFault(dir, flags), undefined, name);
+  const refused: readonly [string, string, RegExp][] = [
+    ['a part: log', join(single, 'raft'), /is part of the data in .*m1\. Use that folder/],
+    ['a part: segments', join(single, 'raft', 'wal'), /is part of the data in .*m1\. Use/],
+    ['a part: store', join(single, 'store'), /is part of the data in .*m1\. Use/],
+    ['a part: database', join(single, 'store', 'db-1'), /is part of the data in .*m1\. Use/],
+    ['a cluster', nested, /Start it with `kuorum up --data-dir .*cluster`/],
+    ['one level too high', folder('.', 'kept.bin'), /contains one\. Use .*m1 or .*an etcd's$/],
+    ['another program', folder('postgres', 'PG_VERSION', 'base/1'), /contains other files \(PG_VERSION, base\)/],
+    ['its own raft and store', folder('consul', 'raft/raft.db', 'serf/x'), /contains other files/],
+  ];
+  for (const [name, dir, expected] of refused) t.match(memberFolderFault(dir, flags), expected, name);
+  t.end();
+});
+
+void t.test('the data of an etcd member is recognized in each of its folders, with the command to migrate it', (t) => {
+  const database = shellQuote(join(etcd, 'member', 'snap', 'db'));
+  const into = shellQuote(`${etcd}.kuorum`);
+  const place = `--initial-cluster m1=${url} --initial-advertise-peer-urls ${url}`;
+  const command = `kuorum snapshot restore ${database} --skip-hash-check --name m1 --data-dir ${into} ${place}`;
+  for (const part of ['', 'member', 'member/snap', 'member/wal']) {
+    const dir = join(etcd, part);
+    t.ok(memberFolderFault(dir, flags)?.includes(`\`${command}\``), `kuorum etcd: ${part}`);
+    const restore = `\`kuorum restore ${database} --skip-hash-check --data-dir ${into}\``;
+    t.ok(clusterFolderFault(dir)?.includes(restore), `kuorum up: ${part}`);
+  }
+  t.equal(unusedData(single, flags), undefined);
+  const both = folder('both', ...member, 'member/snap/db');
+  t.equal(memberFolderFault(both, flags), undefined, 'a store that was begun beside it goes on');
+  t.match(unusedData(both, flags), /also contains the data of an etcd member.* copy with `kuorum snapshot restore/);
+  t.throws(() => checkBackupFile(etcd), { name: 'UserError', message: /use its database file .*member\/snap\/db/ });
+  t.match(logFolderFault(join(etcd, 'member', 'wal')), /contains the log of an etcd member/);
+  t.end();
+});
+
+void t.test(
+  'clusterFolderFault: a cluster is made beside other files, but not in or around the data of another',
+  (t) => {
+    const accepted = [nested, join(root, 'new'), folder('empty'), folder('project', 'src/main.c', 'Makefile')];
+    for (const dir of accepted) t.equal(clusterFolderFault(dir), undefined, dir);
+    t.match(clusterFolderFault(join(nested, 'replica-1')), /is part of the cluster in .*cluster\. Use that folder/);
+    t.match(clusterFolderFault(join(nested, 'replica-1', 'store')), /is part of the cluster in .*cluster\. Use/);
+    t.match(clusterFolderFault(single), /data of a `kuorum etcd` member/);
+    t.match(clusterFolderFault(root), /contains a cluster in a subfolder\. Use .*cluster, or a new folder/);
+    t.end();
+  },
+);

@@ -1,0 +1,138 @@
+import { statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { type BootstrapOptions, memberDefaults } from '../../../store/etcd/options/member-options.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { contentOf, etcdFolderOf, holderAbove, holdersBelow, isOurLog, namesIn } from './folder-content.ts';
+import { shellQuote } from '../../../base/text/shell-quote.ts';
+
+const namesShown = 3;
+
+const databaseOf = (folder: string): string => join(etcdFolderOf(folder) ?? folder, 'member', 'snap', 'db');
+
+/** Returns the command that converts a real etcd's data directory for a member with these flags. */
+function takeOver(folder: string, options: BootstrapOptions): string {
+  const {
+    name,
+    initialCluster,
+    initialClusterToken = memberDefaults.initialClusterToken,
+    initialAdvertisePeerUrls,
+  } = options;
+  const members = Object.entries(initialCluster).flatMap(([peer, urls]) => urls.map((url) => `${peer}=${url}`));
+  const flags = [
+    ['--name', name],
+    ['--data-dir', `${etcdFolderOf(folder) ?? folder}.kuorum`],
+    ['--initial-cluster', members.join()],
+    ...(initialClusterToken === memberDefaults.initialClusterToken
+      ? []
+      : [['--initial-cluster-token', initialClusterToken]]),
+    ['--initial-advertise-peer-urls', initialAdvertisePeerUrls.join()],
+  ];
+  const words = ['kuorum', 'snapshot', 'restore', databaseOf(folder), '--skip-hash-check', ...flags.flat()];
+  return words.map(shellQuote).join(' ');
+}
+
+/** Returns the advice to convert the same database for all members, because each etcd wrote its own at another moment. */
+const sameForAll = ({ initialCluster }: BootstrapOptions): string =>
+  Object.keys(initialCluster).length === 1
+    ? ''
+    : '. Create the data of the other members from a copy of the same folder';
+
+const namesOf = (folder: string): string => {
+  const names = namesIn(folder);
+  return `${names.slice(0, namesShown).join(', ')}${names.length > namesShown ? ' …' : ''}`;
+};
+
+/** Returns why a member of the store must not use this folder. Undefined if it is a member's folder or free. */
+export function memberFolderFault(folder: string, options: BootstrapOptions): string | undefined {
+  const dir = resolve(folder);
+  const content = contentOf(dir);
+  if (content === undefined || content === 'member') return undefined;
+  if (content === 'etcd') {
+    const into = shellQuote(`${etcdFolderOf(dir) ?? dir}.kuorum`);
+    return (
+      `${dir} contains the data of an etcd member. Stop etcd, create a copy for Kuorum with \`${takeOver(dir, options)}\`, ` +
+      `and run this command again with --data-dir ${into}${sameForAll(options)}`
+    );
+  }
+  if (content === 'cluster')
+    return `${dir} is the folder of a whole cluster. Start it with \`kuorum up --data-dir ${dir}\``;
+  const above = content === 'part' ? holderAbove(dir, 'member') : undefined;
+  if (above !== undefined) return `${dir} is part of the data in ${above}. Use that folder`;
+  const below = [...holdersBelow(dir, 'member'), ...holdersBelow(dir, 'etcd')];
+  if (below.length > 0) return `${dir} is not a data directory, but contains one. Use ${below.join(' or ')}`;
+  return `${dir} contains other files (${namesOf(dir)}). Use an empty or new folder`;
+}
+
+/** Returns a warning if there is unused data of an etcd. Kuorum 0.1.0 created its own store beside such data, and continues to use that. */
+export function unusedData(folder: string, options: BootstrapOptions): string | undefined {
+  const dir = resolve(folder);
+  if (contentOf(dir) !== 'member' || etcdFolderOf(dir) !== dir) return undefined;
+  return `${dir} also contains the data of an etcd member, which Kuorum does not use. To use it, create a copy with \`${takeOver(dir, options)}\``;
+}
+
+/** Returns why a cluster must not be created here. Undefined if there is one, or if no other data is here. */
+export function clusterFolderFault(folder: string): string | undefined {
+  const dir = resolve(folder);
+  const content = contentOf(dir);
+  if (content === 'cluster') return undefined;
+  const cluster = holderAbove(dir, 'cluster');
+  if (cluster !== undefined && (content === 'member' || content === 'part')) {
+    return `${dir} is part of the cluster in ${cluster}. Use that folder`;
+  }
+  if (content === 'etcd') {
+    const into = shellQuote(`${etcdFolderOf(dir) ?? dir}.kuorum`);
+    const restore = `kuorum restore ${shellQuote(databaseOf(dir))} --skip-hash-check --data-dir ${into}`;
+    return (
+      `${dir} contains the data of an etcd member. Stop etcd, create a cluster from a copy with \`${restore}\`, ` +
+      `and start it with \`kuorum up --data-dir ${into}\``
+    );
+  }
+  if (content === 'member' || content === 'part') {
+    return `${dir} contains the data of a \`kuorum etcd\` member. Use an empty or new folder for the cluster`;
+  }
+  const below = holdersBelow(dir, 'cluster');
+  if (below.length > 0) return `${dir} contains a cluster in a subfolder. Use ${below.join(' or ')}, or a new folder`;
+  return undefined;
+}
+
+/** Refuses a backup that is no file. For a folder with data, the error tells how to make a backup of it. */
+export function checkBackupFile(file: string, flag = ' with --skip-hash-check'): void {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (stats === undefined) throw new UserError(`${file}: no such file`);
+  if (!stats.isDirectory()) return;
+  const content = contentOf(resolve(file));
+  if (content === 'etcd') {
+    const database = shellQuote(databaseOf(resolve(file)));
+    throw new UserError(
+      `${file} is the data directory of an etcd member. Stop etcd, and use its database file ${database}${flag}`,
+    );
+  }
+  const isOurs = content !== undefined && content !== 'other';
+  throw new UserError(
+    `${file} is a folder, not a snapshot${isOurs ? '. It contains data: start it, and save a snapshot with `kuorum snapshot save`' : ''}`,
+  );
+}
+
+/** Suggests the folder that the user probably meant, for commands that only read data; undefined if there is none. */
+export function betterPlace(folder: string): string | undefined {
+  const dir = resolve(folder);
+  if (etcdFolderOf(dir) !== undefined) {
+    const file = shellQuote(databaseOf(dir));
+    return `it is the data of an etcd member; inspect it with \`kuorum snapshot status ${file}\``;
+  }
+  const above = holderAbove(dir, 'cluster') ?? holderAbove(dir, 'member');
+  if (above !== undefined) return `it is part of the data in ${above}: use that folder`;
+  const below = [...holdersBelow(dir, 'cluster'), ...holdersBelow(dir, 'member'), ...holdersBelow(dir, 'etcd')];
+  return below.length === 0 ? undefined : `there is data in ${below.join(' and ')}: use that folder`;
+}
+
+/** Returns why a log must not begin here. Undefined for our own log or an empty folder. */
+export function logFolderFault(folder: string): string | undefined {
+  if (!isOurLog(folder)) return `${folder} contains the log of an etcd member. Use an empty folder`;
+  if (namesIn(folder).some((name) => name.endsWith('.wal')) || contentOf(folder) === undefined) return undefined;
+  return `${folder} contains other files than a log (${namesOf(folder)}). Use an empty or new folder`;
+}
+
+export function refuse(fault: string | undefined): void {
+  if (fault !== undefined) throw new UserError(fault);
+}

@@ -1,0 +1,66 @@
+import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import { chownSync, closeSync, existsSync, openSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { delimiter, dirname, join, resolve } from 'node:path';
+import { yamlText } from '../../../base/text/yaml-text.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+
+/** Returns the files that kubectl reads, in its order: those in $KUBECONFIG, or ~/.kube/config. */
+export function kubeconfigPaths(environment: NodeJS.ProcessEnv = process.env): string[] {
+  const listed = (environment['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
+  const paths = listed.length > 0 ? listed : [join(environment['HOME'] || homedir(), '.kube', 'config')];
+  return [...new Set(paths.map((path) => resolve(path)))];
+}
+
+/** Returns the file to write, like kubectl and kind: the first one that exists, or the last. Earlier files override later ones. */
+export const placeToWrite = (paths: readonly string[]): string =>
+  paths.find((path) => existsSync(path)) ?? paths.at(-1) ?? '';
+
+/** Returns '' if there is no file. */
+export const readKubeconfig = (path: string): string => (existsSync(path) ? yamlText(readFileSync(path)) : '');
+
+/** Another program holds the lock, which kubectl, Helm and kind also use, but only for a moment. */
+export class KubeconfigLockedError extends UserError {
+  constructor(lock: string) {
+    super(
+      `another program is changing this kubeconfig: ${lock} is there. Try again; delete that file if no such program runs`,
+    );
+  }
+}
+
+function take(lock: string): void {
+  try {
+    closeSync(openSync(lock, 'wx', 0o600));
+  } catch (error) {
+    throw (error as NodeJS.ErrnoException).code === 'EEXIST' ? new KubeconfigLockedError(lock) : error;
+  }
+}
+
+/** Restores the owner, because a rename by root would take a user's kubeconfig away. */
+function giveTo(path: string, { uid, gid }: { uid: number; gid: number }): void {
+  if (process.getuid?.() === 0) chownSync(path, uid, gid);
+}
+
+/**
+ * Replaces the file's text in one step, under the lock. Only its owner may read it, because it contains keys. Throws a
+ * KubeconfigLockedError if another program holds the lock. Returns true if the text has changed.
+ */
+export function changeKubeconfig(path: string, change: (source: string) => string): boolean {
+  makeFolderSync(dirname(path), 0o700);
+  const lock = `${path}.lock`;
+  take(lock);
+  try {
+    // the path may be a user's link to another file
+    const target = existsSync(path) ? realpathSync(path) : path;
+    const before = readKubeconfig(target);
+    const after = change(before);
+    if (after === before) return false;
+    const owner = statSync(existsSync(target) ? target : dirname(target));
+    writeWholeSync(target, after);
+    giveTo(target, owner);
+    return true;
+  } finally {
+    rmSync(lock, { force: true });
+  }
+}

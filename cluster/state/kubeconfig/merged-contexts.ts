@@ -1,0 +1,125 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { readYamlFile } from '../../../api/codec/yaml.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
+import { isSameFile } from '../../../base/files/same-file.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import type { Layout } from '../layout/layout.ts';
+import { homePath } from '../config/home-path.ts';
+import { kubeconfigFor, writeKubeconfig } from '../pki/kubeconfig-file.ts';
+import {
+  KubeconfigLockedError,
+  changeKubeconfig,
+  kubeconfigPaths,
+  placeToWrite,
+  readKubeconfig,
+} from './kubeconfig-place.ts';
+import { KubeconfigMergeError, mergeEntry, removeEntry, renewEntry, takenBy } from './merge-entries.ts';
+import type { KubeconfigEntry } from './merge-entries.ts';
+
+/** A user's kubeconfig that contains the cluster, and the cluster's name there. */
+interface MergedContext {
+  readonly file: string;
+  readonly name: string;
+}
+
+const lockTimeoutMs = 5000;
+const lockPauseMs = 100;
+
+function mergedInto({ mergedFile }: Layout): readonly MergedContext[] {
+  if (!existsSync(mergedFile)) return [];
+  try {
+    return JSON.parse(readFileSync(mergedFile, 'utf8')) as MergedContext[];
+  } catch {
+    return []; // a user has damaged the file, so the entries stay in the kubeconfigs
+  }
+}
+
+interface OwnKubeconfig {
+  readonly clusters: readonly [{ cluster: { server: string; 'certificate-authority-data': string } }];
+  readonly users: readonly [{ user: { 'client-certificate-data': string; 'client-key-data': string } }];
+}
+
+function entryOf(layout: Layout, name: string): KubeconfigEntry {
+  const own = readYamlFile(kubeconfigFor(layout, 'admin')) as OwnKubeconfig;
+  const { cluster } = own.clusters[0];
+  const { user } = own.users[0];
+  return {
+    name,
+    server: cluster.server,
+    authority: cluster['certificate-authority-data'],
+    certificate: user['client-certificate-data'],
+    key: user['client-key-data'],
+  };
+}
+
+async function changeWhenUnlocked(file: string, change: (source: string) => string): Promise<boolean> {
+  const deadline = systemClock.monotonicMs() + lockTimeoutMs;
+  for (;;) {
+    try {
+      return changeKubeconfig(file, change);
+    } catch (error) {
+      if (error instanceof KubeconfigMergeError) throw new UserError(`${file}: ${error.message}`, 1, { cause: error });
+      if (!(error instanceof KubeconfigLockedError) || systemClock.monotonicMs() >= deadline) throw error;
+    }
+    await sleep(lockPauseMs);
+  }
+}
+
+interface MergeTarget {
+  /** the user's kubeconfig; by default the one that kubectl writes */
+  readonly file?: string | undefined;
+  /** the context's name there; by default the cluster's name */
+  readonly context?: string | undefined;
+}
+
+/** Adds the cluster to a user's kubeconfig as its current context. Resolves with the file and the context's name. */
+export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Promise<MergedContext> {
+  const name = target.context ?? layout.config.name;
+  const entry = entryOf(layout, name);
+  // $KUBECONFIG may name the cluster's own file, as `up` suggests, but that is no target for a merge
+  const others = kubeconfigPaths().filter((path) => !isSameFile(path, layout.kubeconfig));
+  const read = target.file !== undefined ? [homePath(target.file)] : others.length > 0 ? others : kubeconfigPaths({});
+  const file = placeToWrite(read);
+  for (const path of read) {
+    const holder = takenBy(readKubeconfig(path), entry);
+    if (holder === undefined) continue;
+    throw new UserError(`${path}: "${name}" is ${holder} there. Give this cluster another name with --context NAME`);
+  }
+  await changeWhenUnlocked(file, (source) => mergeEntry(source, entry));
+  const rest = mergedInto(layout).filter((known) => known.file !== file || known.name !== name);
+  writeWholeSync(layout.mergedFile, `${JSON.stringify([...rest, { file, name }], null, 2)}\n`);
+  return { file, name };
+}
+
+/** Updates the cluster's own kubeconfig and the users' kubeconfigs that contain it. */
+export function renewKubeconfigs(layout: Layout): void {
+  writeKubeconfig(layout);
+  renewMerged(layout);
+}
+
+/** Updates the users' kubeconfigs. If a file is locked or not writable, the next renewal or `up` tries again. */
+function renewMerged(layout: Layout): void {
+  for (const { file, name } of mergedInto(layout)) {
+    try {
+      if (existsSync(file)) changeKubeconfig(file, (source) => renewEntry(source, entryOf(layout, name)));
+    } catch {
+      continue;
+    }
+  }
+}
+
+/** Removes a deleted cluster from the users' kubeconfigs. Resolves with the failures. */
+export async function removeMerged(layout: Layout): Promise<string[]> {
+  const problems: string[] = [];
+  for (const { file, name } of mergedInto(layout)) {
+    if (!existsSync(file)) continue;
+    try {
+      const { authority } = entryOf(layout, name);
+      await changeWhenUnlocked(file, (source) => removeEntry(source, { name, authority }));
+    } catch (error) {
+      problems.push(`the context ${name} stays in ${file}: ${messageOf(error)}`);
+    }
+  }
+  return problems;
+}

@@ -1,0 +1,92 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { readYamlFile } from '../../../api/codec/yaml.ts';
+import { yamlText } from '../../../base/text/yaml-text.ts';
+import { localSettings } from '../../../node/kubelet/configuration/fields.ts';
+import type { KubeletSettings } from '../../../node/kubelet/configuration/fields.ts';
+import { readConfiguration } from '../../../node/kubelet/configuration/read-configuration.ts';
+import { thresholdsOf } from '../../../node/kubelet/eviction/thresholds.ts';
+import { shutdownMs } from '../../../node/kubelet/shutdown/plan-shutdown.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { fieldsOfFlags } from './kubelet-flags.ts';
+import type { Layout, NodePlace } from './layout.ts';
+
+/** The cluster sets these fields itself, so a file must not contain them. */
+const ofCluster = [
+  'address',
+  'port',
+  'tlsCertFile',
+  'tlsPrivateKeyFile',
+  'authentication.x509.clientCAFile',
+  'rotateCertificates',
+  'serverTLSBootstrap',
+  'containerRuntimeEndpoint',
+  'podCIDR',
+];
+/** With containerd and other runtimes behind a socket, the cluster provides no nameserver, so a file may name one. */
+const ofClusterDns = ['clusterDomain', 'clusterDNS'];
+
+type Document = Readonly<Record<string, unknown>>;
+const head = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration' };
+
+/** Puts `source` before the message of an error. */
+function naming<T>(source: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw new UserError(`${source}: ${messageOf(error)}`, 1, { cause: error });
+  }
+}
+
+function settingsIn(text: string, fieldsOfCluster: readonly string[]): KubeletSettings {
+  const { settings, given } = readConfiguration(text);
+  const refused = fieldsOfCluster.filter((name) => given.has(name));
+  if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; leave that out`);
+  const chosen = Object.entries(settings).filter(([name]) => given.has(name));
+  const all = { ...localSettings, ...(Object.fromEntries(chosen) as Partial<KubeletSettings>) };
+  thresholdsOf(all);
+  return all;
+}
+
+/** Returns the checked KubeletConfiguration, with a `staticPodPath` that begins at `folder`. */
+function checked(text: string, folder: string, runtime: string): Document {
+  const settings = settingsIn(text, runtime.startsWith('unix:') ? ofCluster : [...ofCluster, ...ofClusterDns]);
+  const document = readYamlFile(text) as Document;
+  if (settings.staticPodPath === '') return document;
+  const staticPodPath = resolve(folder, settings.staticPodPath);
+  // a node gets this folder at its start
+  if (!existsSync(staticPodPath)) throw new Error(`staticPodPath names ${staticPodPath}, which does not exist`);
+  return { ...document, staticPodPath };
+}
+
+/** Returns the KubeletConfiguration of `nodes.kubeletConfig` with `flags.kubelet` over it. Undefined if the cluster has neither. */
+export function readKubeletConfiguration({ nodes, flags }: ClusterConfig): Document | undefined {
+  const { kubeletConfig: path, runtime } = nodes;
+  const read = (): Document => checked(yamlText(readFileSync(path)), dirname(path), runtime);
+  const file = path === '' ? undefined : naming(`nodes.kubeletConfig: ${path}`, read);
+  if (Object.keys(flags.kubelet).length === 0) return file;
+  // JSON is YAML, too
+  return naming('flags.kubelet', () =>
+    checked(JSON.stringify({ ...head, ...file, ...fieldsOfFlags(flags.kubelet) }), '.', runtime),
+  );
+}
+
+const copyIn = ({ dir }: NodePlace): string => join(dir, 'kubelet-config.yaml');
+
+/** Copies the file for a node, which may not see the original, and keeps the settings of its start. */
+export function keepKubeletConfiguration({ config }: Layout, node: NodePlace): void {
+  const document = readKubeletConfiguration(config);
+  if (document === undefined) rmSync(copyIn(node), { force: true });
+  else writeWholeSync(copyIn(node), JSON.stringify(document));
+}
+
+/** Returns the settings of the node's start. */
+export const kubeletConfigurationOf = (node: NodePlace): KubeletSettings =>
+  existsSync(copyIn(node))
+    ? naming(copyIn(node), () => settingsIn(readFileSync(copyIn(node), 'utf8'), ofCluster))
+    : localSettings;
+
+/** Returns the most time that the node takes to end its pods. */
+export const endOfPodsMs = (node: NodePlace): number => shutdownMs(kubeletConfigurationOf(node));

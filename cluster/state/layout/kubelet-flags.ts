@@ -1,0 +1,55 @@
+import { didYouMean } from '../../../base/text/suggest.ts';
+import { fields } from '../../../node/kubelet/configuration/fields.ts';
+import type { FlagMap } from '../config/component-flags.ts';
+
+type FieldName = keyof typeof fields;
+
+/** The kubelet's flags that a cluster can take, and their fields of KubeletConfiguration. */
+const fieldOfFlag: Readonly<Record<string, FieldName>> = {
+  'allowed-unsafe-sysctls': 'allowedUnsafeSysctls',
+  'cgroups-per-qos': 'cgroupsPerQOS',
+  'container-log-max-files': 'containerLogMaxFiles',
+  'container-log-max-size': 'containerLogMaxSize',
+  'enforce-node-allocatable': 'enforceNodeAllocatable',
+  'eviction-hard': 'evictionHard',
+  'eviction-max-pod-grace-period': 'evictionMaxPodGracePeriod',
+  'eviction-minimum-reclaim': 'evictionMinimumReclaim',
+  'eviction-pressure-transition-period': 'evictionPressureTransitionPeriod',
+  'eviction-soft': 'evictionSoft',
+  'eviction-soft-grace-period': 'evictionSoftGracePeriod',
+  'file-check-frequency': 'fileCheckFrequency',
+  'image-gc-high-threshold': 'imageGCHighThresholdPercent',
+  'image-gc-low-threshold': 'imageGCLowThresholdPercent',
+  'kube-reserved': 'kubeReserved',
+  'max-pods': 'maxPods',
+  'minimum-image-ttl-duration': 'imageMinimumGCAge',
+  'node-status-update-frequency': 'nodeStatusUpdateFrequency',
+  'pod-manifest-path': 'staticPodPath',
+  'pod-max-pids': 'podPidsLimit',
+  'pods-per-core': 'podsPerCore',
+  'system-reserved': 'systemReserved',
+};
+
+/** Gives a flag's text the type of its field. Other text stays text, and the field refuses it. */
+function typed(name: FieldName, text: string): unknown {
+  const { fallback, show } = fields[name];
+  const like = show(fallback as never);
+  const items = text.split(',').flatMap((item) => item.trim() || []);
+  if (typeof like === 'number') return /^-?\d+$/.test(text) ? Number(text) : text;
+  if (typeof like === 'boolean') return /^(true|false)$/i.test(text) ? text.toLowerCase() === 'true' : text;
+  if (Array.isArray(like)) return items;
+  // memory=1Gi, or memory.available<100Mi
+  return typeof like === 'object' ? Object.fromEntries(items.map((item) => item.split(/[=<]/))) : text;
+}
+
+/** Returns the flags as fields of a KubeletConfiguration. Throws for a flag that has none. */
+export const fieldsOfFlags = (flags: FlagMap): Record<string, unknown> =>
+  Object.fromEntries(
+    Object.entries(flags).map(([flag, value]) => {
+      const name = Object.hasOwn(fieldOfFlag, flag) ? fieldOfFlag[flag] : undefined;
+      if (name !== undefined) return [name, typed(name, [value].flat().join(','))];
+      if (/^(node-labels|register-with-taints)$/.test(flag)) throw new Error(`use nodes.groups instead of --${flag}`);
+      const known = Object.keys(fieldOfFlag);
+      throw new Error(`--${flag} cannot be set here; these can: ${known.join(', ')}${didYouMean(flag, known)}`);
+    }),
+  );

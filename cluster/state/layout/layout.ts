@@ -1,0 +1,178 @@
+import { join } from 'node:path';
+import { familyItems, IpBlock } from '../../../base/net/ip-block.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { hasOwnStore } from '../config/external-store.ts';
+import { linkName, otherMachines, ownMachine } from '../config/machine-table.ts';
+import { nodeBits, nodesApartMax } from '../config/network-ranges.ts';
+
+export interface ReplicaPlace {
+  /** `replica-1` */
+  readonly name: string;
+  readonly dir: string;
+  readonly apiPort: number;
+  readonly clientPort: number;
+  readonly peerPort: number;
+  readonly apiUrl: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  /** at which pods and nodes reach this replica's metrics; one for each family. None if the nodes' range is full */
+  readonly addresses: readonly string[];
+}
+
+export interface NodePlace {
+  /** `node-1` */
+  readonly name: string;
+  readonly dir: string;
+  /** a range for each family, with a comma between them */
+  readonly podCidr: string;
+  /** one address for each family if the node runs real containers. A node with simulated ones has 127.0.0.1 or ::1 */
+  readonly addresses: readonly string[];
+}
+
+/** The names, folders, ports and addresses of a cluster, which follow from its configuration. */
+export interface Layout {
+  readonly config: ClusterConfig;
+  readonly dataDir: string;
+  /** the running configuration, as written by `kuorum up` */
+  readonly stateFile: string;
+  readonly kubeconfig: string;
+  /** a list of the users' kubeconfigs that contain this cluster */
+  readonly mergedFile: string;
+  readonly pkiDir: string;
+  readonly logDir: string;
+  readonly runDir: string;
+  readonly balancerUrl: string;
+  /** the addresses at which real pods and nodes reach the API servers */
+  readonly apiAddresses: readonly string[];
+  /** the addresses of the Service `kubernetes` */
+  readonly apiServiceAddresses: readonly string[];
+  /** the addresses of the Service `kube-dns` */
+  readonly dnsServiceAddresses: readonly string[];
+  readonly replicas: readonly ReplicaPlace[];
+  readonly nodes: readonly NodePlace[];
+  /** many simulated nodes that share one process. `nodes` is empty then */
+  readonly fleet: readonly Pick<NodePlace, 'name' | 'podCidr'>[];
+  /** the program file of components that run another version, which is not saved */
+  readonly programs?: Readonly<Record<string, string | undefined>>;
+  /** additional environment for each component, which is not saved */
+  readonly environment?: Readonly<Record<string, Readonly<Record<string, string | undefined>>>>;
+}
+
+const host = '127.0.0.1';
+
+function replicaPlace(config: ClusterConfig, number: number): ReplicaPlace {
+  const apiPort = config.port + 10 * number;
+  return {
+    name: `replica-${number}`,
+    dir: join(config.dataDir, `replica-${number}`),
+    apiPort,
+    clientPort: apiPort + 1,
+    peerPort: apiPort + 2,
+    apiUrl: `https://${host}:${apiPort}`,
+    clientUrl: `https://${host}:${apiPort + 1}`,
+    peerUrl: `https://${host}:${apiPort + 2}`,
+    // after those of the API and the nodes
+    addresses: addressesAt(config.network.nodeCidr, 1 + nodesApartMax + number),
+  };
+}
+
+/** Returns the n-th node's part of the pods' range: 10.244.0.0/16, 2 → 10.244.2.0/24. Nodes share a range that cannot be divided. */
+export const podCidrOf = (ranges: string, number: number): string =>
+  familyItems(ranges)
+    .map((cidr) => {
+      const block = IpBlock.parse(cidr);
+      const bits = nodeBits[block?.family ?? 'IPv4'];
+      return block !== undefined && number < block.countOf(bits) ? String(block.subnet(bits, number)) : cidr;
+    })
+    .join(',');
+
+/** Returns the n-th address of each range: 10.95.0.0/24, 2 → 10.95.0.2. */
+export const addressesAt = (ranges: string, number: number): string[] =>
+  familyItems(ranges).flatMap((cidr) => IpBlock.parse(cidr)?.at(number) ?? []);
+
+export const nodePlace = ({ dataDir, network }: ClusterConfig, number: number): NodePlace => ({
+  name: `node-${number}`,
+  dir: join(dataDir, `node-${number}`),
+  podCidr: podCidrOf(network.podCidr, number),
+  addresses: addressesAt(network.nodeCidr, number + 1),
+});
+
+/** The component that runs all nodes of a large simulated cluster. */
+export const fleetName = 'nodes';
+
+/** The component that connects real pods with the API, names and addresses outside. Its name is a released one. */
+export const routerName = 'boundary';
+/** The domain of Services' and pods' names. */
+export const clusterDomain = 'cluster.local';
+
+const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
+
+const replicasMax = 7;
+
+/** Returns the number of replicas with those that must still leave the store, after there were `before`. */
+export const placesOf = (config: ClusterConfig, before = 0): number =>
+  hasOwnStore(config) ? Math.max(config.replicas, before) : config.replicas;
+
+/** `places` is above `config.replicas` while replicas leave. */
+export function layoutOf(config: ClusterConfig, places = config.replicas): Layout {
+  const { dataDir } = config;
+  const { count } = config.nodes;
+  const own = config.machines && (ownMachine(config.machines) ?? { replicas: [], nodes: [] });
+  return {
+    config,
+    dataDir,
+    stateFile: join(dataDir, 'cluster.json'),
+    kubeconfig: join(dataDir, 'kubeconfig'),
+    mergedFile: join(dataDir, 'merged.json'),
+    pkiDir: join(dataDir, 'pki'),
+    logDir: join(dataDir, 'logs'),
+    runDir: join(dataDir, 'run'),
+    balancerUrl: `https://${host}:${config.port}`,
+    apiAddresses: addressesAt(config.network.nodeCidr, 1),
+    apiServiceAddresses: addressesAt(config.network.serviceCidr, 1),
+    dnsServiceAddresses: addressesAt(config.network.serviceCidr, 10),
+    replicas: (own?.replicas ?? numbers(places)).map((n) => replicaPlace(config, n)),
+    nodes: (own?.nodes ?? numbers(count > nodesApartMax ? 0 : count)).map((n) => nodePlace(config, n)),
+    fleet: numbers(count > nodesApartMax ? count : 0).map((n) => ({
+      name: `node-${n}`,
+      podCidr: podCidrOf(config.network.podCidr, n),
+    })),
+  };
+}
+
+/** Returns the places of all replicas that the cluster can grow to. */
+export const everyPlace = ({ config }: Layout): ReplicaPlace[] =>
+  numbers(replicasMax).map((n) => replicaPlace(config, n));
+
+/** Returns the replicas of this machine, then those of others, whose ports the link opens here. */
+export const allReplicas = ({ config, replicas }: Layout): ReplicaPlace[] => [
+  ...replicas,
+  ...otherMachines(config.machines).flatMap((machine) => machine.replicas.map((n) => replicaPlace(config, n))),
+];
+
+export const nodesElsewhere = ({ config }: Layout): NodePlace[] =>
+  otherMachines(config.machines).flatMap((machine) => machine.nodes.map((n) => nodePlace(config, n)));
+
+export const replicaNamed = ({ replicas }: Layout, name: string): ReplicaPlace =>
+  replicas.find((each) => each.name === name)!;
+
+/** Returns all processes of a cluster in the order of their start: the replicas, the nodes, and the balancer. */
+export const componentsOf = (layout: Layout): string[] => [
+  ...(layout.config.machines === undefined ? [] : [linkName]),
+  ...layout.replicas.map((r) => r.name),
+  'front',
+  ...layout.nodes.map((n) => n.name),
+  ...(layout.fleet.length > 0 ? [fleetName] : []),
+];
+
+/**
+ * True if the cluster created this file or folder in its data directory, also for former nodes and for
+ * replicas' old data that was moved aside. All other files belong to the user.
+ */
+export const isOfCluster = (name: string): boolean =>
+  /^((cluster|membership|healed|unfinished|merged|origin)\.json|kubeconfig|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(
+    name,
+  ) ||
+  /^(pki|link|logs|run|node-volumes|(replica|node)-\d+(\.restored|\.(removed|damaged|before-\w+)-\d{8}T\d{6}Z(-\d+)?)?)$/.test(
+    name,
+  );

@@ -1,0 +1,14 @@
+import { hasProc } from '../../../base/system/process-table.ts';
+import type { Layout } from './layout.ts';
+import { autoRuntimeOf } from './state.ts';
+
+/** True if `nodes.runtime` means real containers on all nodes if the machine supports them. */
+export const prefersOci = ({ config, dataDir }: Pick<Layout, 'config' | 'dataDir'>): boolean =>
+  config.nodes.runtime === 'oci' || (config.nodes.runtime === 'auto' && autoRuntimeOf(dataDir) === 'oci');
+
+/**
+ * True if nodes may have their own network, which this machine reaches only through the balancer. The balancer
+ * also finds nodes with simulated pods. Only Linux has such nodes, and other machines may have them.
+ */
+export const hasNodeNetwork = (layout: Pick<Layout, 'config' | 'dataDir'>): boolean =>
+  hasProc && (layout.config.machines !== undefined || (layout.config.nodes.count > 0 && prefersOci(layout)));

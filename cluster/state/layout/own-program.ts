@@ -1,0 +1,33 @@
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { stampOf } from '../../../base/files/file-stamp.ts';
+
+/** The folder of this installation. A bundle lies in `dist` and has no `import.meta.url`. */
+const root =
+  import.meta.url === undefined
+    ? dirname(__dirname)
+    : dirname(fileURLToPath(new URL('../../../package.json', import.meta.url)));
+const installed = join(root, 'bin', 'run-bundle.cjs');
+const fromSources = join(root, 'cli', 'main.ts');
+
+export interface OwnProgram {
+  readonly file: string;
+  /** flags for Node.js, before the file */
+  readonly flags: readonly string[];
+}
+
+/**
+ * Returns the `kuorum` command, which starts a cluster's processes. It is this program if that is the command, also if it runs from its
+ * sources. If the cluster belongs to another program, such as a test, it is the installed command.
+ */
+export function ownProgram(): OwnProgram {
+  const started = process.argv[1] ?? '';
+  const isKuorum = started === installed || started === fromSources;
+  return isKuorum ? { file: started, flags: process.execArgv } : { file: installed, flags: [] };
+}
+
+/** Identifies the installed files of Kuorum and Node.js. It changes with each installation, even of the same version. */
+export const ownBuild = (): string => stampOf([join(root, 'dist', 'kuorum.cjs'), process.execPath]);
+
+/** Returns the folders that a node must see to run this program. */
+export const programFolders = (): string[] => [dirname(process.execPath), root];

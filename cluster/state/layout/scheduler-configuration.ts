@@ -1,0 +1,45 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { yamlText } from '../../../base/text/yaml-text.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { readSchedulerConfiguration } from '../../../controllers/scheduler/configuration/scheduler-configuration.ts';
+import type { Layout } from './layout.ts';
+
+/** A KubeSchedulerConfiguration. Threads get it as text, because they cannot share its plugins. */
+export interface SchedulerFile {
+  readonly text: string;
+  /** where the file's relative paths begin */
+  readonly folder: string;
+}
+
+/** The cluster's own choices, so a file must not contain them. */
+const ofCluster = ['clientConnection', 'leaderElection'];
+
+/** Reads and checks a file. `setting` is what names it. */
+export function readSchedulerFile(path: string, setting: string): SchedulerFile {
+  try {
+    const file = { text: yamlText(readFileSync(path)), folder: dirname(path) };
+    const { given } = readSchedulerConfiguration(file.text, file.folder);
+    const refused = given.filter((name) => ofCluster.includes(name));
+    if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; leave that out`);
+    return file;
+  } catch (error) {
+    throw new UserError(`${setting}: ${path}: ${messageOf(error)}`, 1, { cause: error });
+  }
+}
+
+const copyIn = ({ dataDir }: Layout): string => join(dataDir, 'scheduler-config.yaml');
+
+/** Copies the file of `schedulerConfig`, so that later changes cannot stop the replicas. */
+export function keepSchedulerFile(layout: Layout): void {
+  const { schedulerConfig } = layout.config;
+  if (schedulerConfig === '') rmSync(copyIn(layout), { force: true });
+  else writeWholeSync(copyIn(layout), readFileSync(schedulerConfig));
+}
+
+/** Returns the configuration of the cluster's last start. */
+export const schedulerFileOf = (layout: Layout): SchedulerFile | undefined =>
+  existsSync(copyIn(layout))
+    ? { text: yamlText(readFileSync(copyIn(layout))), folder: dirname(layout.config.schedulerConfig) }
+    : undefined;

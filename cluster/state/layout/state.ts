@@ -1,0 +1,217 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stampOf } from '../../../base/files/file-stamp.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { freeNodeCidr } from '../config/network-ranges.ts';
+import { parseClusterConfig } from '../config/cluster-config.ts';
+import type { ClusterConfig } from '../config/config-schema.ts';
+import { DamagedStateError, readLinkFile, refuseOnMachines, tableFileOf } from '../config/machine-table.ts';
+import type { Machines } from '../config/machine-table.ts';
+import { dataBehind } from '../folders/linked-folder.ts';
+import { betterPlace } from '../folders/refuse-folder.ts';
+import { layoutOf, placesOf, podCidrOf } from './layout.ts';
+import type { Layout } from './layout.ts';
+
+/** The format of <data-dir>/cluster.json, in which `kuorum up` stores the configuration for all other commands. */
+const formatVersion = 1;
+/** The format on a machine among others. Older versions refuse it, because they would start all replicas there. */
+const formatOfMachines = 2;
+
+/** Clusters of older versions lack some keys. */
+type StoredConfig = Omit<ClusterConfig, 'network' | 'nodes' | 'schedulerConfig' | 'apiServer'> & {
+  readonly schedulerConfig?: string;
+  readonly apiServer?: ClusterConfig['apiServer'];
+  readonly network: Omit<ClusterConfig['network'], 'nodeCidr' | 'proxy'> & {
+    readonly nodeCidr?: string;
+    readonly proxy?: string;
+  };
+  readonly nodes: Omit<ClusterConfig['nodes'], 'offline' | 'writablePaths' | 'kubeletConfig'> & {
+    readonly offline?: string;
+    readonly writablePaths?: readonly string[];
+    readonly kubeletConfig?: string;
+  };
+};
+
+interface StateFile {
+  readonly formatVersion: number;
+  readonly config: StoredConfig;
+  /** replicas that have ever had a log; absent if an older version created the cluster */
+  readonly started?: readonly string[];
+  /** true if the replicas' stores come from a backup, so that each had one before its first start */
+  readonly restored?: boolean;
+  /** the preference of `nodes.runtime: auto`; absent means containerd, as in older versions */
+  readonly auto?: AutoRuntime;
+  /** the number of replicas that formed the store, from which its id follows; absent means `config.replicas` */
+  readonly founders?: number | undefined;
+  /** the number of replicas with those that leave; absent means `config.replicas` */
+  readonly places?: number | undefined;
+}
+
+/** `oci` means real containers with runc or crun, and `containerd` its socket if there is one. */
+export type AutoRuntime = 'oci' | 'containerd';
+const autoOfNewClusters: AutoRuntime = 'oci';
+
+/** Returns the replicas that have ever had a log. Undefined if the cluster does not record this. */
+export function startedReplicas(dataDir: string): readonly string[] | undefined {
+  const state = readState(dataDir);
+  return state === undefined ? [] : state.started;
+}
+
+/** True if the replicas' stores come from a backup. */
+export const isRestored = (dataDir: string): boolean => readState(dataDir)?.restored === true;
+
+/** Returns the meaning of `nodes.runtime: auto`, which never changes for a cluster. */
+export function autoRuntimeOf(dataDir: string): AutoRuntime {
+  const state = readState(dataDir);
+  return state === undefined ? autoOfNewClusters : (state.auto ?? 'containerd');
+}
+
+/** Returns the number of replicas that formed the store. Undefined if there is no cluster yet. */
+export function foundersOf(dataDir: string): number | undefined {
+  const state = readState(dataDir);
+  return state?.founders ?? state?.config.replicas;
+}
+
+/** Writes the state durably, because after a power failure it shows which replicas have lost data. */
+function writeState(dataDir: string, state: StateFile): void {
+  writeWholeSync(join(dataDir, 'cluster.json'), `${JSON.stringify(state, null, 2)}\n`);
+}
+
+/** Replicas beyond `config.replicas` keep their places until they have left the store. */
+export function saveState(
+  config: ClusterConfig,
+  started = startedReplicas(config.dataDir),
+  founders = foundersOf(config.dataDir),
+): Layout {
+  const { dataDir, replicas } = config;
+  const before = readState(dataDir);
+  const places = placesOf(config, before?.places ?? before?.config.replicas);
+  writeState(dataDir, {
+    formatVersion: config.machines === undefined ? formatVersion : formatOfMachines,
+    config: { ...config, machines: undefined },
+    started,
+    restored: before?.restored,
+    auto: autoRuntimeOf(dataDir),
+    founders: founders === replicas ? undefined : founders,
+    places: places === replicas ? undefined : places,
+  });
+  return layoutOf(config, places);
+}
+
+/** Changes records of an existing cluster, and keeps its configuration. */
+export function updateState(dataDir: string, change: Omit<Partial<StateFile>, 'config'>): void {
+  const state = readState(dataDir);
+  if (state !== undefined) writeState(dataDir, { ...state, ...change });
+}
+
+/** Records that all replicas have a store from a backup. They form a new cluster, and begin new logs. */
+export function noteRestored({ dataDir, config, replicas }: Layout): void {
+  const founders = replicas.length === config.replicas ? undefined : replicas.length;
+  updateState(dataDir, { started: [], restored: true, founders });
+}
+
+function readState(dataDir: string): StateFile | undefined {
+  const path = join(dataDir, 'cluster.json');
+  if (!existsSync(path)) return undefined;
+  let state: StateFile;
+  try {
+    state = JSON.parse(readFileSync(path, 'utf8')) as StateFile;
+  } catch (error) {
+    throw new DamagedStateError(
+      `${path} is damaged (${(error as Error).message}). Restore the file, or delete the cluster with \`kuorum reset\``,
+    );
+  }
+  if (state.formatVersion !== formatVersion && state.formatVersion !== formatOfMachines) {
+    throw new UserError(
+      `${path} was written by a newer version of Kuorum (format ${state.formatVersion}; this version reads up to ${formatOfMachines}). Install that version`,
+    );
+  }
+  return state;
+}
+
+/** Returns undefined if the folder contains no cluster. */
+export function findState(folder: string): Layout | undefined {
+  const dataDir = dataBehind(folder);
+  const state = readState(dataDir);
+  if (state === undefined) return undefined;
+  // older clusters use the defaults of newer keys
+  const defaults = parseClusterConfig('', dataDir);
+  const network = {
+    ...defaults.network,
+    nodeCidr: freeNodeCidr(state.config.network),
+    ...state.config.network,
+  };
+  const nodes = { ...defaults.nodes, ...state.config.nodes };
+  const store = { ...defaults.store, ...state.config.store };
+  const apiServer = { ...defaults.apiServer, ...state.config.apiServer };
+  const machines = readLinkFile<Machines>(tableFileOf(dataDir));
+  if (machines === undefined && state.formatVersion === formatOfMachines) {
+    throw new DamagedStateError(
+      `${tableFileOf(dataDir)} is missing. Restore the file, or run \`kuorum reset\` and join again`,
+    );
+  }
+  // use the current path, because the folder may have moved
+  return layoutOf(
+    { ...defaults, ...state.config, network, nodes, store, apiServer, dataDir, ...(machines && { machines }) },
+    state.places,
+  );
+}
+
+export function loadState(dataDir: string): Layout {
+  const layout = findState(dataDir);
+  if (layout === undefined) {
+    const why = betterPlace(dataDir);
+    const where = why === undefined ? '' : ` (${why})`;
+    throw new UserError(
+      `no cluster in ${dataDir}${where}; start one with \`kuorum up\`, or name the folder of an existing one with --data-dir (\`kuorum list\` shows them)`,
+    );
+  }
+  return layout;
+}
+
+/** Returns a function that reads the current layout, because `kuorum scale` changes replicas and nodes. */
+export function latestLayout(first: Layout): () => Layout {
+  let [layout, stamp] = [first, ''];
+  return () => {
+    const now = stampOf([first.stateFile, tableFileOf(first.dataDir)]);
+    if (now !== stamp) [layout, stamp] = [findState(first.dataDir) ?? layout, now];
+    return layout;
+  };
+}
+
+/** Loads the state for a deletion, which must work even if the file is damaged. */
+export function loadStateOrDefaults(dataDir: string): Layout {
+  try {
+    return loadState(dataDir);
+  } catch (error) {
+    if (!(error instanceof DamagedStateError)) throw error;
+    return layoutOf({ ...parseClusterConfig('', dataDir), dataDir });
+  }
+}
+
+/** Refuses a configuration that does not fit the existing data. */
+export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void {
+  const { podCidr } = existing.config.network;
+  const fixed: readonly (readonly [string, unknown, unknown])[] = [
+    ['name', existing.config.name, wanted.name],
+    ['port', existing.config.port, wanted.port],
+    ['network.serviceCidr', existing.config.network.serviceCidr, wanted.network.serviceCidr],
+    // the range of a Node cannot change, but the cluster's may grow around it
+    ...(podCidrOf(podCidr, 1) === podCidrOf(wanted.network.podCidr, 1)
+      ? []
+      : [['network.podCidr', podCidr, wanted.network.podCidr] as const]),
+  ];
+  const changes = fixed.flatMap(([key, is, wants]) =>
+    is === wants ? [] : [`with ${key} ${String(is)}, which cannot change to ${String(wants)}`],
+  );
+  if (existing.config.replicas !== wanted.replicas || existing.config.nodes.count !== wanted.nodes.count) {
+    const cure = 'Use `kuorum invite` and `kuorum machine remove`, or let a machine leave and join with other --nodes';
+    refuseOnMachines(existing.config, 'a change of replicas or nodes.count', cure);
+  }
+  if (changes.length === 0) return;
+  throw new UserError(
+    `the cluster in ${existing.dataDir} was created ${changes.join(', and ')}. ` +
+      'Keep the old value, create another cluster with --data-dir, or delete this one with `kuorum reset`',
+  );
+}

@@ -1,0 +1,41 @@
+import { type KnownMembers, checkOwner, isOfCluster, knownIdsOf } from '../../../store/etcd/peers/member-identity.ts';
+import type { Identity } from '../../../store/etcd/machine/identity.ts';
+import { type BootstrapOptions, bootstrapOf } from '../../../store/etcd/options/member-options.ts';
+import { messageOf } from '../../../base/user-error.ts';
+import { type Layout, type ReplicaPlace, everyPlace } from './layout.ts';
+import { foundersOf } from './state.ts';
+
+/** Returns the flags that name a member's peers. The founders never change, even if members are replaced, added or removed. */
+export function storeFlagsOf(
+  layout: Layout,
+  { name, peerUrl }: ReplicaPlace,
+  founders = foundersOf(layout.dataDir) ?? layout.replicas.length,
+): BootstrapOptions {
+  const count = layout.config.machines === undefined ? Math.max(founders, layout.replicas.length) : undefined;
+  const places = everyPlace(layout).slice(0, count);
+  return {
+    name,
+    initialCluster: Object.fromEntries(places.map((place) => [place.name, [place.peerUrl]])),
+    founders: places.slice(0, founders).map((place) => place.name),
+    initialAdvertisePeerUrls: [peerUrl],
+    initialClusterToken: layout.config.name,
+  };
+}
+
+/** Returns why the replica's member would refuse this data. Undefined if it would start. */
+export function foreignData(
+  layout: Layout,
+  replica: ReplicaPlace,
+  { identity, state }: { identity: Identity; state: KnownMembers },
+): string | undefined {
+  const flags = storeFlagsOf(layout, replica);
+  if (!isOfCluster(identity, knownIdsOf(state), bootstrapOf(flags))) {
+    return `it holds data of cluster ${identity.clusterId}, which is not this one`;
+  }
+  try {
+    checkOwner({ ...flags, dataDir: replica.dir }, identity, state.members);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
+}

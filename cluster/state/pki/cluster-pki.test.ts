@@ -1,0 +1,52 @@
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { seededRandom } from '../../../base/random.ts';
+import { shiftWallClock } from '../../../base/time/wall-clock-shift.ts';
+import { layoutOf } from '../layout/layout.ts';
+import { parseClusterConfig } from '../config/cluster-config.ts';
+import { clockWarning, ensurePki } from './cluster-pki.ts';
+
+void t.test('ensurePki replaces empty certificates, and names a damaged authority', async (t) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
+  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
+  const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'c'), dataDir });
+  const file = (name: string): string => join(layout.pkiDir, name);
+  t.ok((await ensurePki(layout)).includes('admin'));
+  t.strictSame(await ensurePki(layout), [], 'nothing to do');
+  writeFileSync(file('admin.crt'), '');
+  writeFileSync(file('scheduler.key'), '');
+  t.strictSame(await ensurePki(layout), ['admin', 'scheduler']);
+  t.match(readFileSync(file('admin.crt'), 'utf8'), /BEGIN CERTIFICATE/);
+  writeFileSync(file('etcd-ca.crt'), '');
+  await t.rejects(ensurePki(layout), { message: /etcd-ca\.crt or its key is damaged\. Restore/ });
+});
+
+// this file moves the clock of its process
+t.teardown(() => shiftWallClock(0));
+
+void t.test(
+  'a start with a wrong date leaves certificates that are valid by that date and by the right one',
+  async (t) => {
+    const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
+    t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
+    const layout = layoutOf({ ...parseClusterConfig('{replicas: 1, nodes: {count: 0}}', 'c'), dataDir });
+    const isValid = (): boolean => {
+      const { validFrom, validTo } = new X509Certificate(readFileSync(join(layout.pkiDir, 'admin.crt')));
+      return Date.parse(validFrom) <= Date.now() && Date.now() < Date.parse(validTo);
+    };
+    const random = seededRandom(1);
+    for (let round = 0; round < 10; round++) {
+      rmSync(layout.pkiDir, { recursive: true, force: true });
+      await ensurePki(layout, false);
+      const days = (round % 2 === 0 ? 1 : -1) * (1 + random.below(3 ** (round >> 1) * 30));
+      shiftWallClock(days * 86_400_000);
+      await ensurePki(layout, false);
+      const whileWrong = { isValid: isValid(), warns: clockWarning(layout) !== undefined };
+      shiftWallClock(0);
+      t.strictSame([whileWrong, isValid()], [{ isValid: true, warns: days < 0 }, true], `${days} days`);
+    }
+  },
+);

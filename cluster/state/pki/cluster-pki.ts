@@ -1,0 +1,227 @@
+import { X509Certificate, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { UserError } from '../../../base/user-error.ts';
+import { dayMs, machineTimeMs, systemClock } from '../../../base/clock.ts';
+import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import { writeWhole, writeWholeSync } from '../../../base/files/write-whole.ts';
+import { type Layout, fleetName } from '../layout/layout.ts';
+import type { KeyPair, Subject, Validity } from './certificate.ts';
+
+const caDays = 3650;
+
+/**
+ * There are three authorities, because clients of the API server must not have access to the store, and only the API servers
+ * may tell an extension API server the user of a request.
+ */
+const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
+export type CaName = (typeof caNames)[number];
+
+interface Leaf {
+  readonly ca: CaName;
+  readonly subject: Subject;
+}
+
+const loopback = ['localhost', '127.0.0.1', '::1'];
+
+/** Returns the certificates that this machine needs, by name. */
+export function leavesOf({
+  config,
+  replicas,
+  nodes,
+  fleet,
+  apiAddresses,
+  apiServiceAddresses,
+}: Layout): Record<string, Leaf> {
+  const apiNames = [
+    ...loopback,
+    'kubernetes',
+    'kubernetes.default',
+    'kubernetes.default.svc',
+    'kubernetes.default.svc.cluster.local',
+    ...apiServiceAddresses,
+    ...apiAddresses,
+    ...config.tls.extraNames,
+    ...(config.apiServer.address === '' ? [] : [config.apiServer.address]),
+  ];
+  const client = (commonName: string, ...organizations: string[]): Leaf => ({
+    ca: 'ca',
+    subject: { commonName, organizations, usages: ['client'] },
+  });
+  const kubeletServer = (commonName: string, ...names: string[]): Leaf => ({
+    ca: 'ca',
+    subject: { commonName, organizations: ['system:nodes'], names: [...loopback, ...names], usages: ['server'] },
+  });
+  const ofReplicas: Record<string, Leaf> = {
+    scheduler: client('system:kube-scheduler'),
+    apiserver: { ca: 'ca', subject: { commonName: 'kube-apiserver', names: apiNames, usages: ['server'] } },
+    'front-proxy-client': {
+      ca: 'front-proxy-ca',
+      subject: { commonName: 'front-proxy-client', usages: ['client'] },
+    },
+    'apiserver-etcd-client': {
+      ca: 'etcd-ca',
+      subject: { commonName: 'kube-apiserver-etcd-client', usages: ['client'] },
+    },
+    ...Object.fromEntries(
+      replicas.map(({ name }): [string, Leaf] => [
+        `${name}-etcd`,
+        { ca: 'etcd-ca', subject: { commonName: name, names: loopback, usages: ['client', 'server'] } },
+      ]),
+    ),
+    // kubeadm's old group. With it, kubelets need not ask an API server for each authorization
+    'apiserver-kubelet-client': client('kube-apiserver-kubelet-client', 'system:masters'),
+  };
+  return {
+    admin: client('kubernetes-admin', 'system:masters'),
+    'controller-manager': client('system:kube-controller-manager'),
+    'kube-proxy': client('system:kube-proxy'),
+    ...(replicas.length > 0 && ofReplicas),
+    ...Object.fromEntries(nodes.map(({ name }) => [name, client(`system:node:${name}`, 'system:nodes')])),
+    ...Object.fromEntries(
+      nodes.map(({ name, addresses }): [string, Leaf] => [
+        `${name}-server`,
+        kubeletServer(`system:node:${name}`, name, ...addresses),
+      ]),
+    ),
+    ...(fleet.length > 0 && { [`${fleetName}-server`]: kubeletServer(`system:node:${fleetName}`) }),
+  };
+}
+
+export const readPair = (dir: string, name: string): KeyPair => ({
+  cert: readFileSync(join(dir, `${name}.crt`), 'utf8'),
+  key: readFileSync(join(dir, `${name}.key`), 'utf8'),
+});
+
+/** Writes the key first, because a certificate's file shows that the pair exists. */
+export async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
+  await writeWhole(join(dir, `${name}.key`), pair.key, { isDurable });
+  await writeWhole(join(dir, `${name}.crt`), pair.cert, { mode: 0o644, isDurable });
+}
+
+/** Returns undefined if certificate and key do not match, for example because a process died between the two files. */
+function certificateOf({ cert, key }: KeyPair): X509Certificate | undefined {
+  try {
+    const certificate = new X509Certificate(cert);
+    return certificate.checkPrivateKey(createPrivateKey(key)) ? certificate : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const validityOf = ({ validFrom, validTo }: X509Certificate): Validity => ({
+  fromMs: Date.parse(validFrom),
+  toMs: Date.parse(validTo),
+});
+
+const leafIn = (dir: string, name: string): X509Certificate | undefined =>
+  existsSync(join(dir, `${name}.crt`)) ? certificateOf(readPair(dir, name)) : undefined;
+
+/** Returns a warning if this machine's clock is before the creation of the cluster. */
+export function clockWarning({ pkiDir }: Layout): string | undefined {
+  const file = join(pkiDir, 'ca.crt');
+  let validFrom: string;
+  try {
+    validFrom = new X509Certificate(readFileSync(file)).validFrom;
+  } catch {
+    return undefined; // the cluster is new, or the start reports the damage
+  }
+  const now = new Date(machineTimeMs(systemClock));
+  if (now >= new Date(validFrom)) return undefined;
+  return `This machine's clock shows ${now.toISOString()}, but the cluster was created on ${validFrom}. It works as soon as the clock is right`;
+}
+
+/** True if less than a third of the certificate's life remains, or if its start is in the future, its names have changed, or another authority signed it. */
+function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject: Subject, days: number): boolean {
+  const { fromMs: from, toMs: to } = validityOf(certificate);
+  const life = Math.min(to - from, days * dayMs);
+  const left = to - machineTimeMs(systemClock);
+  const missing = (subject.names ?? []).some((name) =>
+    /^[\d.]+$|:/.test(name) ? certificate.checkIP(name) === undefined : certificate.checkHost(name) === undefined,
+  );
+  return from > machineTimeMs(systemClock) || left < life / 3 || missing || !certificate.verify(ca.publicKey);
+}
+
+/** Returns undefined if the authority does not exist yet. */
+function readCa(dir: string, name: CaName): KeyPair | undefined {
+  if (!existsSync(join(dir, `${name}.crt`))) return undefined;
+  const pair = readPair(dir, name);
+  if (certificateOf(pair) !== undefined) return pair;
+  throw new UserError(
+    `${join(dir, `${name}.crt`)} or its key is damaged. Restore both files from a backup, or delete the cluster with \`kuorum reset\``,
+  );
+}
+
+async function ensureCa(dir: string, name: CaName, clusterName: string, isDurable: boolean): Promise<KeyPair> {
+  const known = readCa(dir, name);
+  if (known !== undefined) return known;
+  const { createCa } = await import('./certificate.ts');
+  const pair = await createCa(`${clusterName}-${name}`, caDays);
+  await writePair(dir, name, pair, isDurable);
+  return pair;
+}
+
+/** Creates the keys for service accounts' tokens. They never change, because all tokens would become invalid. */
+function ensureTokenKeys(dir: string, isDurable: boolean): void {
+  const keyFile = join(dir, 'sa.key');
+  if (!existsSync(keyFile)) {
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    writeWholeSync(keyFile, privateKey.export({ type: 'pkcs8', format: 'pem' }), { isDurable });
+  }
+  const publicKey = createPublicKey(readFileSync(keyFile)).export({ type: 'spki', format: 'pem' });
+  writeWholeSync(join(dir, 'sa.pub'), publicKey, { mode: 0o644, isDurable });
+}
+
+/** Returns the names of the certificates that are missing or need renewal. */
+export function dueLeaves(layout: Layout): string[] {
+  const dir = layout.pkiDir;
+  // a worker has no key of an authority
+  const cas =
+    layout.replicas.length === 0
+      ? new Map([['ca', readFileSync(join(dir, 'ca.crt'), 'utf8')]])
+      : new Map(caNames.map((name) => [name, readCa(dir, name)?.cert]));
+  const isGood = (name: string, { ca, subject }: Leaf): boolean => {
+    const authority = cas.get(ca);
+    const current = leafIn(dir, name);
+    if (authority === undefined || current === undefined) return false;
+    return !needsRenewal(current, new X509Certificate(authority), subject, layout.config.tls.certificateDays);
+  };
+  return Object.entries(leavesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
+}
+
+/** Returns the certificates that this machine must make, and `sa` for the keys of tokens. A worker's link renews its own. Writes nothing. */
+export function dueCertificates(layout: Layout): string[] {
+  if (layout.replicas.length === 0) return [];
+  const [dir, leaves] = [layout.pkiDir, dueLeaves(layout)];
+  // a full disk or a power failure may have damaged the second file
+  const hasTokenKeys =
+    existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;
+  return hasTokenKeys ? leaves : [...leaves, 'sa'];
+}
+
+/** Creates missing certificates and renews old ones. Returns their names. With `isDurable`, the files are durable when it resolves. */
+export async function ensurePki(
+  layout: Layout,
+  isDurable = true,
+  due: readonly string[] = dueCertificates(layout),
+): Promise<readonly string[]> {
+  if (due.length === 0) return due;
+  const { pkiDir: dir, config } = layout;
+  makeFolderSync(dir, 0o700);
+  const cas = await Promise.all(caNames.map((name) => ensureCa(dir, name, config.name, isDurable)));
+  // Node.js' thread pool generates the keys and signs
+  const issue = async ([name, { ca, subject }]: [string, Leaf]): Promise<void> => {
+    const { issueCertificate } = await import('./certificate.ts');
+    const old = leafIn(dir, name);
+    const days = config.tls.certificateDays;
+    const pair = await issueCertificate(cas[caNames.indexOf(ca)]!, subject, days, old && validityOf(old));
+    await writePair(dir, name, pair, isDurable);
+  };
+  await Promise.all(
+    Object.entries(leavesOf(layout))
+      .filter(([name]) => due.includes(name))
+      .map(issue),
+  );
+  if (due.includes('sa')) ensureTokenKeys(dir, isDurable);
+  return due;
+}

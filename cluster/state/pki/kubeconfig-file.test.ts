@@ -1,0 +1,61 @@
+import { createPrivateKey } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { parse } from 'yaml';
+import { systemClock } from '../../../base/clock.ts';
+import { layoutOf } from '../layout/layout.ts';
+import { parseClusterConfig } from '../config/cluster-config.ts';
+import { ensurePki, readPair } from './cluster-pki.ts';
+import { writeKubeconfig } from './kubeconfig-file.ts';
+
+void t.test('certificates with a future start are replaced, also in the kubeconfig', async (t) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
+  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
+  const layout = layoutOf({ ...parseClusterConfig('', 'cluster.yaml'), dataDir });
+  await ensurePki(layout);
+  writeKubeconfig(layout);
+  const edited = `${readFileSync(layout.kubeconfig, 'utf8')}# mine\n`;
+  writeFileSync(layout.kubeconfig, edited);
+  writeKubeconfig(layout);
+  t.equal(readFileSync(layout.kubeconfig, 'utf8'), edited, 'what leads to the cluster stays as it is');
+  t.strictSame(await ensurePki(layout), []);
+
+  t.teardown(() => Object.assign(systemClock, { machineMs: () => Date.now() }));
+  Object.assign(systemClock, { machineMs: () => Date.now() - 10 * 86_400_000 });
+  t.ok((await ensurePki(layout)).includes('admin'));
+  writeKubeconfig(layout);
+  t.not(readFileSync(layout.kubeconfig, 'utf8'), edited);
+});
+
+void t.test('the kubeconfig has its EC key as EC PRIVATE KEY, even if an older version wrote it', async (t) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
+  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
+  const layout = layoutOf({ ...parseClusterConfig('', 'cluster.yaml'), dataDir });
+  await ensurePki(layout);
+  writeKubeconfig(layout);
+  const text = readFileSync(layout.kubeconfig, 'utf8');
+  const data = parse(text).users[0].user['client-key-data'];
+  const pem = Buffer.from(data, 'base64').toString();
+  t.match(pem, /^-----BEGIN EC PRIVATE KEY-----\n/);
+  const { key } = readPair(layout.pkiDir, 'admin');
+  t.ok(createPrivateKey(pem).equals(createPrivateKey(key)));
+
+  const edited = `${text}# mine\n`;
+  writeFileSync(layout.kubeconfig, edited.replace(data, Buffer.from(key).toString('base64')));
+  writeKubeconfig(layout);
+  t.equal(readFileSync(layout.kubeconfig, 'utf8'), edited, 'what people changed stays');
+});
+
+void t.test('a lost public key for tokens is derived from the private one', async (t) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
+  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
+  const layout = layoutOf({ ...parseClusterConfig('', 'cluster.yaml'), dataDir });
+  await ensurePki(layout);
+  const [key, publicKey] = ['sa.key', 'sa.pub'].map((name) => join(layout.pkiDir, name)) as [string, string];
+  const before = [readFileSync(key, 'utf8'), readFileSync(publicKey, 'utf8')];
+  rmSync(publicKey);
+  await ensurePki(layout);
+  t.strictSame([readFileSync(key, 'utf8'), readFileSync(publicKey, 'utf8')], before);
+});

@@ -1,0 +1,58 @@
+import { createPrivateKey } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeYaml } from '../../../api/codec/yaml.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import type { Layout } from '../layout/layout.ts';
+import { readPair } from './cluster-pki.ts';
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64');
+
+/** Returns the key in the form that k3s also writes. Java clients take `BEGIN PRIVATE KEY` for an RSA key, so an EC key must name its type. */
+function clientKey(pem: string): string {
+  const key = createPrivateKey(pem);
+  return key.asymmetricKeyType === 'ec' ? key.export({ type: 'sec1', format: 'pem' }).toString() : pem;
+}
+
+/** Returns a self-contained kubeconfig for the user `name` of the PKI folder. */
+export function kubeconfigFor(layout: Layout, name: string): string {
+  const { cert, key } = readPair(layout.pkiDir, name);
+  const cluster = layout.config.name;
+  const user = `${cluster}-${name}`;
+  return writeYaml(
+    {
+      apiVersion: 'v1',
+      kind: 'Config',
+      'current-context': cluster,
+      clusters: [
+        {
+          name: cluster,
+          cluster: {
+            server: layout.balancerUrl,
+            'certificate-authority-data': base64(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8')),
+          },
+        },
+      ],
+      users: [
+        { name: user, user: { 'client-certificate-data': base64(cert), 'client-key-data': base64(clientKey(key)) } },
+      ],
+      contexts: [{ name: cluster, context: { cluster, user } }],
+    },
+    { lineWidth: 0 },
+  );
+}
+
+/** Writes the cluster's kubeconfig. An existing valid file stays, because users change its namespace and contexts. */
+export function writeKubeconfig(layout: Layout, isDurable = true): void {
+  const { kubeconfig, balancerUrl, pkiDir } = layout;
+  const authority = base64(readFileSync(join(pkiDir, 'ca.crt'), 'utf8'));
+  const { cert, key } = readPair(pkiDir, 'admin');
+  const needed = [`server: ${balancerUrl}\n`, authority, base64(cert)];
+  const present = existsSync(kubeconfig) ? readFileSync(kubeconfig, 'utf8') : '';
+  if (!needed.every((part) => present.includes(part)))
+    writeWholeSync(kubeconfig, kubeconfigFor(layout, 'admin'), { isDurable });
+  // older versions wrote the key in the form that Java clients misread
+  else if (present.includes(base64(key))) {
+    writeWholeSync(kubeconfig, present.replaceAll(base64(key), base64(clientKey(key))));
+  }
+}

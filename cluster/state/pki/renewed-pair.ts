@@ -1,0 +1,35 @@
+import { join } from 'node:path';
+import type { Log } from '../../../base/log.ts';
+import { tlsFromFiles } from '../../../wire/grpc/tls-files.ts';
+import type { TlsPaths } from '../../../wire/grpc/tls-files.ts';
+import type { Layout } from '../layout/layout.ts';
+import type { CaName } from './cluster-pki.ts';
+import type { KeyPair } from './certificate.ts';
+
+/** Returns the paths of a certificate and its key. `ca` is the authority to trust. */
+export function pairPaths({ pkiDir }: Layout, name: string, ca?: CaName): TlsPaths {
+  const file = (of: string): string => join(pkiDir, of);
+  return { cert: file(`${name}.crt`), key: file(`${name}.key`), ca: ca && file(`${ca}.crt`) };
+}
+
+/** Reads a certificate of the cluster and its key. `current` always returns the newest. `ca` is the authority to trust. */
+export const renewedPair = (layout: Layout, name: string, log: Log, ca?: CaName): ReturnType<typeof tlsFromFiles> =>
+  tlsFromFiles(pairPaths(layout, name, ca), log);
+
+interface ServingPair extends KeyPair {
+  /** returns the new pair, or undefined if nothing has changed since the last call */
+  readonly renewed: () => KeyPair | undefined;
+}
+
+/** Like `renewedPair`, for a server that regularly checks for a new certificate. */
+export async function servingPair(layout: Layout, name: string, log: Log): Promise<ServingPair> {
+  const { current } = await renewedPair(layout, name, log);
+  let shown = current();
+  const renewed = (): KeyPair | undefined => {
+    const now = current();
+    if (now === shown) return undefined;
+    shown = now;
+    return now;
+  };
+  return { cert: shown.cert, key: shown.key, renewed };
+}

@@ -1,0 +1,89 @@
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { delimiter, dirname, join, relative, resolve } from 'node:path';
+import { UserError } from '../../../base/user-error.ts';
+import { loadDescription } from '../config/cluster-config.ts';
+import type { Description } from '../config/cluster-config.ts';
+import { homePath } from '../config/home-path.ts';
+import { dataBehind, hasCluster } from '../folders/linked-folder.ts';
+import { originalOf } from './origin.ts';
+
+/** The flags that name a cluster. */
+export interface ClusterPlace {
+  readonly dataDir?: string;
+  readonly file?: string;
+}
+
+/** The folder by which the user knows a cluster. */
+export interface ClusterFolder {
+  readonly folder: string;
+  /** true for a project's `.kuorum`, false for a folder that the user has named */
+  readonly isDefault: boolean;
+}
+
+export interface FoundFolder extends ClusterFolder {
+  /** the configuration file that names this folder */
+  readonly file?: string | undefined;
+  /** the content of that file, or the defaults */
+  readonly description?: Description | undefined;
+}
+
+/** Returns the project's cluster.yaml, with a path as short as the user would write it. */
+export function fileIn(project: string): string | undefined {
+  const path = join(project, 'cluster.yaml');
+  return existsSync(path) ? relative('.', path) : undefined;
+}
+
+function folderOfFile(file: string | undefined, project: string): FoundFolder {
+  const description = loadDescription(file, project);
+  const folder = description.config.dataDir;
+  return { folder, file, description, isDefault: folder === join(project, '.kuorum') };
+}
+
+/** Returns the cluster of a folder above. The search ends at the top of a Git repository, below the home, and at folders of other users. */
+function folderAbove(): FoundFolder | undefined {
+  for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {
+    const project = dirname(below);
+    const isHome = [below, project].includes(homePath('~'));
+    if (project === below || isHome) return undefined;
+    const { uid, mode } = statSync(project);
+    if (uid !== process.getuid?.() || (mode & 0o002) !== 0) return undefined;
+    try {
+      const found = folderOfFile(fileIn(project), project);
+      if (found.file !== undefined || hasCluster(found.folder)) return found;
+    } catch (error) {
+      // other tools have files of that name, too
+      if (hasCluster(join(project, '.kuorum'))) throw error;
+    }
+  }
+  return undefined;
+}
+
+/** Returns the cluster whose own kubeconfig is in $KUBECONFIG. */
+function folderOfKubeconfig(): FoundFolder | undefined {
+  const paths = (process.env['KUBECONFIG'] ?? '').split(delimiter).filter(existsSync);
+  const folder = paths.flatMap((path) => [resolve(path), realpathSync(path)].map(dirname)).find(hasCluster);
+  return folder === undefined ? undefined : { folder, isDefault: false };
+}
+
+/** How far a command looks if the current folder has no cluster. Commands that create or destroy data do not follow KUBECONFIG. */
+export type Search = 'here' | 'project' | 'anywhere';
+
+/** Returns the folder that the flags name. Else that of the current folder's cluster, of KUBECONFIG, or of a project above. */
+export function findFolder({ dataDir, file }: ClusterPlace, search: Search): FoundFolder {
+  if (dataDir !== undefined) return { folder: homePath(dataDir), isDefault: false };
+  if (file !== undefined) return folderOfFile(file, dirname(homePath(file)));
+  const here = folderOfFile(fileIn(resolve('.')), resolve('.'));
+  if (search === 'here' || hasCluster(here.folder)) return here;
+  const named = search === 'anywhere' ? folderOfKubeconfig() : undefined;
+  return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove() : undefined) ?? here;
+}
+
+/** Returns the data folder of the cluster that a command is about. */
+export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): string {
+  const { folder } = findFolder(place, search);
+  const original = originalOf(folder);
+  if (original === undefined) return dataBehind(folder);
+  throw new UserError(
+    `this project is a copy of ${dirname(original)}, and has no cluster of its own yet. \`kuorum up\` makes a copy of that cluster`,
+  );
+}

@@ -1,0 +1,48 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isSameFile } from '../../../base/files/same-file.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import type { KeyValues } from '../config/config-keys.ts';
+import { dataBehind } from '../folders/linked-folder.ts';
+
+/** <data-dir>/origin.json: where a cluster comes from. Clusters of the library and of older versions have none. */
+export interface Origin {
+  /** the project's `.kuorum`, if the data is in the user's state folder */
+  readonly links?: string | undefined;
+  /** the configuration file of the last `up`, relative to `links` or else to the data folder */
+  readonly file?: string | undefined;
+  /** the keys that this file set then */
+  readonly given?: KeyValues;
+}
+
+const fileIn = (dataDir: string): string => join(dataDir, 'origin.json');
+
+export function originOf(dataDir: string): Origin {
+  const path = fileIn(dataDir);
+  try {
+    return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as Origin) : {};
+  } catch (error) {
+    throw new UserError(`${path} is damaged (${messageOf(error)}). Delete it; the next \`kuorum up\` writes it again`);
+  }
+}
+
+export function noteOrigin(dataDir: string, change: Origin): void {
+  const before = originOf(dataDir);
+  const text = JSON.stringify({ ...before, ...change }, null, 2);
+  if (text !== JSON.stringify(before, null, 2)) writeWholeSync(fileIn(dataDir), `${text}\n`);
+}
+
+/** True if the cluster's project was deleted, or has moved and not run `kuorum up` since. */
+export function hasLostProject(dataDir: string): boolean {
+  const { links } = originOf(dataDir);
+  return links !== undefined && !isSameFile(dataBehind(links), dataDir);
+}
+
+/** Returns the `.kuorum` of which this one is a copy. Both link to the same data then. */
+export function originalOf(folder: string): string | undefined {
+  const dataDir = dataBehind(folder);
+  if (dataDir === folder) return undefined;
+  const { links } = originOf(dataDir);
+  return links === undefined || hasLostProject(dataDir) || isSameFile(links, folder) ? undefined : links;
+}

@@ -1,0 +1,76 @@
+import { createHash } from 'node:crypto';
+import { accessSync, constants, existsSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join } from 'node:path';
+import { makeFolderSync } from '../../../base/files/make-folder.ts';
+import { isSameFile } from '../../../base/files/same-file.ts';
+import { homePath } from '../config/home-path.ts';
+import { namesIn } from '../folders/folder-content.ts';
+import { hasCluster } from '../folders/linked-folder.ts';
+import { tableFileOf } from '../config/machine-table.ts';
+import type { Layout } from '../layout/layout.ts';
+import { findState } from '../layout/state.ts';
+import { isLink } from './links.ts';
+
+/** The user's clusters: a data folder for each project, and a link to each cluster whose data is elsewhere. */
+export function clustersFolder(): string {
+  const state = process.env['XDG_STATE_HOME'] ?? '';
+  return join(isAbsolute(state) ? state : homePath('~/.local/state'), 'kuorum', 'clusters');
+}
+
+/** False without a home, or with that of another user, as after `sudo -E`. */
+export function hasStateHome(): boolean {
+  let folder = clustersFolder();
+  while (!existsSync(folder)) folder = dirname(folder);
+  try {
+    accessSync(folder, constants.W_OK);
+    return (
+      folder !== dirname(folder) && (statSync(folder).uid === process.getuid?.() || !folder.startsWith(homePath('~')))
+    );
+  } catch {
+    return false;
+  }
+}
+
+/** Returns a name such as `shop-1a2b3c` for /home/me/shop/.kuorum. It is short, because the paths of sockets have a limit. */
+function nameFor(folder: string): string {
+  const word = basename(basename(folder) === '.kuorum' ? dirname(folder) : folder).replace(/[^\w-]/g, '');
+  return `${word.slice(0, 16) || 'cluster'}-${createHash('sha256').update(folder).digest('hex').slice(0, 6)}`;
+}
+
+/** Returns the data folder for a new cluster of this project. Commands that run at the same time get the same one. */
+export function freeDataDir(folder: string): string {
+  const first = join(clustersFolder(), nameFor(folder));
+  let dataDir = first;
+  for (let n = 2; hasCluster(dataDir) || isLink(dataDir); n++) dataDir = `${first}-${n}`;
+  return dataDir;
+}
+
+const entries = (): string[] => namesIn(clustersFolder()).map((name) => join(clustersFolder(), name));
+
+/** Returns the data folders of the user's clusters. */
+export const knownClusters = (): string[] =>
+  entries()
+    .filter(hasCluster)
+    .map((entry) => (isLink(entry) ? readlinkSync(entry) : entry));
+
+export function forgetGoneClusters(): void {
+  for (const entry of entries()) if (isLink(entry) && !hasCluster(entry)) rmSync(entry, { force: true });
+}
+
+/** Adds a cluster whose data is elsewhere to the user's list. */
+export function rememberCluster(dataDir: string): void {
+  if (!hasStateHome() || knownClusters().some((known) => isSameFile(known, dataDir))) return;
+  try {
+    forgetGoneClusters();
+    makeFolderSync(clustersFolder(), 0o700);
+    symlinkSync(dataDir, freeDataDir(dataDir));
+  } catch {
+    // the cluster works without its entry, and the next `up` tries again
+  }
+}
+
+/** Returns the user's clusters that have several machines. */
+export const linkedClusters = (): Layout[] =>
+  knownClusters()
+    .filter((dataDir) => existsSync(tableFileOf(dataDir)))
+    .flatMap((dataDir) => findState(dataDir) ?? []);
