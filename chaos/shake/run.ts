@@ -1,4 +1,4 @@
-/** The data that rigs and the judge exchange. Step 0 is the operator's start; the user's steps count from 1. */
+/** The data that testbeds and the judge exchange. Step 0 is the operator's start; the user's steps count from 1. */
 import type { KubeObject } from '../../client/types.ts';
 
 export interface Named {
@@ -88,5 +88,5 @@ export interface Run {
   readonly injected: readonly number[];
   readonly durationMs: number;
   /** the first step that ended in another state than the reference. A run without faults goes on, and has the differences of all steps */
-  readonly alarm?: { readonly step: number; readonly differences: readonly Difference[] };
+  readonly mismatch?: { readonly step: number; readonly differences: readonly Difference[] };
 }

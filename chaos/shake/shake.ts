@@ -8,12 +8,12 @@ import { plansOf, sharingRun } from './judge/plans.ts';
 import type { Plan } from './judge/plans.ts';
 import { referenceOf, uncompared } from './judge/reference.ts';
 import type { Reference } from './judge/reference.ts';
-import { RigPool, ownNetwork } from './rig-pool.ts';
-import type { RigOptions } from './rig/rig.ts';
-import type { TrialOptions } from './rig/trial.ts';
+import { TestbedPool, ownNetwork } from './testbed-pool.ts';
+import type { TestbedOptions } from './testbed/testbed.ts';
+import type { TrialOptions } from './testbed/trial.ts';
 import type { Run } from './run.ts';
 
-export interface ShakeSettings extends RigOptions, Pick<TrialOptions, 'settleMs' | 'patienceMs'> {
+export interface ShakeSettings extends TestbedOptions, Pick<TrialOptions, 'settleMs' | 'patienceMs'> {
   readonly jobs: number;
   /** no plan starts after this time */
   readonly timeMs: number;
@@ -30,7 +30,7 @@ export interface ShakeSettings extends RigOptions, Pick<TrialOptions, 'settleMs'
   readonly onFinding: (finding: ShakeFinding) => void;
 }
 
-type Alarm = NonNullable<Run['alarm']>;
+type Mismatch = NonNullable<Run['mismatch']>;
 
 /** The operator acts after a longer pause than a step waits, so the reference is incomplete. */
 class LateChange extends Error {
@@ -59,7 +59,7 @@ class Search {
   readonly findings = new Map<string, ShakeFinding & { plans: string[] }>();
   readonly outcomes = new Map<string, ShakePlan>();
   readonly #settings: ShakeSettings;
-  readonly #pool: RigPool;
+  readonly #pool: TestbedPool;
   readonly #clean: Run[];
   readonly #plans: readonly Plan[];
   #reference: Reference;
@@ -73,7 +73,7 @@ class Search {
   readonly #byChance = new Set<string>();
   #isOver = false;
 
-  constructor(settings: ShakeSettings, pool: RigPool, clean: Run[]) {
+  constructor(settings: ShakeSettings, pool: TestbedPool, clean: Run[]) {
     this.#settings = settings;
     this.#pool = pool;
     this.#clean = clean;
@@ -90,7 +90,7 @@ class Search {
       `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} without faults; ${counted(all, 'plan')}, ${Math.min(jobs, all)} at a time`,
     );
     const beganMs = systemClock.monotonicMs();
-    const alarms: Promise<void>[] = [];
+    const mismatches: Promise<void>[] = [];
     const waiting = new Set(this.#plans);
     let done = 0;
     let fail: (error: unknown) => void = () => {};
@@ -100,8 +100,8 @@ class Search {
       while (waiting.size > 0 && !this.#isOver && (waiting.size === all || systemClock.monotonicMs() < untilMs)) {
         const plans = sharingRun(this.#plans.filter((plan) => waiting.has(plan)));
         for (const plan of plans) waiting.delete(plan);
-        const { suspect, alarm, undecided } = await this.#try(plans);
-        if (alarm !== undefined) alarms.push(this.#confirmInTurn(suspect, alarm).catch(fail));
+        const { suspect, mismatch, undecided } = await this.#try(plans);
+        if (mismatch !== undefined) mismatches.push(this.#confirmInTurn(suspect, mismatch).catch(fail));
         for (const plan of undecided) waiting.add(plan);
         done += plans.length - undecided.length;
         const nowMs = systemClock.monotonicMs();
@@ -109,7 +109,7 @@ class Search {
       }
     };
     try {
-      await Promise.race([failed, Promise.all(Array.from({ length: jobs }, work)).then(() => Promise.all(alarms))]);
+      await Promise.race([failed, Promise.all(Array.from({ length: jobs }, work)).then(() => Promise.all(mismatches))]);
     } finally {
       this.#isOver = true;
     }
@@ -120,33 +120,33 @@ class Search {
     return this.#pool.run({ reference: this.#reference, settleMs, patienceMs, ...options }, isUrgent);
   }
 
-  /** Runs plans in one trial. An alarm counts against the latest fault, and the others must run again. At least one plan is decided. */
+  /** Runs plans in one trial. A mismatch counts against the latest fault, and the others must run again. At least one plan is decided. */
   async #try(plans: readonly Plan[]) {
-    const { alarm, injected, durationMs } = await this.#trial({ faults: plans.map(({ fault }) => fault) });
+    const { mismatch, injected, durationMs } = await this.#trial({ faults: plans.map(({ fault }) => fault) });
     const last = injected.at(-1) ?? 0;
     const isDecided = ({ fault }: Plan, index: number): boolean =>
-      alarm === undefined
+      mismatch === undefined
         ? // an earlier fault may be the reason why a write has not come
           injected.includes(index) || index <= (injected[0] ?? Infinity)
         : index === last || (fault.type === 'old-state' && index < last);
     const undecided = plans.filter((plan, index) => !isDecided(plan, index));
     for (const [index, plan] of plans.entries()) {
-      const outcome = alarm && index === last ? 'not run' : injected.includes(index) ? 'passed' : 'not reached';
+      const outcome = mismatch && index === last ? 'not run' : injected.includes(index) ? 'passed' : 'not reached';
       if (!undecided.includes(plan))
         this.#note(plan, outcome, Math.ceil(durationMs / (plans.length - undecided.length)));
     }
-    return { suspect: plans[last]!, alarm, undecided };
+    return { suspect: plans[last]!, mismatch, undecided };
   }
 
-  #confirmInTurn(plan: Plan, alarm: Alarm): Promise<void> {
-    const { symptom } = alarm.differences[0]!;
-    const turn = (this.#repetitions.get(symptom) ?? Promise.resolve()).then(() => this.#confirm(plan, alarm));
+  #confirmInTurn(plan: Plan, mismatch: Mismatch): Promise<void> {
+    const { symptom } = mismatch.differences[0]!;
+    const turn = (this.#repetitions.get(symptom) ?? Promise.resolve()).then(() => this.#confirm(plan, mismatch));
     this.#repetitions.set(symptom, turn);
     return turn;
   }
 
-  /** Repeats the plan of an alarm with long patience, unless the symptom is known. */
-  async #confirm(plan: Plan, first: Alarm): Promise<void> {
+  /** Repeats the plan of a mismatch with long patience, unless the symptom is known. */
+  async #confirm(plan: Plan, first: Mismatch): Promise<void> {
     const { symptom } = first.differences[0]!;
     const sort = `${plan.fault.type} ${symptom}`;
     if (this.#isOver || this.#addTo(symptom, plan)) return;
@@ -154,28 +154,28 @@ class Search {
     const recording = this.#settings.recordingOf(plan.id);
     const repeat = (): Promise<Run> => this.#trial({ faults: [plan.fault], isPatient: true, recording }, true);
     let [run] = await Promise.all([repeat(), this.#runPatiently(first)]);
-    if (run.alarm) await this.#runPatiently(run.alarm);
+    if (run.mismatch) await this.#runPatiently(run.mismatch);
     // a further clean run has had this symptom, too, and the reference allows it now
-    if (run.alarm?.differences.some((one) => this.#byChance.has(one.symptom))) run = await repeat();
-    const [{ alarm }, isInjected] = [run, run.injected.length > 0];
-    if (alarm !== undefined && isInjected && !this.#addTo(alarm.differences[0]!.symptom, plan)) {
-      return this.#report(plan, alarm, recording);
+    if (run.mismatch?.differences.some((one) => this.#byChance.has(one.symptom))) run = await repeat();
+    const [{ mismatch }, isInjected] = [run, run.injected.length > 0];
+    if (mismatch !== undefined && isInjected && !this.#addTo(mismatch.differences[0]!.symptom, plan)) {
+      return this.#report(plan, mismatch, recording);
     }
     rmSync(recording, { force: true });
-    if (alarm === undefined && run.steps.some((outcome) => (outcome?.pauseMs ?? 0) >= this.#settings.settleMs))
+    if (mismatch === undefined && run.steps.some((outcome) => (outcome?.pauseMs ?? 0) >= this.#settings.settleMs))
       this.#passing.add(sort);
-    if (alarm === undefined || !isInjected) this.#note(plan, isInjected ? 'passed' : 'not reached');
+    if (mismatch === undefined || !isInjected) this.#note(plan, isInjected ? 'passed' : 'not reached');
   }
 
   /** Makes sure that the operator has no timer that changes the reference of this step. */
-  #runPatiently({ step, differences: [first] }: Alarm): Promise<void> {
+  #runPatiently({ step, differences: [first] }: Mismatch): Promise<void> {
     if (first?.isFinal || first?.isBehind) return Promise.resolve();
     const { settleMs, patienceMs, ignored } = this.#settings;
     const run = async (): Promise<void> => {
       const clean = await this.#trial({ lastStep: step, isPatient: true }, true);
       const pauseMs = clean.steps[step]?.pauseMs ?? 0;
       if (pauseMs >= settleMs && settleMs < patienceMs[0]) throw new LateChange(pauseMs);
-      for (const { symptom } of clean.alarm?.differences ?? []) this.#byChance.add(symptom);
+      for (const { symptom } of clean.mismatch?.differences ?? []) this.#byChance.add(symptom);
       this.#clean.push(clean);
       this.#reference = referenceOf(this.#clean, ignored);
     };
@@ -192,7 +192,7 @@ class Search {
     return finding !== undefined;
   }
 
-  #report(plan: Plan, { step, differences }: Alarm, recording: string): void {
+  #report(plan: Plan, { step, differences }: Mismatch, recording: string): void {
     const { scenario, repeatOf, onFinding } = this.#settings;
     const finding = {
       text: `A${plan.text.slice(1)}, ${differences[0]!.text}.`,
@@ -212,8 +212,8 @@ class Search {
   }
 }
 
-/** Starts the first rig. Resolves with the starts of the others. */
-async function startRigs(pool: RigPool, { jobs, patienceMs, note }: ShakeSettings): Promise<Promise<void>[]> {
+/** Starts the first testbed. Resolves with the starts of the others. */
+async function startTestbeds(pool: TestbedPool, { jobs, patienceMs, note }: ShakeSettings): Promise<Promise<void>[]> {
   await pool.add();
   if (jobs === 1) return [];
   const { listens } = await pool.run({ settleMs: 300, patienceMs, lastStep: 0 });
@@ -227,10 +227,10 @@ async function startRigs(pool: RigPool, { jobs, patienceMs, note }: ShakeSetting
 export async function shake(settings: ShakeSettings): Promise<ShakeResult> {
   const { scenario, command, controllers, patienceMs, timeMs, signal, note } = settings;
   const beganMs = systemClock.monotonicMs();
-  const pool = new RigPool({ scenario, command, controllers }, note);
+  const pool = new TestbedPool({ scenario, command, controllers }, note);
   let search: Search | undefined;
   const searchAll = async (): Promise<void> => {
-    const others = await startRigs(pool, settings);
+    const others = await startTestbeds(pool, settings);
     for (let { settleMs } = settings; ;) {
       const clean = (): Promise<Run> => pool.run({ settleMs, patienceMs });
       // two clusters show the fields in which clusters differ

@@ -189,7 +189,7 @@ export function registerComponentCommands(program: Command): void {
   program
     .command('shake-rig', { hidden: true })
     .description('run plans for `kuorum shake`, which sends them to this process')
-    .action(async () => (await import('../../chaos/shake/rig/serve-rig.ts')).serveRig());
+    .action(async () => (await import('../../chaos/shake/testbed/serve-testbed.ts')).serveTestbed());
   program
     .command('try-node <families...>', { hidden: true })
     .description('report what works in the node around this process, which must be one for a trial')

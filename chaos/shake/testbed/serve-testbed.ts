@@ -1,36 +1,36 @@
 import { messageOf } from '../../../base/message-of.ts';
 import { statusAdvice } from '../../../library/apply-objects.ts';
 import type { Run } from '../run.ts';
-import { Rig } from './rig.ts';
-import type { RigOptions } from './rig.ts';
+import { Testbed } from './testbed.ts';
+import type { TestbedOptions } from './testbed.ts';
 import { Trial } from './trial.ts';
 import type { TrialOptions } from './trial.ts';
 
-export type RigRequest = { readonly rig: RigOptions; readonly trial?: TrialOptions };
-export type RigAnswer = { readonly run?: Run; readonly error?: string; readonly warnings?: readonly string[] };
+export type TestbedRequest = { readonly testbed: TestbedOptions; readonly trial?: TrialOptions };
+export type TestbedAnswer = { readonly run?: Run; readonly error?: string; readonly warnings?: readonly string[] };
 
 /** Runs the trials that the parent process sends, one at a time. The operator and the cluster end with that process. */
-export function serveRig(): Promise<never> {
+export function serveTestbed(): Promise<never> {
   process.title = 'kuorum shake';
-  let starting: Promise<Rig> | undefined;
-  let rig: Rig | undefined;
+  let starting: Promise<Testbed> | undefined;
+  let testbed: Testbed | undefined;
   const warnings = new Set<string>();
   // generated manifests have an empty status
   process.on('warning', ({ name, message }) => {
     if (name === 'KuorumWarning' && !message.endsWith(statusAdvice)) warnings.add(message);
   });
-  const answer = async ({ rig: options, trial }: RigRequest): Promise<RigAnswer> => {
-    rig = await (starting ??= Rig.start(options));
-    return { run: trial && (await new Trial(rig, trial).run()) };
+  const answer = async ({ testbed: options, trial }: TestbedRequest): Promise<TestbedAnswer> => {
+    testbed = await (starting ??= Testbed.start(options));
+    return { run: trial && (await new Trial(testbed, trial).run()) };
   };
-  process.on('message', (request: RigRequest) => {
+  process.on('message', (request: TestbedRequest) => {
     void answer(request)
       .catch((error: unknown) => ({ error: messageOf(error) }))
       .then((result) => process.connected && process.send?.({ ...result, warnings: [...warnings] }));
   });
-  process.on('exit', () => rig?.operator.kill());
+  process.on('exit', () => testbed?.operator.kill());
   return new Promise(() => {
-    const end = (): void => void Promise.resolve(rig?.stop()).finally(() => process.exit(0));
+    const end = (): void => void Promise.resolve(testbed?.stop()).finally(() => process.exit(0));
     for (const event of ['disconnect', 'SIGTERM', 'SIGINT', 'SIGHUP']) process.once(event, end);
   });
 }

@@ -16,11 +16,11 @@ import { History } from './history.ts';
 import { Operator } from './operator.ts';
 import { descendantsOf, isAnyRunnable } from '../../cluster/process-tree.ts';
 import { Proxy } from './proxy.ts';
-import { Rest } from './rest.ts';
+import { QuietTimer } from './quiet-timer.ts';
 import { Traffic } from './traffic.ts';
 import { withLocalWebhooks } from './webhooks.ts';
 
-export interface RigOptions {
+export interface TestbedOptions {
   readonly scenario: Scenario;
   readonly command: readonly string[];
   /** the cluster's own controllers, as in `--controllers` */
@@ -42,7 +42,7 @@ const [setupQuietMs, setupMsMax] = [200, 10_000];
 const tokenSeconds = 30 * 86_400;
 
 /** A cluster with the scenario's setup, a proxy before it, and the operator. It serves one run at a time. */
-export class Rig {
+export class Testbed {
   readonly scenario: Scenario;
   readonly history: History;
   readonly proxy: Proxy;
@@ -60,7 +60,7 @@ export class Rig {
   #marks: string[] = [];
   #prepared: Snapshot | undefined;
 
-  private constructor(cluster: RunningCluster, { scenario, command }: RigOptions) {
+  private constructor(cluster: RunningCluster, { scenario, command }: TestbedOptions) {
     const layout = loadState(cluster.dataDir);
     const folder = join(cluster.dataDir, 'operator');
     this.scenario = scenario;
@@ -84,20 +84,20 @@ export class Rig {
     this.operator = new Operator({ command, env, prepare: () => this.#newFiles(), onExit: (how) => this.onExit(how) });
   }
 
-  static async start(options: RigOptions): Promise<Rig> {
+  static async start(options: TestbedOptions): Promise<Testbed> {
     const { controllers } = options;
     process.env['KUORUM_INSTANT_PODS'] = '1';
     const cluster = await startCluster(controllers ? { flags: { 'kube-controller-manager': { controllers } } } : {});
-    const rig = new Rig(cluster, options);
+    const testbed = new Testbed(cluster, options);
     const { setup } = options.scenario;
-    await cluster.apply(...allRights, ...setup.map((object) => withLocalWebhooks(object, setup, rig.#tls.ca)));
-    await rig.history.start();
+    await cluster.apply(...allRights, ...setup.map((object) => withLocalWebhooks(object, setup, testbed.#tls.ca)));
+    await testbed.history.start();
     // on a busy machine, the snapshot's own wait may end before the setup's pods run
-    const rest = new Rest(rig.history, new Traffic(rig.history), () => rig.isBusy(true));
-    while (rest.quietMs < setupQuietMs && rest.totalMs < setupMsMax) await rest.tick();
-    rig.#prepared = await cluster.snapshot();
-    await rig.#writeKubeconfig(await rig.proxy.listen());
-    return rig;
+    const quiet = new QuietTimer(testbed.history, new Traffic(testbed.history), () => testbed.isBusy(true));
+    while (quiet.quietMs < setupQuietMs && quiet.totalMs < setupMsMax) await quiet.tick();
+    testbed.#prepared = await cluster.snapshot();
+    await testbed.#writeKubeconfig(await testbed.proxy.listen());
+    return testbed;
   }
 
   isBusy(withCluster: boolean): boolean {

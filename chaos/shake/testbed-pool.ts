@@ -2,9 +2,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { ownProgram } from '../../cluster/process.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { RigOptions } from './rig/rig.ts';
-import type { RigAnswer, RigRequest } from './rig/serve-rig.ts';
-import type { TrialOptions } from './rig/trial.ts';
+import type { TestbedOptions } from './testbed/testbed.ts';
+import type { TestbedAnswer, TestbedRequest } from './testbed/serve-testbed.ts';
+import type { TrialOptions } from './testbed/trial.ts';
 import type { Run } from './run.ts';
 
 const errorCharactersMax = 2000;
@@ -16,76 +16,80 @@ export function ownNetwork(): string[] | undefined {
   return spawnSync('unshare', [...args, 'true']).status === 0 ? ['unshare', ...args] : undefined;
 }
 
-/** The processes of the rigs. A trial runs on the next free one. */
-export class RigPool {
-  readonly #options: RigOptions;
+/** The processes of the testbeds. A trial runs on the next free one. */
+export class TestbedPool {
+  readonly #options: TestbedOptions;
   readonly #ends = new Map<ChildProcess, Promise<string>>();
   readonly #free: ChildProcess[] = [];
-  readonly #waiting: ((rig: ChildProcess) => void)[] = [];
+  readonly #waiting: ((testbed: ChildProcess) => void)[] = [];
   /** receives each warning of the API about the steps once */
   readonly #warn: (text: string) => void;
   readonly #warnings = new Set<string>();
   #isClosed = false;
 
-  constructor(options: RigOptions, warn: (text: string) => void) {
+  constructor(options: TestbedOptions, warn: (text: string) => void) {
     this.#warn = warn;
     this.#options = options;
   }
 
-  /** Starts a rig. `wrapper` is the command before its own. */
+  /** Starts a testbed. `wrapper` is the command before its own. */
   async add(wrapper: readonly string[] = []): Promise<void> {
     if (this.#isClosed) return;
     const { file, flags } = ownProgram();
     const [program, ...args] = [...wrapper, process.execPath, ...flags, file, 'shake-rig'];
-    // Ctrl-C is for this process, whose end the rig notices
-    const rig = spawn(program, args, {
+    // Ctrl-C is for this process, whose end the testbed notices
+    const testbed = spawn(program, args, {
       detached: true,
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     let errors = '';
-    rig.stderr?.on('data', (text: Buffer) => (errors = (errors + text.toString()).slice(-errorCharactersMax)));
+    testbed.stderr?.on('data', (text: Buffer) => (errors = (errors + text.toString()).slice(-errorCharactersMax)));
     this.#ends.set(
-      rig,
-      new Promise((resolve) => rig.once('exit', () => resolve(errors)).on('error', ({ message }) => resolve(message))),
+      testbed,
+      new Promise((resolve) =>
+        testbed.once('exit', () => resolve(errors)).on('error', ({ message }) => resolve(message)),
+      ),
     );
     // its first trial reports a failed start
-    await this.#ask(rig);
-    this.#release(rig, 'unshift');
+    await this.#ask(testbed);
+    this.#release(testbed, 'unshift');
   }
 
   /** `isUrgent` trials do not wait behind others. */
   async run(trial: TrialOptions, isUrgent = false): Promise<Run> {
-    const rig =
+    const testbed =
       this.#free.shift() ??
       (await new Promise<ChildProcess>((resolve) => this.#waiting[isUrgent ? 'unshift' : 'push'](resolve)));
-    const { run, error, warnings = [] } = await this.#ask(rig, trial);
+    const { run, error, warnings = [] } = await this.#ask(testbed, trial);
     for (const text of warnings.filter((one) => !this.#warnings.has(one))) {
       this.#warnings.add(text);
       this.#warn(text);
     }
-    this.#release(rig);
+    this.#release(testbed);
     if (run === undefined) throw new UserError(error ?? '');
     return run;
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const rig of this.#ends.keys()) if (rig.connected) rig.disconnect();
+    for (const testbed of this.#ends.keys()) if (testbed.connected) testbed.disconnect();
     await Promise.all(this.#ends.values());
   }
 
-  #ask(rig: ChildProcess, trial?: TrialOptions): Promise<RigAnswer> {
+  #ask(testbed: ChildProcess, trial?: TrialOptions): Promise<TestbedAnswer> {
     return new Promise((resolve) => {
-      rig.once('message', resolve).send({ rig: this.#options, trial } satisfies RigRequest, () => {});
-      void this.#ends.get(rig)?.then((errors) => resolve({ error: `the process of a cluster has ended: ${errors}` }));
+      testbed.once('message', resolve).send({ testbed: this.#options, trial } satisfies TestbedRequest, () => {});
+      void this.#ends
+        .get(testbed)
+        ?.then((errors) => resolve({ error: `the process of a cluster has ended: ${errors}` }));
     });
   }
 
-  /** A new rig takes the next trial. */
-  #release(rig: ChildProcess, place: 'push' | 'unshift' = 'push'): void {
+  /** A new testbed takes the next trial. */
+  #release(testbed: ChildProcess, place: 'push' | 'unshift' = 'push'): void {
     const next = this.#waiting.shift();
-    if (next === undefined) this.#free[place](rig);
-    else next(rig);
+    if (next === undefined) this.#free[place](testbed);
+    else next(testbed);
   }
 }

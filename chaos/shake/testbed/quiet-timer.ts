@@ -22,7 +22,7 @@ const restlessFrom = 5;
  *     a request is under way, or a thread is runnable              time hardly counts
  *     a repeated request                                           counts a little: the operator polls or retries
  */
-export class Rest {
+export class QuietTimer {
   quietMs = 0;
   /** the same, but never set back */
   totalMs = 0;

@@ -12,8 +12,8 @@ import { Injector } from './faults.ts';
 import { changesMax } from './history.ts';
 import { listensOnFixedPort } from '../../cluster/process-tree.ts';
 import { lastLines } from './operator.ts';
-import { Rest } from './rest.ts';
-import type { Rig } from './rig.ts';
+import { QuietTimer } from './quiet-timer.ts';
+import type { Testbed } from './testbed.ts';
 import { Traffic } from './traffic.ts';
 
 export interface TrialOptions {
@@ -25,11 +25,11 @@ export interface TrialOptions {
   readonly settleMs: number;
   /** the quiet time for a state that seems wrong; the second one if a write has failed, since retries have long timers */
   readonly patienceMs: readonly [number, number];
-  /** true if an alarm needs that patience, too */
+  /** true if a mismatch needs that patience, too */
   readonly isPatient?: boolean;
   /** the run ends with this step. With a reference and without a fault, it waits there with patience for late changes */
   readonly lastStep?: number;
-  /** the file for the recording of an alarm */
+  /** the file for the recording of a mismatch */
   readonly recording?: string;
 }
 
@@ -46,12 +46,12 @@ const lastingChangesMax = 100;
 
 /** One run: the operator starts in a cluster with the setup, and the steps follow, each when all is at rest. */
 export class Trial {
-  readonly #rig: Rig;
+  readonly #testbed: Testbed;
   readonly #options: TrialOptions;
   readonly #traffic: Traffic;
   readonly #injector: Injector;
   readonly #revisions: number[] = [];
-  #rest: Rest;
+  #quiet: QuietTimer;
   /** counts starts and kills, so that a late restart can see that it is no longer wanted */
   #life = 0;
   #hasStarted = false;
@@ -62,13 +62,13 @@ export class Trial {
   /** the objects that the last step has deleted */
   #deleted: Step['objects'] = [];
 
-  constructor(rig: Rig, options: TrialOptions) {
-    const { proxy, history } = rig;
+  constructor(testbed: Testbed, options: TrialOptions) {
+    const { proxy, history } = testbed;
     const traffic = new Traffic(history);
-    this.#rig = rig;
+    this.#testbed = testbed;
     this.#options = options;
     this.#traffic = traffic;
-    this.#rest = this.#newRest();
+    this.#quiet = this.#newQuietTimer();
     this.#injector = new Injector(options.faults ?? [], {
       proxy,
       history,
@@ -77,44 +77,44 @@ export class Trial {
       revisions: this.#revisions,
       kill: () => this.#kill(),
       start: () => this.#start(),
-      note: (text) => rig.note(text),
+      note: (text) => testbed.note(text),
     });
   }
 
   async run(): Promise<Run> {
-    const { history, operator, scenario } = this.#rig;
+    const { history, operator, scenario } = this.#testbed;
     const { lastStep = scenario.steps.length, recording, reference, faults } = this.#options;
     const beganMs = systemClock.monotonicMs();
-    await this.#rig.reset();
+    await this.#testbed.reset();
     this.#connect();
     const steps: (StepOutcome | undefined)[] = [];
-    let alarm: Run['alarm'];
+    let mismatch: Run['mismatch'];
     try {
       this.#start();
       for (let step = 0; step <= lastStep; step++) {
         const differences = await this.#step(step);
         this.#revisions.push(history.revision);
         steps.push(differences && this.#outcome());
-        if (differences?.length) alarm = { step, differences: [...(alarm?.differences ?? []), ...differences] };
-        if (alarm && faults) break;
+        if (differences?.length) mismatch = { step, differences: [...(mismatch?.differences ?? []), ...differences] };
+        if (mismatch && faults) break;
       }
       const listens = !reference && listensOnFixedPort(operator.pids);
-      if (alarm && recording) await this.#rig.record(recording);
+      if (mismatch && recording) await this.#testbed.record(recording);
       const { writes, acts, created, locks, watches, oldLists } = this.#traffic;
-      const kinds = reference ? new Map<string, string>() : await this.#rig.kinds();
+      const kinds = reference ? new Map<string, string>() : await this.#testbed.kinds();
       const watched = [...kinds].flatMap(([resource, kind]) =>
         watches.has(resource) ? [{ resource, kind, allowsOld: oldLists.has(resource) }] : [],
       );
       const { injected } = this.#injector;
       const [electsLeader, durationMs] = [locks.size > 0, Math.round(systemClock.monotonicMs() - beganMs)];
-      return { steps, writes, acts, created, watched, electsLeader, listens, injected, durationMs, alarm };
+      return { steps, writes, acts, created, watched, electsLeader, listens, injected, durationMs, mismatch };
     } finally {
       await this.#kill();
     }
   }
 
   #connect(): void {
-    const [{ proxy }, traffic, injector] = [this.#rig, this.#traffic, this.#injector];
+    const [{ proxy }, traffic, injector] = [this.#testbed, this.#traffic, this.#injector];
     proxy.onRequest = (request) => {
       traffic.noteRequest(request);
       this.#hasStarted ||= traffic.hasAsked;
@@ -122,16 +122,16 @@ export class Trial {
     proxy.intercept = async (request, forward) => {
       const attempt = traffic.attemptOf(request);
       if (attempt === undefined) injector.beforeRead(request);
-      else this.#reactionMs ??= this.#rest.totalMs;
+      else this.#reactionMs ??= this.#quiet.totalMs;
       const answer = await (attempt
         ? injector.write(attempt, () => traffic.write(request, attempt, forward))
         : forward());
       if (answer !== undefined) traffic.noteAnswer(request, answer, attempt);
       return answer;
     };
-    this.#rig.onExit = (how) => {
-      this.#rig.note(`the operator ${how}`);
-      this.#restartLater().catch((error: unknown) => this.#rig.note(messageOf(error)));
+    this.#testbed.onExit = (how) => {
+      this.#testbed.note(`the operator ${how}`);
+      this.#restartLater().catch((error: unknown) => this.#testbed.note(messageOf(error)));
     };
   }
 
@@ -139,14 +139,14 @@ export class Trial {
     this.#life++;
     this.#hasStarted = false;
     this.#traffic.forgetRequests();
-    this.#rest.restart();
-    this.#rig.note('the operator starts');
-    this.#rig.operator.start();
+    this.#quiet.restart();
+    this.#testbed.note('the operator starts');
+    this.#testbed.operator.start();
   }
 
   /** Kills the operator. Its locks go, as if their time had run out. */
   async #kill(): Promise<void> {
-    const { operator, proxy, history } = this.#rig;
+    const { operator, proxy, history } = this.#testbed;
     const { pids } = operator;
     this.#life++;
     this.#hasStarted = false;
@@ -166,38 +166,38 @@ export class Trial {
     const life = this.#life;
     this.#hasStarted = hadStarted;
     await Promise.all([killed, sleep(restartDelayMs)]);
-    if (life === this.#life) this.#rig.operator.start();
+    if (life === this.#life) this.#testbed.operator.start();
   }
 
   /** Resolves with the differences at the step's end, or undefined if the fault goes on. */
   async #step(number: number): Promise<Difference[] | undefined> {
-    const step = this.#rig.scenario.steps[number - 1];
+    const step = this.#testbed.scenario.steps[number - 1];
     const injector = this.#injector;
     this.#traffic.beginStep(number);
-    this.#rest = this.#newRest();
+    this.#quiet = this.#newQuietTimer();
     this.#reactionMs = undefined;
     await injector.beforeStep(number);
     if (step !== undefined) {
-      this.#rig.note(`step ${step.name}`);
+      this.#testbed.note(`step ${step.name}`);
       const refusal = await this.#perform(step);
       if (refusal !== undefined && !this.#options.reference) throw this.#refusal(`${step.name} fails`, [refusal]);
       if (refusal !== undefined)
         return [{ symptom: step.name, text: `${step.name} fails: ${refusal}`, isFinal: false }];
     }
     if (injector.outlasts(number)) {
-      await this.#until(() => this.#rest.quietMs >= shortMs);
+      await this.#until(() => this.#quiet.quietMs >= shortMs);
       return undefined;
     }
     this.#compared.push({ from: (this.#compared.at(-1)?.to ?? -1) + 1, to: number });
     let differences = await this.#settle();
-    this.#watched = [...this.#rig.proxy.watchedResources];
+    this.#watched = [...this.#testbed.proxy.watchedResources];
     while (differences.length === 0 && (await injector.afterStep(number))) differences = await this.#settle();
     return differences;
   }
 
   /** Resolves with the API's refusal, if it stays. A step may need the operator, for its webhooks, finalizers or objects. */
   async #perform(step: Step): Promise<string | undefined> {
-    const { history } = this.#rig;
+    const { history } = this.#testbed;
     const exists = ({ kind, metadata }: Step['objects'][number]): boolean =>
       ['', metadata.namespace ?? 'default'].some((namespace) =>
         history.named(metadata.name, namespace).some(([, object]) => object.kind === kind),
@@ -207,8 +207,8 @@ export class Trial {
     if (isHeldUp && this.#injector.isLasting) await this.#endFault();
     this.#deleted = step.action === 'delete' ? step.objects : [];
     for (let tries = 1; ; tries++) {
-      const refusal = await this.#rig.perform(step).then(() => undefined, messageOf);
-      this.#rest.restart();
+      const refusal = await this.#testbed.perform(step).then(() => undefined, messageOf);
+      this.#quiet.restart();
       if (refusal === undefined || tries === 4) return refusal;
       await this.#endFault();
     }
@@ -216,27 +216,27 @@ export class Trial {
 
   async #endFault(): Promise<void> {
     await this.#injector.end();
-    this.#rest.restart();
-    await this.#until(() => this.#isUp() && this.#rest.quietMs >= startedMs);
+    this.#quiet.restart();
+    await this.#until(() => this.#isUp() && this.#quiet.quietMs >= startedMs);
   }
 
   /** True if the operator has all watches that it had before, or if it seems to need no more. */
   #isUp(): boolean {
-    const open = this.#rig.proxy.watchedResources;
+    const open = this.#testbed.proxy.watchedResources;
     const hasAll = this.#traffic.step === 0 ? open.size > 0 : this.#watched.every((resource) => open.has(resource));
-    return this.#hasStarted && (hasAll || this.#rest.quietMs >= startedMs);
+    return this.#hasStarted && (hasAll || this.#quiet.quietMs >= startedMs);
   }
 
   /** Resolves with false if the step has taken too long. */
   async #until(isDone: () => boolean): Promise<boolean> {
-    const { operator, history } = this.#rig;
+    const { operator, history } = this.#testbed;
     const { reference, patienceMs } = this.#options;
-    const untilMs = this.#rest.totalMs + stepMsMax + patienceMs[1];
-    while (this.#rest.totalMs < untilMs && history.changes.length < changesMax) {
-      await this.#rest.tick();
+    const untilMs = this.#quiet.totalMs + stepMsMax + patienceMs[1];
+    while (this.#quiet.totalMs < untilMs && history.changes.length < changesMax) {
+      await this.#quiet.tick();
       const { failures } = operator;
       if (!reference && failures.length >= failuresMax) throw this.#refusal(`the operator ${failures[0]}`);
-      if (!reference && !this.#hasStarted && this.#rest.quietMs > patienceMs[0]) {
+      if (!reference && !this.#hasStarted && this.#quiet.quietMs > patienceMs[0]) {
         const { lastRequest } = this.#traffic;
         throw this.#refusal(
           lastRequest === undefined
@@ -252,7 +252,7 @@ export class Trial {
   async #settle(): Promise<Difference[]> {
     const { reference, faults: [fault] = [], settleMs, patienceMs, isPatient, lastStep } = this.#options;
     if (reference === undefined) return this.#settleClean();
-    const [{ history }, traffic, injector, rest] = [this.#rig, this.#traffic, this.#injector, this.#rest];
+    const [{ history }, traffic, injector, quiet] = [this.#testbed, this.#traffic, this.#injector, this.#quiet];
     const quickMs = Math.min(settleMs, shortMs + 1.5 * reference.reactionMs);
     const isWaitingForLate = fault === undefined && traffic.step === lastStep;
     let judged = { changes: -1, differences: [] as Difference[] };
@@ -263,28 +263,30 @@ export class Trial {
       return judged.differences;
     };
     const isAtRest = (): boolean => {
-      if (rest.quietMs < quickMs) return false;
+      if (quiet.quietMs < quickMs) return false;
       const longMs =
         isPatient || isWaitingForLate ? patienceMs[traffic.failedWrites.size > 0 && fault ? 1 : 0] : settleMs;
-      if (rest.quietMs >= Math.max(longMs, settleMs)) return true;
+      if (quiet.quietMs >= Math.max(longMs, settleMs)) return true;
       if (isWaitingForLate || !this.#isUp()) return false;
-      return differences().length === 0 || (differences()[0]!.isFinal && rest.quietMs >= Math.min(settleMs, startedMs));
+      return (
+        differences().length === 0 || (differences()[0]!.isFinal && quiet.quietMs >= Math.min(settleMs, startedMs))
+      );
     };
     for (;;) {
       const changesLimit = history.changes.length + lastingChangesMax;
       const isFaultOver = (): boolean =>
         history.changes.length > changesLimit ||
-        (injector.keepsDown ? rest.quietMs >= shortMs : rest.quietMs >= 2 * quickMs && this.#isUp());
+        (injector.keepsDown ? quiet.quietMs >= shortMs : quiet.quietMs >= 2 * quickMs && this.#isUp());
       const hasRested = await this.#until(() => (injector.isLasting ? isFaultOver() : isAtRest()));
       if (!injector.isLasting) return hasRested ? differences() : [this.#neverRests()];
       await injector.end();
-      rest.restart();
+      quiet.restart();
     }
   }
 
   /** Waits for the end of a step of the reference. Throws if it is unhealthy. */
   async #settleClean(): Promise<Difference[]> {
-    const [{ history, scenario }, traffic, rest] = [this.#rig, this.#traffic, this.#rest];
+    const [{ history, scenario }, traffic, quiet] = [this.#testbed, this.#traffic, this.#quiet];
     const { settleMs, patienceMs, lastStep } = this.#options;
     const problems = (): string[] => {
       const isLast = traffic.step === scenario.steps.length && lastStep === undefined;
@@ -297,13 +299,13 @@ export class Trial {
       ];
     };
     const hasRested = await this.#until(() => {
-      const isWatching = this.#rig.proxy.watchedResources.size > 0;
+      const isWatching = this.#testbed.proxy.watchedResources.size > 0;
       const usualMs = traffic.step === 0 && isWatching ? Math.min(startedMs, settleMs) : settleMs;
-      if (!this.#hasStarted || rest.quietMs < usualMs) return false;
+      if (!this.#hasStarted || quiet.quietMs < usualMs) return false;
       // waiting brings no rights
       if (traffic.refusals.some((text) => /: 403 .* cannot /.test(text))) return true;
       // an operator that polls may not have looked yet
-      return rest.quietMs >= patienceMs[0] || ((isWatching || traffic.hasAsked) && problems().length === 0);
+      return quiet.quietMs >= patienceMs[0] || ((isWatching || traffic.hasAsked) && problems().length === 0);
     });
     const found = hasRested ? problems() : [this.#neverRests().text];
     const where = traffic.step === 0 ? "the operator's start" : scenario.steps[traffic.step - 1]?.name;
@@ -312,13 +314,13 @@ export class Trial {
   }
 
   #neverRests(): Difference {
-    const { before, after } = this.#rig.history.changes.at(-1) ?? {};
+    const { before, after } = this.#testbed.history.changes.at(-1) ?? {};
     const id = idOf(namedOf(after ?? before ?? {}), this.#options.reference?.naming);
     return { symptom: 'no rest', text: `the cluster never comes to rest; its last change is to ${id}`, isFinal: true };
   }
 
   #refusal(what: string, reasons: readonly string[] = []): UserError {
-    const output = lastLines(this.#rig.operator.log, 12);
+    const output = lastLines(this.#testbed.operator.log, 12);
     const lines = [
       ...reasons.slice(0, 8),
       ...(output.length > 0 ? ['its last output:', ...output.map((line) => `  ${line}`)] : []),
@@ -332,12 +334,12 @@ export class Trial {
     const turns = Object.fromEntries(
       [...byKind].map(([kind, all]) => [kind, all.filter(({ isTurn }) => isTurn).length]),
     );
-    const { restless, pauseMs } = this.#rest;
-    const objects = this.#options.faults ? [] : this.#rig.history.objects;
+    const { restless, pauseMs } = this.#quiet;
+    const objects = this.#options.faults ? [] : this.#testbed.history.objects;
     return { objects, restless, turns, pauseMs, reactionMs: step === 0 ? 0 : (this.#reactionMs ?? 0) };
   }
 
-  #newRest(): Rest {
-    return new Rest(this.#rig.history, this.#traffic, (withCluster) => this.#rig.isBusy(withCluster));
+  #newQuietTimer(): QuietTimer {
+    return new QuietTimer(this.#testbed.history, this.#traffic, (withCluster) => this.#testbed.isBusy(withCluster));
   }
 }

@@ -115,10 +115,10 @@ export class Injector {
       'write' in fault &&
       writeId(attempt, naming) === fault.write &&
       traffic.writes.filter((write) => writeId(write, naming) === fault.write).length >= fault.occurrence - 1;
-    return isTarget ? this.#strike(fault.type, attempt, send) : (await send()).answer;
+    return isTarget ? this.#inject(fault.type, attempt, send) : (await send()).answer;
   }
 
-  async #strike(type: WriteFault, { key }: Attempt, send: Send): Promise<Answer | undefined> {
+  async #inject(type: WriteFault, { key }: Attempt, send: Send): Promise<Answer | undefined> {
     const stage = this.#stage;
     if (type === 'crash' || type === 'lost') {
       const { answer, hasChanged } = await send();
