@@ -3,15 +3,17 @@ import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { historyText } from './history.ts';
 
 /** The lines for writes of one object, without time and revision. Undefined is its deletion. */
-function linesOf(...states: (object | undefined)[]): string[] {
+function markedLinesOf(marks: string, ...states: (object | undefined)[]): string[] {
   const records = states.map((state, index) => ({
     main: index + 2,
     tombstone: state === undefined,
     kv: { key: Buffer.from('key'), value: Buffer.from(JSON.stringify(state ?? '')) },
   }));
   const backup = { compactRevision: () => 0, records: () => records } as unknown as BackupFile;
-  return [...historyText(backup)].map((line) => line.replace(/^\s+\d+\s+/, ''));
+  return [...historyText(backup, undefined, marks)].map((line) => line.replace(/^\s+\d+\s+/, ''));
 }
+
+const linesOf = (...states: (object | undefined)[]): string[] => markedLinesOf('', ...states);
 
 void t.test('a history names the finalizers whose removal has deleted an object', async (t) => {
   const shop = (finalizers: string[]) => ({ kind: 'Shop', metadata: { name: 'a', finalizers } });
@@ -28,5 +30,36 @@ void t.test("a history of all objects leaves out nodes' heartbeats", async (t) =
   t.strictSame(linesOf(node('True', '1'), node('True', '2'), node('False', '3')), [
     'Node a created',
     'Node a changed: status.conditions[Ready].status, status.conditions[Ready].lastHeartbeatTime',
+  ]);
+});
+
+void t.test('a history names who has deleted an object, if the marks say so', async (t) => {
+  const lines = markedLinesOf(
+    '2 step 02-delete.yaml\n3 by the operator\n',
+    { kind: 'Shop', metadata: { name: 'a' } },
+    undefined,
+  );
+  t.strictSame(
+    lines.map((line) => line.trim()),
+    ['Shop a created', '--- step 02-delete.yaml', 'Shop a deleted by the operator'],
+  );
+});
+
+void t.test('a history of all objects leaves out new times in annotations', async (t) => {
+  const shop = (at: string, size: number) => ({
+    kind: 'Shop',
+    metadata: { name: 'a', annotations: { 'x.test/at': at } },
+    size,
+  });
+  const states = [
+    shop('2026-01-02T03:04:05Z', 1),
+    shop('2026-01-02T03:04:06Z', 1),
+    shop('1798257739', 2),
+    shop('never', 2),
+  ];
+  t.strictSame(linesOf(...states), [
+    'Shop a created',
+    'Shop a changed: size',
+    'Shop a changed: metadata.annotations.x.test/at',
   ]);
 });

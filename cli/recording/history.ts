@@ -86,12 +86,20 @@ export function isNamed({ kind = '', metadata }: KubeObject, target: string): bo
 /** These change all the time, or belong to every cluster. */
 const noisyKinds = new Set(['Lease', 'Event', 'APIService', 'ServiceCIDR', 'IPAddress']);
 const isHeartbeat = (line: string): boolean => line.includes('.lastHeartbeatTime: ');
+/** A date with a time, or seconds to nanoseconds since 1970. */
+const timeValue = String.raw`"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d[^"]*|(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?)"`;
+const newTimeInAnnotation = new RegExp(String.raw`^metadata\.annotations\..*: ${timeValue} → ${timeValue}$`);
+function changesOnlyTimes(before: KubeObject, after: KubeObject): boolean {
+  const lines = shownChanges(before, after);
+  return lines.length > 0 && lines.every((line) => newTimeInAnnotation.test(line));
+}
 const isNoise = ({ object, object: { kind = '', metadata }, before, verb, by }: ObjectChange): boolean =>
   verb === 'was there' ||
   noisyKinds.has(kind) ||
   metadata?.namespace?.startsWith('kube-') === true ||
   ['kubernetes', 'kube-root-ca.crt'].includes(metadata?.name ?? '') ||
   (verb === 'created' && by === 'kube-apiserver') ||
+  (verb === 'changed' && changesOnlyTimes(before!, object)) ||
   (verb === 'changed' && kind === 'Node' && shownChanges(before!, object).every(isHeartbeat));
 const fieldsMax = 20;
 const pathsMax = 2;
@@ -117,8 +125,9 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
   if (verb !== 'changed' || before === undefined) return line;
   const fields = shownChanges(before, object);
   if (!isDetailed) {
-    const paths = fields.slice(0, pathsMax).map((field) => field.slice(0, field.indexOf(': ')));
-    return paths.length === 0 ? line : `${line}: ${paths.join(', ')}${fields.length > pathsMax ? ', …' : ''}`;
+    const telling = fields.filter((field) => !newTimeInAnnotation.test(field));
+    const paths = telling.slice(0, pathsMax).map((field) => field.slice(0, field.indexOf(': ')));
+    return paths.length === 0 ? line : `${line}: ${paths.join(', ')}${telling.length > pathsMax ? ', …' : ''}`;
   }
   const more = fields.length > fieldsMax ? [`… and ${fields.length - fieldsMax} more fields`] : [];
   return [line, ...[...fields.slice(0, fieldsMax), ...more].map((field) => `${' '.repeat(18)}${field}`)].join('\n');
@@ -126,10 +135,13 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
 
 /**
  * Yields the lines about one object, or about all without their values. `marks` has lines such as `318 fault: crash`, whose texts follow the
- * change of that revision.
+ * change of that revision, and such as `320 by the operator`, which name the author of a deletion.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {
-  const waiting = [...marks.matchAll(/^(\d+) (.+)$/gm)];
+  const waiting = [...marks.matchAll(/^(\d+) (?!by )(.+)$/gm)];
+  const authors = new Map(
+    [...marks.matchAll(/^(\d+) by (.+)$/gm)].map(([, revision, name]) => [Number(revision), name]),
+  );
   function* marksBefore(revision: number): Generator<string> {
     while (Number(waiting[0]?.[1]) < revision) yield `${' '.repeat(18)}--- ${waiting.shift()![2]}`;
   }
@@ -138,7 +150,7 @@ export function* historyText(backup: BackupFile, target?: string, marks = ''): G
     if (target === undefined ? isNoise(change) : !isNamed(change.object, target)) continue;
     isFound = true;
     yield* marksBefore(change.revision);
-    yield changeText(change, target !== undefined);
+    yield changeText({ ...change, by: authors.get(change.revision) ?? change.by }, target !== undefined);
   }
   if (isFound) yield* marksBefore(Infinity);
 }
