@@ -6,7 +6,7 @@ export interface ShakeOptions {
   readonly command: readonly string[];
   /** Variables for the operator, besides those of this process. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Starts no further plan after this time. Default: all plans run. */
+  /** Ends the run within this time, unless the first run without faults takes longer. Default: all plans run. */
   readonly time?: string;
   /** Runs only these plans: ids, or their first parts such as `crash` or `crash:2`. */
   readonly plans?: readonly string[];
@@ -52,10 +52,17 @@ export interface ShakePlan {
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
   /** Its share of its first run, in which other steps may have the faults of other plans. */
   readonly durationMs: number;
+  /** Only with `not run`: a difference that the plan has shown once, when the run ended before its repetition. */
+  readonly unconfirmed?: string;
 }
 
 export interface ShakeResult {
+  /** The number of plans that did not run. Empty `findings` say nothing about them. */
+  readonly notRun: number;
+  /** What went wrong without any fault: failed requests, errors in the operator's output, steps without an effect. */
+  readonly warnings: readonly string[];
   readonly findings: readonly ShakeFinding[];
+  /** In the order in which they began. */
   readonly plans: readonly ShakePlan[];
   readonly durationMs: number;
 }

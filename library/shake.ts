@@ -20,6 +20,8 @@ const flagNames = [
   'junit',
 ] as const;
 
+const kebabCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+
 /** See shake-types.ts. It runs `kuorum shake`, so that a test loads little. */
 export async function shake(options: ShakeOptions): Promise<ShakeResult> {
   checkOptions('shake', options, [...flagNames, 'command', 'env', 'plans', 'signal']);
@@ -30,7 +32,7 @@ export async function shake(options: ShakeOptions): Promise<ShakeResult> {
   const json = join(folder, 'result.json');
   const given = flagNames.filter((name) => options[name] !== undefined);
   const args = [
-    ...given.map((name) => `--${name.replace('A', '-a')}=${options[name]}`),
+    ...given.map((name) => `--${kebabCase(name)}=${options[name]}`),
     ...plans.map((plan) => `--plan=${plan}`),
   ];
   const { file, flags } = ownProgram();

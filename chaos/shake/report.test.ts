@@ -1,20 +1,31 @@
 import t from 'tap';
-import type { ShakePlan } from '../../library/shake-types.ts';
-import { summary } from './report.ts';
+import type { ShakePlan, ShakeResult } from '../../library/shake-types.ts';
+import { junitReport, summary } from './report.ts';
 
-const plan = (outcome: ShakePlan['outcome'], durationMs: number): ShakePlan => ({
-  id: '',
-  text: '',
-  outcome,
-  durationMs,
+const passed: ShakePlan = { id: 'crash:1', text: '', outcome: 'passed', durationMs: 500 };
+const notRun: ShakePlan = { id: 'down:1', text: '', outcome: 'not run', durationMs: 0 };
+const resultOf = (...plans: ShakePlan[]): ShakeResult => ({
+  notRun: plans.filter(({ outcome }) => outcome === 'not run').length,
+  warnings: [],
+  findings: [],
+  plans,
+  durationMs: 2000,
 });
-const lastLine = (...plans: ShakePlan[]) => summary({ findings: [], plans, durationMs: 1 }).split('\n').at(-1);
 
-void t.test('the last line of a summary names the plans that did not run', async (t) => {
-  t.equal(lastLine(plan('passed', 5)), 'No findings.');
-  t.equal(lastLine(plan('passed', 5), plan('not run', 0)), 'No findings so far, but 1 of 2 plans did not run.');
-  t.equal(
-    lastLine(plan('not run', 5), plan('not run', 0)),
-    'No findings so far, but 2 of 2 plans did not run to the end; 1 raised an alarm that is not confirmed.',
-  );
+void t.test('a summary says first how many plans did not run', async (t) => {
+  const lines = (...plans: ShakePlan[]): string[] => summary(resultOf(...plans)).split('\n');
+  const ran = '1 plan in 2 s, a median of 0.5 s each: 1 passed';
+  t.strictSame(lines(passed), [ran, 'No findings.']);
+  t.strictSame(lines(passed, notRun), ['1 of 2 plans did not run.', ran, 'No findings in the other 1.']);
+  t.strictSame(lines({ ...notRun, unconfirmed: 'Secret a is gone' }), [
+    '1 of 1 plan did not run.',
+    'Nothing was tested: the run ended before the first plan was decided.',
+    'Seen once, but not confirmed before the end:',
+    '  Secret a is gone (--plan down:1)',
+  ]);
+});
+
+void t.test('JUnit has the plans that did not run first, and the warnings', async (t) => {
+  const text = junitReport({ ...resultOf(passed, notRun), warnings: ['a <warning>'] }, 'kuorum');
+  t.match(text, /skipped="1".*name="notRun" value="1".*name="down:1".*name="crash:1".*a &\S+warning/s);
 });

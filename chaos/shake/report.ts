@@ -17,30 +17,46 @@ export function findingDetails({ step, differences, recording, repeat }: ShakeFi
   ];
 }
 
-export function summary({ findings, plans, durationMs }: ShakeResult): string {
+/** Such as `93 of 125 plans did not run.` Undefined if all have run. */
+function notRunText({ notRun, plans }: ShakeResult): string | undefined {
+  return notRun === 0 ? undefined : `${notRun} of ${counted(plans.length, 'plan')} did not run.`;
+}
+
+function verdictText({ notRun, findings, plans }: ShakeResult): string {
+  if (findings.length > 0) return `${counted(findings.length, 'finding')}${notRun > 0 ? ' so far' : ''}:`;
+  if (notRun === plans.length) return 'Nothing was tested: the run ended before the first plan was decided.';
+  return notRun > 0 ? `No findings in the other ${plans.length - notRun}.` : 'No findings.';
+}
+
+export function summary(result: ShakeResult): string {
+  const { notRun, warnings, findings, plans, durationMs } = result;
   const count = (outcome: ShakePlan['outcome']): number => plans.filter((plan) => plan.outcome === outcome).length;
   const times = plans.flatMap((plan) => plan.durationMs || []).sort((a, b) => a - b);
-  const outcomes = (['passed', 'failed', 'not reached', 'not run'] as const).filter((one) => count(one) > 0);
+  const outcomes = (['passed', 'failed', 'not reached'] as const).filter((one) => count(one) > 0);
   const median = `${((times[times.length >> 1] ?? 0) / 1000).toFixed(1)} s`;
-  const [left, all] = [count('not run'), counted(plans.length, 'plan')];
-  const alarms = plans.filter((plan) => plan.outcome === 'not run' && plan.durationMs > 0).length;
-  const open = alarms === 0 ? '' : ` to the end; ${alarms} raised an alarm that is not confirmed`;
-  const rest = `${left} of ${all} did not run${open}`;
-  const none = left === 0 ? 'No findings.' : `No findings so far, but ${rest}.`;
+  const ran = `${counted(plans.length - notRun, 'plan')} in ${Math.round(durationMs / 1000)} s, a median of ${median} each`;
+  const unconfirmed = plans.filter((plan) => plan.unconfirmed !== undefined);
   return [
-    `${left > 0 ? `${plans.length - left} of ` : ''}${all} in ${Math.round(durationMs / 1000)} s, a median of ${median} each: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
-    findings.length === 0 ? none : `${counted(findings.length, 'finding')}:`,
+    notRunText(result),
+    outcomes.length > 0 && `${ran}: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
+    warnings.length > 0 && 'The runs without faults had warnings. Code that they did not reach is not tested.',
+    verdictText(result),
     ...findings.map(({ text, plans: ids }, index) => `  ${index + 1}. ${text} (${counted(ids.length, 'plan')})`),
-    ...(left > 0 && findings.length > 0 ? [`There may be more: ${rest}.`] : []),
-  ].join('\n');
+    unconfirmed.length > 0 && 'Seen once, but not confirmed before the end:',
+    ...unconfirmed.slice(0, differencesMax).map((plan) => `  ${plan.unconfirmed} (--plan ${shellQuote(plan.id)})`),
+  ]
+    .filter(Boolean)
+    .join('\n');
 }
 
 /** XML has no way to write control characters. */
 const xml = (text: string): string => escapeText(text).replace(/[^\P{Cc}\n\t]/gu, '?');
 
-/** Returns a test case for each plan. */
-export function junitReport({ findings, plans, durationMs }: ShakeResult, program: string): string {
-  const cases = plans.map(({ id, text, outcome, durationMs: ms }) => {
+/** Returns a test case for each plan. Those that did not run come first, and the suite's first property counts them. */
+export function junitReport(result: ShakeResult, program: string): string {
+  const { notRun, warnings, findings, plans, durationMs } = result;
+  const ordered = plans.toSorted((a, b) => Number(b.outcome === 'not run') - Number(a.outcome === 'not run'));
+  const cases = ordered.map(({ id, text, outcome, durationMs: ms }) => {
     const finding = findings.find((one) => one.plans.includes(id));
     const body = finding
       ? `<failure message="${xml(`${text}, ${finding.differences[0]}`)}">${xml([finding.plans[0] === id ? finding.text : `It has the same symptom as this plan: ${finding.text}`, ...findingDetails(finding, program)].join('\n'))}</failure>`
@@ -51,6 +67,12 @@ export function junitReport({ findings, plans, durationMs }: ShakeResult, progra
   });
   const count = (pattern: RegExp): number => plans.filter(({ outcome }) => pattern.test(outcome)).length;
   const counts = `tests="${plans.length}" failures="${count(/failed/)}" errors="0" skipped="${count(/^not/)}" time="${durationMs / 1000}"`;
-  const suite = [`  <testsuite name="kuorum shake" ${counts}>`, ...cases, '  </testsuite>'];
+  const suite = [
+    `  <testsuite name="kuorum shake" ${counts}>`,
+    `    <properties><property name="notRun" value="${notRun}"/></properties>`,
+    ...cases,
+    `    <system-out>${xml([summary(result), ...warnings].join('\n'))}</system-out>`,
+    '  </testsuite>',
+  ];
   return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...suite, '</testsuites>', ''].join('\n');
 }

@@ -81,6 +81,10 @@ export interface Run {
   /** all objects that were created */
   readonly created: readonly Named[];
   readonly watched: readonly Watched[];
+  /** such as `list /apis/policy/v1beta1/poddisruptionbudgets: 404 …`, without the answers that every client expects */
+  readonly failedRequests: readonly string[];
+  /** the lines of the operator's output that report errors; only in runs for the reference */
+  readonly errorLines: readonly string[];
   readonly electsLeader: boolean;
   /** true if the operator listens on a fixed port */
   readonly listens: boolean;

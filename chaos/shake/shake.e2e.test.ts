@@ -1,8 +1,9 @@
 /** A few plans of `kuorum shake`; shake.slow.test.ts runs all of them for more operators. */
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { kuorum } from '../../testing/local-cluster.ts';
+import { ownNetwork } from './testbed-pool.ts';
 import { shakeOperator, testingFile } from './testing/shake-operator.ts';
 
 t.setTimeout(900_000); // for a file that hangs; busy machines are slow
@@ -39,6 +40,8 @@ void t.test('kuorum shake finds a crash between two writes, and keeps its record
 
 void t.test('shake() finds a deletion after a restart with old state, although the end state is right', async (t) => {
   const { findings } = await shakeOperator(t, 'time-travel', { plans: ['old-state:2:shops.example.test:1'] });
+  const history = await kuorum(['replay', findings[0]!.recording, '--history'], 200_000);
+  t.match(history.stdout, /PersistentVolumeClaim default\/shop-1 \w+ by the operator/);
   t.strictSame(
     findings.map(({ differences }) => differences),
     [['PersistentVolumeClaim shop-1 is deleted, although it is still needed']],
@@ -48,6 +51,37 @@ void t.test('shake() finds a deletion after a restart with old state, although t
 void t.test('shake() refuses an operator that does nothing, since every plan would pass', async (t) => {
   await t.rejects(shakeOperator(t, 'idle'), /the operator changes nothing in any step/);
 });
+
+const asksInstall = `
+{apiVersion: v1, kind: Service, metadata: {name: db}, spec: {ports: [{port: 8080}]}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop-operator}
+spec:
+  selector: {matchLabels: {app: a}}
+  template:
+    metadata: {labels: {app: a}}
+    spec: {containers: [{name: manager, image: a, env: [{name: SHOP_ANSWER, value: up}]}]}
+`;
+
+void t.test(
+  'shake() gives the operator its variables and canned answers, warns of its failures, and ends on time',
+  { skip: ownNetwork() === undefined && 'needs a network namespace' },
+  async (t) => {
+    const answers = 'ports: [{port: 8080, pod: db, path: /status, body: up}]';
+    const steps = t.testdir({ '00-install.yaml': asksInstall, 'answers.yaml': answers });
+    cpSync(testingFile('create'), steps, { recursive: true });
+    const { notRun, plans, warnings } = await shakeOperator(t, 'asks', { steps, time: '1s' });
+    t.equal(notRun, plans.length);
+    t.match(warnings[0], 'requests of the operator fail:\n  list /api/v1/namespaces/default/widgets: 404');
+    t.match(warnings[1], 'logs errors:\n  ERROR GET widgets');
+    await t.rejects(
+      shakeOperator(t, 'asks', { steps, env: { SHOP_ANSWER: 'other' } }),
+      /the steps never reach their goal\n {2}Shop shop has status.conditions\[Ready\].status "False": "db says up"/,
+    );
+  },
+);
 
 void t.test('kuorum shake exits with 2 if it cannot run', async (t) => {
   const { code, stderr } = await kuorum(['shake', '--steps', 'no-such-folder', '--', 'true']);

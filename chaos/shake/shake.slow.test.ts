@@ -1,8 +1,10 @@
 /** `kuorum shake` finds an operator's bug with each fault, and nothing in all plans of its corrected twin. */
 import t from 'tap';
-import { shakeOperator } from './testing/shake-operator.ts';
+import { sharedShaker } from './testing/shared-shaker.ts';
 
 t.setTimeout(3_600_000); // for a file that hangs; busy machines are slow
+
+const shakeOperator = sharedShaker(t);
 
 const bugs: Readonly<Record<string, [faults: string[], symptom: string]>> = {
   'half-done': [['crash'], 'ConfigMap shop is never made'],
@@ -16,7 +18,7 @@ const bugs: Readonly<Record<string, [faults: string[], symptom: string]>> = {
 
 for (const [operator, [faults, symptom]] of Object.entries(bugs)) {
   void t.test(`shake() finds the bug of ${operator} by ${faults.join(', ')}`, async (t) => {
-    const { findings } = await shakeOperator(t, operator, { plans: faults });
+    const { findings } = await shakeOperator(operator, faults);
     const found = findings.find(({ differences }) => differences[0] === symptom);
     const types = new Set(found?.plans.map((id) => id.split(':')[0]));
     t.strictSame(
@@ -29,7 +31,7 @@ for (const [operator, [faults, symptom]] of Object.entries(bugs)) {
 
 for (const operator of [...Object.keys(bugs).map((name) => `${name} fixed`), 'heartbeat']) {
   void t.test(`shake() passes all plans of ${operator}`, async (t) => {
-    const { findings, plans } = await shakeOperator(t, operator);
+    const { findings, plans } = await shakeOperator(operator);
     t.strictSame(findings, []);
     t.ok(plans.filter(({ outcome }) => outcome === 'passed').length >= 8);
   });

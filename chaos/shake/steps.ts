@@ -4,9 +4,14 @@ import { isManifestName } from '../../api/codec/manifest-objects.ts';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { RoleBinding } from '../../api/types/rbac-v1.ts';
+import { readText } from '../../base/files/read-text.ts';
 import { UserError } from '../../base/user-error.ts';
 import { readManifests } from '../../library/read-manifests.ts';
 import type { FoundObject } from '../../library/read-manifests.ts';
+
+import { withAnswers } from './answers.ts';
+import type { Answers } from './answers.ts';
+import { deploymentEnv } from './deployment-env.ts';
 
 export type Manifest = FoundObject['object'];
 
@@ -23,6 +28,9 @@ export interface Scenario {
   readonly steps: readonly Step[];
   /** `namespace/name` of the operator's ServiceAccount; undefined for all rights */
   readonly account: string | undefined;
+  /** the variables of the operator's Deployment */
+  readonly env: Readonly<Record<string, string>>;
+  readonly answers: Answers;
 }
 
 /** Kinds that install an operator. */
@@ -30,6 +38,8 @@ const installing =
   /^(Namespace|CustomResourceDefinition|ServiceAccount|(Cluster)?Role(Binding)?|\w+WebhookConfiguration|StorageClass)$/;
 /** Projects list objects for these add-ons beside their operator, which runs without them. */
 const addOns = new Set(['cert-manager.io', 'monitoring.coreos.com']);
+
+const answersBytesMax = 4 * 1024 * 1024;
 
 const groupOf = ({ apiVersion }: Manifest): string => apiVersion.split('/').at(-2) ?? '';
 const numberOf = (name: string): number => Number(/^\d+/.exec(name)?.[0] ?? -1);
@@ -43,11 +53,12 @@ function namesIn(folder: string): string[] {
     throw new UserError(`${folder} is no folder; --steps needs one with files such as 00-crd.yaml and 01-apply.yaml`);
   }
   const isStep = (name: string): boolean =>
-    statSync(join(folder, name)).isDirectory()
+    statSync(join(folder, name), { throwIfNoEntry: false })?.isDirectory()
       ? numberOf(name) >= 0
       : (numberOf(name) >= 0 && /\.(ya?ml|json)$/i.test(name)) ||
-        (isManifestName(name) && !/^(\.|package(-lock)?\.json$)/.test(name));
-  const names = readdirSync(folder).filter(isStep);
+        (isManifestName(name) && !/^package(-lock)?\.json$/.test(name));
+  // editors keep their own files there, and Emacs a link to nowhere
+  const names = readdirSync(folder).filter((name) => !name.startsWith('.') && isStep(name));
   if (names.length === 0) throw new UserError(`${folder} has no manifests, such as 00-crd.yaml and 01-apply.yaml`);
   return names.sort((a, b) => numberOf(a) - numberOf(b) || (a < b ? -1 : 1));
 }
@@ -79,19 +90,52 @@ function accountIn(setup: readonly Manifest[]): string | undefined {
   throw new UserError(`the steps give rights to ${all.join(' and ')}: name the operator's with --service-account`);
 }
 
+/** Returns the Deployment that runs with the operator's ServiceAccount. In steps without rights, its name must tell. */
+function ownDeployment(setup: readonly Manifest[], account: string | undefined): Deployment | undefined {
+  const accounts = account === undefined ? accountsWithRights(setup) : [account];
+  const all = ofKind<Deployment>(setup, /^Deployment$/);
+  const withRights = all.filter((deployment) => accounts.includes(accountOf(deployment)));
+  const candidates = withRights.length > 0 ? withRights : all;
+  return candidates.find(({ metadata }) => /operator|controller/.test(metadata?.name ?? '')) ?? withRights[0];
+}
+
+async function envIn(setup: readonly Manifest[], account: string | undefined, note: (text: string) => void) {
+  const deployment = ownDeployment(setup, account);
+  if (deployment === undefined) return {};
+  const env = await deploymentEnv(deployment, setup, note);
+  const overridden = Object.keys(env).filter((name) => (process.env[name] ?? env[name]) !== env[name]);
+  if (overridden.length > 0)
+    note(`your environment overrides ${overridden.join(', ')} of Deployment ${deployment.metadata?.name}`);
+  return env;
+}
+
+/** Returns the text of a file such as `answers.yaml` or `02-answers.yaml`. Undefined for others, also for manifests of that name. */
+function answersTextOf(folder: string, name: string): string | undefined {
+  if (!/^(\d+[-_. ]+)?answers\.ya?ml$/i.test(name)) return undefined;
+  const text = readText(join(folder, name), answersBytesMax);
+  return /^["']?apiVersion\b/m.test(text) ? undefined : text;
+}
+
 /**
  * Reads a folder of steps. The setup is what comes before the first of them:
  *
  *     rbac.yaml, 00-install/    without a number or with 0: setup, except for custom resources
  *     01-apply.yaml             its definitions, namespaces and rights are setup; the rest is step 1
  *     02-patch.yaml             step 2
+ *     02-answers.yaml           canned answers, from step 2 on
  */
 export async function readScenario(folder: string, account: string | undefined, note: (text: string) => void) {
   const setup: Manifest[] = [];
   const steps: Step[] = [];
   const groups = new Set<string>();
   const files: Step[] = [];
+  const answerTexts = new Map<string, string>();
   for (const name of namesIn(folder)) {
+    const answersText = answersTextOf(folder, name);
+    if (answersText !== undefined) {
+      answerTexts.set(name, answersText);
+      continue;
+    }
     const objects = (await readManifests([join(folder, name)], note)).map(({ object }) => object);
     for (const { spec } of ofKind<CustomResourceDefinition>(objects, /^CustomResourceDefinition$/))
       groups.add(spec.group);
@@ -114,6 +158,12 @@ export async function readScenario(folder: string, account: string | undefined, 
     if (own.length > 0) steps.push({ name, action, objects: own });
   }
   stopOwnDeployment(setup);
-  const chosen = account === undefined || account.includes('/') ? account : `default/${account}`;
-  return { setup, steps, account: account === 'none' ? undefined : (chosen ?? accountIn(setup)) } satisfies Scenario;
+  let answers: Answers = { exec: [], ports: [] };
+  for (const [name, text] of answerTexts) {
+    const stepsBefore = steps.filter((step) => numberOf(step.name) < numberOf(name)).length;
+    answers = withAnswers(answers, text, join(folder, name), numberOf(name) <= 0 ? 0 : stepsBefore + 1);
+  }
+  const named = account === undefined || account.includes('/') ? account : `default/${account}`;
+  const chosen = account === 'none' ? undefined : (named ?? accountIn(setup));
+  return { setup, steps, account: chosen, env: await envIn(setup, chosen, note), answers } satisfies Scenario;
 }

@@ -9,10 +9,15 @@ import type { Run } from './run.ts';
 
 const errorCharactersMax = 2000;
 
-/** Returns the command that gives a program a network of its own, so that its ports are free. Undefined if this machine cannot. */
-export function ownNetwork(): string[] | undefined {
+/**
+ * Returns the command that gives a program a network of its own, so that its ports are free. All addresses of `localRanges` belong to
+ * that network's loopback. Undefined if this machine cannot.
+ */
+export function ownNetwork(localRanges: readonly string[] = []): string[] | undefined {
   const asUser = process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps'];
-  const args = ['--net', ...asUser, 'sh', '-c', 'PATH=$PATH:/usr/sbin:/sbin ip link set lo up && exec "$@"', 'sh'];
+  const setUp = ['ip link set lo up', ...localRanges.map((range) => `ip route replace local ${range} dev lo`)];
+  const script = `(PATH=$PATH:/usr/sbin:/sbin; ${setUp.join(' && ')}) && exec "$@"`;
+  const args = ['--net', ...asUser, 'sh', '-c', script, 'sh'];
   return spawnSync('unshare', [...args, 'true']).status === 0 ? ['unshare', ...args] : undefined;
 }
 

@@ -12,7 +12,7 @@ export function registerShakeCommand(program: Command): void {
       '--steps <dir>',
       'folder with manifests such as 00-crd.yaml, 01-apply.yaml, 02-patch.yaml, 03-delete.yaml',
     )
-    .option('--time <time>', 'start no further plan after this time, such as 5m; the most promising run first')
+    .option('--time <time>', 'end within this time, such as 5m; the most promising plans run first')
     .option(
       '--plan <id>',
       'run only this plan, or all that begin with it, such as crash or crash:2; may be repeated',

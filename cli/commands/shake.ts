@@ -36,8 +36,10 @@ export interface ShakeFlags {
 
 const dayMs = 86_400_000;
 const jobsDefaultMax = 8;
-/** Longer than the usual period of requeues, and than kopf's minute before it tries a failed handler again. */
-const patienceMsDefault = [20_000, 65_000] as const;
+/** Longer than the usual period of requeues. */
+const timeoutMsDefault = 20_000;
+/** Longer than kopf's minute before it tries a failed handler again. */
+const retryTimeoutMsDefault = 65_000;
 /** Between lines of progress, if the output is no terminal. */
 const progressMs = 10_000;
 
@@ -80,7 +82,7 @@ async function settingsOf(
 ): Promise<Omit<ShakeSettings, 'signal' | 'recordingOf'>> {
   const { ignore, jobs, time, patience } = flags;
   const note = (text: string): void => say(pc.dim(text));
-  const patienceMs = patience === undefined ? undefined : timeOf('--patience', patience, 100, dayMs);
+  const timeoutMs = patience === undefined ? undefined : timeOf('--patience', patience, 100, dayMs);
   // plans mostly wait. Without /proc, a busy machine cannot be told from a quiet operator
   const jobsDefault = hasProc ? Math.min(jobsDefaultMax, availableParallelism() + 1) : 1;
   return {
@@ -88,8 +90,11 @@ async function settingsOf(
     controllers: flags.controllers,
     jobs: jobs === undefined ? jobsDefault : wholeNumber('--jobs', jobs, 1, 64),
     timeMs: time === undefined ? Infinity : timeOf('--time', time, 1000, dayMs),
-    settleMs: timeOf('--settle', flags.settle, 100, dayMs),
-    patienceMs: patienceMs === undefined ? patienceMsDefault : [patienceMs, patienceMs],
+    timing: {
+      settleMs: timeOf('--settle', flags.settle, 100, dayMs),
+      timeoutMs: timeoutMs ?? timeoutMsDefault,
+      retryTimeoutMs: timeoutMs ?? retryTimeoutMsDefault,
+    },
     plans: flags.plan ?? [],
     ignored: ignore === undefined ? [] : parseIgnored(yamlText(readFileSync(ignore)).split('\n'), ignore),
     scenario: await readScenario(flags.steps, flags.serviceAccount, note),
@@ -125,7 +130,8 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
     say(summary(result));
     if (junit !== undefined) writeFileSync(junit, junitReport(result, commandName()));
     if (json !== undefined) writeFileSync(json, `${JSON.stringify(result, null, 2)}\n`);
-    return result.findings.length > 0 ? 1 : signal.aborted ? couldNotRun : 0;
+    if (result.findings.length > 0) return 1;
+    return signal.aborted || result.notRun === result.plans.length ? couldNotRun : 0;
   } finally {
     if (recordings === undefined && readdirSync(folder).length === 0) rmdirSync(folder);
   }

@@ -1,9 +1,9 @@
 import t from 'tap';
 import type { KubeObject } from '../../../client/types.ts';
-import type { Act, Fault, Run, Write } from '../run.ts';
+import type { Act, Run, Write } from '../run.ts';
 import { fieldsOf } from './fields.ts';
 import { parseIgnored } from './ignored.ts';
-import { plansOf, sharingRun } from './plans.ts';
+import { plansOf } from './plans.ts';
 import { differencesOf, referenceOf, uncompared } from './reference.ts';
 import type { StepRange } from './reference.ts';
 import { namedOf, noNaming } from './state.ts';
@@ -19,7 +19,7 @@ const object = (kind: string, name: string, rest: object = {}, metadata: object 
 function runOf(objects: readonly KubeObject[], more: Partial<Run> = {}): Run {
   const outcome = { restless: [], turns: { Shop: 1 }, reactionMs: 0, pauseMs: 0 };
   const steps = [[], objects].map((all) => ({ ...outcome, objects: all }));
-  const flags = { electsLeader: false, listens: false, injected: [] };
+  const flags = { electsLeader: false, listens: false, injected: [], failedRequests: [], errorLines: [] };
   return { steps, writes: [], acts: [], created: objects.map(namedOf), watched: [], durationMs: 0, ...flags, ...more };
 }
 
@@ -159,11 +159,20 @@ void t.test('uncompared names the fields that differ between clean runs, except 
   ]);
 });
 
-void t.test('sharingRun joins the first plan with others of its type in other steps', async (t) => {
-  const shared = (...faults: Fault[]): string[] =>
-    sharingRun(faults.map((fault, index) => ({ id: `${index}`, text: '', fault }))).map(({ id }) => id);
-  const down = (step: number, lastStep = step): Fault => ({ type: 'down', step, lastStep });
-  const old = (step: number): Fault => ({ type: 'old-state', step, moment: { step: 0 } });
-  t.strictSame(shared(down(2, 3), down(3), { type: 'missed', step: 4, lastStep: 4 }, down(1, 2), down(1)), ['4', '0']);
-  t.strictSame(shared(old(2), down(3), old(2), old(1)), ['3', '0', '2']);
+void t.test('plansOf ranks first the old state of a step that has deleted what the last step needs', async (t) => {
+  const claim = object('PersistentVolumeClaim', 'data');
+  const watched = ['Shop', 'Pod'].map((kind) => ({ resource: kind.toLowerCase(), kind, allowsOld: true }));
+  const best = (deletingStep: number, ...states: [turns: number, objects: KubeObject[]][]): string | undefined => {
+    const [start] = runOf([]).steps;
+    const outcomes = states.map(([turns, objects]) => ({ ...start!, objects, turns: { Shop: turns, Pod: 1 } }));
+    const acts: Act[] = [{ ...namedOf(claim), step: deletingStep, what: 'deleted' }];
+    const run = runOf([], { steps: [start, ...outcomes], acts, watched });
+    const objects = [{ apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } }];
+    const steps = states.map(() => ({ name: '', action: 'apply' as const, objects }));
+    return plansOf([run, run], steps, noNaming).find(({ fault }) => fault.type === 'old-state')?.id;
+  };
+  const whole = [shop({}), claim];
+  t.equal(best(2, [2, whole], [2, []], [2, whole]), 'old-state:3:shop:2.1', 'delete and create again');
+  t.equal(best(2, [2, whole], [1, [shop({})]], [1, whole]), 'old-state:3:shop:2', 'scale down and up');
+  t.equal(best(2, [2, whole], [1, whole]), 'old-state:2:shop:1', 'replace');
 });

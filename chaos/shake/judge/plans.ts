@@ -1,7 +1,7 @@
 import { grouped } from '../../../base/grouped.ts';
 import type { Fault, Moment, Run, Watched, Write, WriteFault } from '../run.ts';
 import type { Step } from '../steps.ts';
-import { idOf, nameIn } from './state.ts';
+import { idOf, nameIn, namedOf } from './state.ts';
 import type { Naming } from './state.ts';
 
 export interface Plan {
@@ -10,29 +10,28 @@ export interface Plan {
   /** such as `after a crash that follows the creation of Secret shop` */
   readonly text: string;
   readonly fault: Fault;
+  /** its chance to find a bug, among the plans of its type: the lower, the sooner it runs */
+  readonly rank: number;
+  /** what the fault is aimed at, such as `Secret shop`. Plans with one subject tend to meet the same code */
+  readonly subject: string;
 }
-
-/** A plan with its chance to find a bug: the lower, the sooner it runs. */
-type Ranked = Plan & { readonly rank: number };
 
 /** An operator that counts in its status would have no end of plans. */
 const occurrencesMax = 4;
 /** How many steps an API server may lag behind. */
 const lagStepsMax = 3;
-/** The number of faults in one run. */
-const sharingMax = 6;
 
 /** Names a write in a way that is equal in all runs. */
 export const writeId = (write: Omit<Write, 'kind' | 'isConditional' | 'paths'>, naming: Naming): string =>
   `${write.step}:${write.verb}:${[write.resource, write.namespace, nameIn(naming, write.name), write.subresource].filter(Boolean).join('/')}`;
 
-const writeFaults: Readonly<Record<WriteFault, { readonly rank: number; text(write: string): string }>> = {
-  crash: { rank: 0, text: (write) => `after a crash that follows ${write}` },
-  lost: { rank: 2, text: (write) => `after ${write} succeeds but its answer is an error` },
-  refused: { rank: 2, text: (write) => `after ${write} is refused with 500` },
-  conflict: { rank: 2, text: (write) => `after ${write} meets a conflict (409)` },
-  'second-leader': { rank: 3, text: (write) => `after a second leader takes over while ${write} is under way` },
-  throttled: { rank: 4, text: (write) => `after ${write} is refused with 429` },
+const writeFaults: Readonly<Record<WriteFault, (write: string) => string>> = {
+  crash: (write) => `after a crash that follows ${write}`,
+  lost: (write) => `after ${write} succeeds but its answer is an error`,
+  refused: (write) => `after ${write} is refused with 500`,
+  conflict: (write) => `after ${write} meets a conflict (409)`,
+  'second-leader': (write) => `after a second leader takes over while ${write} is under way`,
+  throttled: (write) => `after ${write} is refused with 429`,
 };
 
 function writeText(write: Write, occurrence: number, naming: Naming): string {
@@ -45,7 +44,7 @@ function writeText(write: Write, occurrence: number, naming: Naming): string {
   return `the ${words.join(' ')} of ${idOf(write, naming)}${fields}`;
 }
 
-function writePlans(run: Run, naming: Naming): Ranked[] {
+function writePlans(run: Run, naming: Naming): Plan[] {
   const counts = new Map<string, number>();
   const seen = new Set<string>();
   return run.writes.flatMap((write) => {
@@ -61,57 +60,78 @@ function writePlans(run: Run, naming: Naming): Ranked[] {
       (type !== 'conflict' || write.isConditional) && (type !== 'second-leader' || run.electsLeader);
     return (Object.keys(writeFaults) as WriteFault[]).filter(isPossible).map((type) => ({
       id: `${type}:${id}${occurrence > 1 ? `:${occurrence}` : ''}`,
-      text: writeFaults[type].text(writeText(write, occurrence, naming)),
+      text: writeFaults[type](writeText(write, occurrence, naming)),
       fault: { type, step: write.step, write: id, occurrence },
-      rank: writeFaults[type].rank + delay,
+      rank: delay,
+      subject: idOf(write, naming),
     }));
   });
 }
 
 const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined => run.steps[step]?.turns[kind];
 
-function stalePlans(run: Run, step: number, { objects }: Step): Ranked[] {
+function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);
-  return changed.flatMap(({ resource, kind }): Ranked[] => {
+  return changed.flatMap(({ resource, kind }): Plan[] => {
     // without the step's only kind, the operator would just wait
     const isFromStart = objects.some((object) => object.kind !== kind);
     const text = `after its cache of the kind ${kind} lags behind`;
-    const plan = { id: `stale:${step}:${resource}`, text, rank: 1.5 };
+    const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
     return run.writes.some((write) => write.step === step)
       ? [{ ...plan, fault: { type: 'stale', step, resource, isFromStart } }]
       : [];
   });
 }
 
-function oldStatePlans(run: Run, step: number, steps: readonly Step[]): Ranked[] {
+/**
+ * Old state is dangerous if it makes the operator delete something that is needed now. So the best moments are those of a step with such
+ * a deletion, and the end of the step before. A later step has more to lose.
+ */
+function oldStateRank(run: Run, step: number, moment: Moment, of: Watched | undefined, naming: Naming): number {
+  const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];
+  const needed = new Set(objectsAfter(step).map((object) => idOf(namedOf(object), naming)));
+  const deletesNeeded = (during: number): boolean =>
+    run.acts.some((act) => act.step === during && act.what === 'deleted' && needed.has(idOf(act, naming)));
+  const stepsLeft = run.steps.length - 1 - step;
+  // an operator that sees no object does nothing
+  const isEmpty =
+    moment.turn === undefined && of !== undefined && !objectsAfter(moment.step).some(({ kind }) => kind === of.kind);
+  if (isEmpty) return 4 + stepsLeft / 2;
+  if (deletesNeeded(moment.step)) return stepsLeft / 2;
+  const isBeforeDeletion = moment.turn === undefined && deletesNeeded(moment.step + 1);
+  return (isBeforeDeletion ? 0.25 : 2) + stepsLeft / 2;
+}
+
+function oldStatePlans(run: Run, step: number, steps: readonly Step[], naming: Naming): Plan[] {
   const old = run.watched.filter(({ allowsOld }) => allowsOld);
-  const plan = (moment: Moment, of: Watched | undefined, rank: number): Ranked => {
+  const plan = (moment: Moment, of: Watched | undefined, delay: number): Plan => {
     const name = steps[moment.step - 1]?.name;
     const when = name === undefined ? 'before the first step' : `${moment.turn ? 'during' : 'after'} ${name}`;
     return {
       id: `old-state:${step}:${of?.resource ?? 'all'}:${moment.step}${moment.turn ? `.${moment.turn}` : ''}`,
       text: `after a restart at an API server that still shows ${of ? `each ${of.kind}` : 'all'} as it was ${when}`,
       fault: { type: 'old-state', step, moment, of },
-      rank,
+      rank: delay + oldStateRank(run, step, moment, of, naming),
+      subject: `${of?.kind ?? 'all'} in step ${moment.step}`,
     };
   };
-  const plans: Ranked[] = [];
+  const plans: Plan[] = [];
   for (let then = step; then >= Math.max(0, step - lagStepsMax); then--) {
     const changed = old.filter((one) => then < step && turnsOf(run, then + 1, one) !== undefined);
-    if (changed.length > 1) plans.push(plan({ step: then }, undefined, 2));
+    if (changed.length > 1) plans.push(plan({ step: then }, undefined, 1));
     for (const one of old) {
       const isOfSteps = steps.some(({ objects }) => objects.some(({ kind }) => kind === one.kind));
       if (changed.includes(one) && (isOfSteps || then === step - 1))
-        plans.push(plan({ step: then }, one, isOfSteps ? 0.25 : 3));
+        plans.push(plan({ step: then }, one, isOfSteps ? 0 : 3));
       // the last turn leaves about the state of the step's end
       const turns = isOfSteps ? Math.min(occurrencesMax, (turnsOf(run, then, one) ?? 0) - 1) : 0;
-      for (let turn = 1; turn <= turns; turn++) plans.push(plan({ step: then, turn }, one, 0.5));
+      for (let turn = 1; turn <= turns; turn++) plans.push(plan({ step: then, turn }, one, turn / 8));
     }
   }
   return plans;
 }
 
-function missedPlans(run: Run, step: number, steps: readonly Step[]): Ranked[] {
+function missedPlans(run: Run, step: number, steps: readonly Step[]): Plan[] {
   const types = run.watched.length > 0 ? (['missed', 'down'] as const) : (['down'] as const);
   return [step + 1, step]
     .filter((lastStep) => lastStep <= steps.length)
@@ -124,43 +144,25 @@ function missedPlans(run: Run, step: number, steps: readonly Step[]): Ranked[] {
         id: `${type}:${step}${lastStep > step ? `-${lastStep}` : ''}`,
         text: type === 'down' ? `after it is down during ${during}` : `after its watches miss the events of ${during}`,
         fault: { type, step, lastStep },
-        rank: (type === 'down' ? 1.5 : 0.5) + (step === 1 ? 2 : 0),
+        // a state that comes and goes unseen is the classic case
+        rank: (lastStep > step ? 0 : 1) + (step === 1 ? 2 : 0),
+        subject: `step ${step}`,
       }));
     });
 }
 
-/** Returns a plan for each fault that Kubernetes may cause in these clean runs, the most promising first. */
+/** Returns a plan for each fault that Kubernetes may cause in these clean runs, sorted by rank. */
 export function plansOf(runs: readonly Run[], steps: readonly Step[], naming: Naming): Plan[] {
   const all = runs.flatMap((run) => [
     ...writePlans(run, naming),
     ...steps.flatMap((step, index) => [
-      ...oldStatePlans(run, index + 1, steps),
+      ...oldStatePlans(run, index + 1, steps, naming),
       ...missedPlans(run, index + 1, steps),
       ...stalePlans(run, index + 1, step),
     ]),
   ]);
-  const plans = [...grouped(all, ({ id }) => id).values()]
+  // a write that only some clean runs have may not come
+  return [...grouped(all, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, rank: same[0]!.rank + (same.length < runs.length ? 10 : 0) }))
     .sort((a, b) => a.rank - b.rank);
-  // a short time is better spent on several types of faults than on each write with one type
-  return [...grouped(plans, ({ fault }) => `${fault.type} ${fault.step}`).values()]
-    .flatMap((alike) => alike.map((plan, index) => ({ ...plan, rank: plan.rank + index / 2 })))
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ id, text, fault }) => ({ id, text, fault }));
-}
-
-const lastStepOf = (fault: Fault): number => ('lastStep' in fault ? fault.lastStep : fault.step);
-
-/**
- * Returns the first plan and others that can share its run, in the order of their steps. They have one type, since a restart would hide
- * the damage that another fault has left in the operator's memory. A step has one fault, or several restarts with old state after it.
- */
-export function sharingRun(plans: readonly Plan[]): Plan[] {
-  const fit = (a: Fault, b: Fault): boolean =>
-    a.type === b.type && (a.type === 'old-state' || lastStepOf(a) < b.step || lastStepOf(b) < a.step);
-  const shared: Plan[] = [];
-  for (const plan of plans) {
-    if (shared.length < sharingMax && shared.every(({ fault }) => fit(fault, plan.fault))) shared.push(plan);
-  }
-  return shared.sort((a, b) => a.fault.step - b.fault.step);
 }

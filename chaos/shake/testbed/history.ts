@@ -34,8 +34,8 @@ function objectOf({ value }: KeyValue): KubeObject | undefined {
 }
 
 /** On a very busy machine, calls of the store run out of time. All of ours may be repeated. */
-async function patiently<T>(call: () => Promise<T>, tries = 10): Promise<T> {
-  return tries === 1 ? call() : call().catch(() => sleep(100).then(() => patiently(call, tries - 1)));
+async function withRetries<T>(call: () => Promise<T>, tries = 10): Promise<T> {
+  return tries === 1 ? call() : call().catch(() => sleep(100).then(() => withRetries(call, tries - 1)));
 }
 
 /** Follows the store, and so sees all kinds in one order. */
@@ -53,7 +53,7 @@ export class History {
   }
 
   async start(): Promise<void> {
-    const { kvs, revision } = await patiently(() => this.#store.range({ key: prefix, rangeEnd: prefixEnd(prefix) }));
+    const { kvs, revision } = await withRetries(() => this.#store.range({ key: prefix, rangeEnd: prefixEnd(prefix) }));
     for (const kv of kvs) this.#note(kv, objectOf(kv));
     this.revision = revision;
     this.#store.watch('/', revision + 1, {
@@ -68,7 +68,7 @@ export class History {
 
   /** Resolves when all earlier writes are known here. */
   async catchUp(): Promise<void> {
-    const { revision } = await patiently(() => this.#store.range({ key: `${prefix}health`, countOnly: true }));
+    const { revision } = await withRetries(() => this.#store.range({ key: `${prefix}health`, countOnly: true }));
     for (let waitedMs = 0; this.revision < revision && waitedMs < 5000; waitedMs++) await sleep(1);
   }
 
@@ -89,19 +89,19 @@ export class History {
 
   /** Gives an object a new resourceVersion, like another client's write. */
   async touch(key: string): Promise<void> {
-    const [kv] = (await patiently(() => this.#store.range({ key }))).kvs;
+    const [kv] = (await withRetries(() => this.#store.range({ key }))).kvs;
     if (kv === undefined) return;
     const guards = [{ key, modRevision: kv.modRevision }];
-    await patiently(() => this.#store.write({ guards, operations: [{ put: { key, value: kv.value } }] }));
+    await withRetries(() => this.#store.write({ guards, operations: [{ put: { key, value: kv.value } }] }));
   }
 
   async remove(key: string): Promise<void> {
-    await patiently(() => this.#store.write({ guards: [], operations: [{ delete: { key } }] }));
+    await withRetries(() => this.#store.write({ guards: [], operations: [{ delete: { key } }] }));
   }
 
   /** Drops the store's history, so that a recording shows only what follows. */
   compact(): Promise<void> {
-    return patiently(() => this.#store.compact(this.revision));
+    return withRetries(() => this.#store.compact(this.revision));
   }
 
   #fieldsOf(object: KubeObject): Fields {

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { lastLines } from './operator.ts';
+import { errorLines, lastLines } from './operator.ts';
 
 const times = (count: number, line: (i: number) => string): string[] =>
   Array.from({ length: count }, (_, i) => line(i));
@@ -22,3 +22,21 @@ for (const [name, [log, shown]] of Object.entries(cases)) {
     t.strictSame(lastLines(log.join('\n'), 3), shown);
   });
 }
+
+void t.test('errorLines finds the errors of common loggers, and trusts the level of a line', async (t) => {
+  const errors = [
+    '2026-01-02T03:04:05Z\tERROR\tReconciler error',
+    '{"level":"error","msg":"no matches for kind"}',
+    'E0102 03:04:05.000000 7 reflector.go:153] no such resource',
+    'java.lang.IllegalStateException: closed',
+    'TypeError: x is not a function',
+  ];
+  const others = [
+    '{"level":"info","msg":"0 failed"}',
+    '[INFO] retries on error',
+    'I0102 03:04:05.000000 7 main.go:1] error budget',
+    '--- kuorum shake: exec in a gets an empty answer: grep error',
+    'reconciled with 0 errors',
+  ];
+  t.strictSame(errorLines([...others, ...errors].join('\r\n')), errors);
+});

@@ -28,6 +28,25 @@ export function lastLines(log: string, count: number): string[] {
   return [...bySort.values()].slice(-count);
 }
 
+/** `ERROR`, `"level":"error"`, `TypeError: `, klog's `E0102 `, and the like. */
+const errorLine = /\b(error|fatal|panic|failed|forbidden)\b|[a-z](Error|Exception)\b|^[EF]\d{4} /i;
+/** A line's level counts more than its words. */
+const harmlessLevel = /\b(INFO|DEBUG|TRACE)\b|level"?[=:] ?"?(info|debug|trace)|^I\d{4} /;
+const errorLinesMax = 200;
+
+/** Returns the first lines of a log that report errors. */
+export const errorLines = (log: string): string[] =>
+  log
+    .split('\n')
+    .map((line) =>
+      line
+        .replace(/,"stacktrace":".*/, '}')
+        .slice(0, 400)
+        .trimEnd(),
+    )
+    .filter((line) => errorLine.test(line) && !harmlessLevel.test(line) && !noise.test(line))
+    .slice(0, errorLinesMax);
+
 /** The operator's process, with all that it starts. */
 export class Operator {
   /** how it has ended by itself in this run, other than with 0 */

@@ -9,6 +9,7 @@ import { parseRequestInfo } from '../../../apiserver/request/request-info.ts';
 import type { RequestInfo } from '../../../apiserver/request/request-info.ts';
 import { readAtMost } from '../../../base/http/read-at-most.ts';
 import { Tunnels } from './tunnels.ts';
+import type { AnswerExec } from './tunnels.ts';
 
 type Headers = Record<string, string | string[] | number | undefined>;
 
@@ -68,6 +69,9 @@ export class Proxy {
   intercept: Intercept = (_request, forward) => forward();
   /** called for each request, also for streams */
   onRequest: (request: Request) => void = () => {};
+  /** called if the API server refuses a watch or a log */
+  onRefusedStream: (request: Request, code: number) => void = () => {};
+  answerExec: AnswerExec = () => undefined;
   /** the number of requests that wait for the API server */
   underWay = 0;
   readonly #server;
@@ -79,7 +83,7 @@ export class Proxy {
 
   constructor(url: string, tls: { readonly ca: string; readonly cert: string; readonly key: string }) {
     this.#upstream = { url, ca: tls.ca };
-    const tunnels = new Tunnels(url, tls.ca);
+    const tunnels = new Tunnels(url, tls.ca, (pod, command) => this.answerExec(pod, command));
     this.#server = createSecureServer(
       { cert: tls.cert, key: tls.key, allowHTTP1: true, noDelay: true },
       (request, response) => {
@@ -201,6 +205,7 @@ export class Proxy {
         this.#watches.delete(watch);
         source.destroy();
       });
+      if (code >= 400) this.onRefusedStream(request, code);
       if (info.verb !== 'watch' || code !== 200) return;
       this.#watches.add(watch);
       if (this.#isHeld(resource)) source.pause();

@@ -19,7 +19,7 @@ const restlessFrom = 5;
  * Measures for how long the operator and the cluster have been quiet. A plain timer would take a busy machine for a quiet operator, so:
  *
  *     a change, or a request that is new since the last change     back to 0
- *     a request is under way, or a thread is runnable              time hardly counts
+ *     a request is under way, or a thread is runnable              time counts at 1/20
  *     a repeated request                                           counts a little: the operator polls or retries
  */
 export class QuietTimer {

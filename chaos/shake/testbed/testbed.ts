@@ -11,10 +11,12 @@ import { loadState } from '../../../cluster/files.ts';
 import type { Layout } from '../../../cluster/files.ts';
 import { startCluster } from '../../../library/start-cluster.ts';
 import type { RunningCluster, Snapshot } from '../../../library/types.ts';
+import type { PortAnswer, PortRequest } from '../answers.ts';
 import type { Scenario, Step } from '../steps.ts';
 import { History } from './history.ts';
 import { Operator } from './operator.ts';
 import { descendantsOf, isAnyRunnable } from '../../cluster/process-tree.ts';
+import { servePodPorts } from './pod-ports.ts';
 import { Proxy } from './proxy.ts';
 import { QuietTimer } from './quiet-timer.ts';
 import { Traffic } from './traffic.ts';
@@ -38,7 +40,8 @@ const allRights = [
     subjects: [{ kind: 'ServiceAccount', ...administrator }],
   },
 ];
-const [setupQuietMs, setupMsMax] = [200, 10_000];
+const setupQuietMs = 200;
+const setupMsMax = 10_000;
 const tokenSeconds = 30 * 86_400;
 
 /** A cluster with the scenario's setup, a proxy before it, and the operator. It serves one run at a time. */
@@ -49,6 +52,7 @@ export class Testbed {
   readonly operator: Operator;
   /** called if the operator ends by itself */
   onExit: (how: string) => void = () => {};
+  answerRequest: (request: PortRequest) => PortAnswer | undefined = () => undefined;
   readonly #cluster: RunningCluster;
   readonly #layout: Layout;
   readonly #client: KubeClient;
@@ -72,6 +76,7 @@ export class Testbed {
     this.history = new History(layout);
     this.proxy = new Proxy(cluster.server, this.#tls);
     const env = {
+      ...scenario.env,
       ...process.env,
       KUBECONFIG: join(folder, 'kubeconfig'),
       KUBECACHEDIR: join(folder, 'cache'),
@@ -92,6 +97,13 @@ export class Testbed {
     const { setup } = options.scenario;
     await cluster.apply(...allRights, ...setup.map((object) => withLocalWebhooks(object, setup, testbed.#tls.ca)));
     await testbed.history.start();
+    const ports = options.scenario.answers.ports.map(({ port }) => port);
+    if (ports.length > 0)
+      await servePodPorts({
+        ports,
+        objects: () => testbed.history.objects,
+        answer: (one) => testbed.answerRequest(one),
+      });
     // on a busy machine, the snapshot's own wait may end before the setup's pods run
     const quiet = new QuietTimer(testbed.history, new Traffic(testbed.history), () => testbed.isBusy(true));
     while (quiet.quietMs < setupQuietMs && quiet.totalMs < setupMsMax) await quiet.tick();
@@ -139,9 +151,11 @@ export class Testbed {
     return new Map(resources.map(({ resource, group, kind }) => [[resource, group].filter(Boolean).join('.'), kind]));
   }
 
-  async record(file: string): Promise<void> {
+  /** `deleters` names who has deleted an object, by revision. */
+  async record(file: string, deleters: ReadonlyMap<number, string>): Promise<void> {
+    const authors = [...deleters].map(([revision, name]) => `${revision} by ${name}\n`);
     writeFileSync(join(this.#layout.logDir, 'operator.log'), this.operator.log);
-    writeFileSync(join(this.#layout.logDir, 'marks.log'), this.#marks.join(''));
+    writeFileSync(join(this.#layout.logDir, 'marks.log'), [...this.#marks, ...authors].join(''));
     await this.#cluster.record(file);
   }
 

@@ -2,6 +2,8 @@ import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts'
 import type { KubeObject } from '../../../client/types.ts';
 import { isLock, namedOf } from '../judge/state.ts';
 import type { Act, Named, Write } from '../run.ts';
+import type { Step } from '../steps.ts';
+import { deletersOf, isDeletion } from './deleters.ts';
 import type { Change, History } from './history.ts';
 import type { Answer, Request } from './proxy.ts';
 
@@ -16,6 +18,7 @@ const writingVerbs = new Set(['create', 'update', 'patch', 'delete', 'deletecoll
 const sideResources = /^(events(\.events\.k8s\.io)?|.*\.(authentication|authorization)\.k8s\.io|.*kopfpeerings\..*)$/;
 /** The number of different requests that are remembered. */
 const requestsMax = 10_000;
+const failedRequestsMax = 200;
 
 function objectIn(body: Buffer): KubeObject & { readonly message?: string } {
   try {
@@ -26,13 +29,27 @@ function objectIn(body: Buffer): KubeObject & { readonly message?: string } {
   }
 }
 
-const isKeyOf = (key: string, { resource }: Request['info']): boolean =>
-  key.includes(`/${resource === 'nodes' ? 'minions' : resource === 'ingresses' ? 'ingress' : resource}/`);
+/** The resources whose keys in the store have another name. Endpoints are below `services`, too. */
+const keyFolders: Readonly<Record<string, string>> = {
+  nodes: 'minions',
+  ingresses: 'ingress',
+  services: 'services/specs',
+  replicationcontrollers: 'controllers',
+};
+
+export const isKeyOf = (key: string, { resource, group }: Pick<Request['info'], 'resource' | 'group'>): boolean =>
+  key.includes(`/${group}/${resource}/`) || key.includes(`/${keyFolders[resource] ?? resource}/`);
+
+/** True for answers that a correct operator gets every day: a conflict, or an object that does not exist. */
+function isExpected({ verb }: Request['info'], code: number, message: string): boolean {
+  const isMissingObject = code === 404 && verb !== 'create' && message.endsWith(' not found');
+  return code < 400 || code === 409 || code === 410 || isMissingObject;
+}
 
 function actOf({ before, after, paths }: Change, isOperators: boolean): Act['what'] | undefined {
   const { kind } = after ?? before ?? {};
   if (before === undefined) return kind === 'Job' && isOperators ? 'created' : undefined;
-  const isDeleted = !before.metadata?.deletionTimestamp && (!after || after.metadata?.deletionTimestamp !== undefined);
+  const isDeleted = isDeletion({ before, after });
   // of objects with generated names, a surplus one may go
   if (isDeleted && namedOf(before).name.endsWith('*')) return undefined;
   if (isDeleted) return isOperators || kind === 'PersistentVolumeClaim' ? 'deleted' : undefined;
@@ -53,6 +70,8 @@ export class Traffic {
   readonly locks = new Map<string, readonly [string, string]>();
   /** writes that have failed, and not succeeded since */
   readonly failedWrites = new Set<string>();
+  /** see `Run.failedRequests` */
+  readonly failedRequests = new Set<string>();
   /** the number of requests that are new since `forgetRequests`, and of repeated ones */
   readonly counts = { new: 0, repeated: 0 };
   /** such as `get /version` */
@@ -87,6 +106,14 @@ export class Traffic {
     );
   }
 
+  /** Returns who has deleted each object, by revision. */
+  deleters(steps: readonly Step[]): Map<number, string> {
+    const changes = this.#starts.flatMap((_, step) =>
+      this.changesOf(step).map((change) => ({ ...change, isOperators: this.#own.has(change), step: steps[step - 1] })),
+    );
+    return deletersOf(changes);
+  }
+
   /** Requests that the API has refused so far, and will refuse again. */
   get refusals(): string[] {
     return [...this.#refusals.values()].flatMap((text) => text ?? []);
@@ -117,16 +144,22 @@ export class Traffic {
     if (info.verb === 'list' && url.searchParams.get('resourceVersion') === '0') this.oldLists.add(resource);
   }
 
+  noteFailure(text: string): void {
+    if (this.failedRequests.size < failedRequestsMax) this.failedRequests.add(text.trimEnd().slice(0, 400));
+  }
+
   noteAnswer({ info, resource }: Request, { code, body }: Answer, attempt: Attempt | undefined): void {
+    const id = `${info.verb} ${info.path}`;
+    const message = code < 400 ? '' : (objectIn(body).message ?? '');
+    if (!isExpected(info, code, message)) this.noteFailure(`${id}: ${code} ${message}`);
     if (sideResources.test(resource)) return;
     const isWrite = writingVerbs.has(info.verb);
-    const id = `${info.verb} ${info.path}`;
     if (attempt) this.failedWrites[code >= 400 && code !== 404 ? 'add' : 'delete'](`${id} ${attempt.name}`);
     const isWrong = [400, 405, 415, 422].includes(code) || code >= 500 || (code === 404 && info.verb === 'create');
     if (code < 300) this.#refusals.delete(id);
     else if (([401, 403].includes(code) || (isWrite && isWrong)) && this.#refusals.size < requestsMax) {
       const counts = isWrite || this.#refusals.has(id);
-      this.#refusals.set(id, counts ? `${id}: ${code} ${objectIn(body).message ?? ''}` : undefined);
+      this.#refusals.set(id, counts ? `${id}: ${code} ${message}` : undefined);
     }
   }
 

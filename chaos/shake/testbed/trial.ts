@@ -2,16 +2,22 @@ import { sleep, systemClock } from '../../../base/clock.ts';
 import { grouped } from '../../../base/grouped.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
+import type { KubeObject } from '../../../client/types.ts';
+import { answerToExec, answerToRequest } from '../answers.ts';
+import { missedGoals } from '../judge/goal.ts';
+import type { Ignored } from '../judge/ignored.ts';
 import { differencesOf } from '../judge/reference.ts';
 import type { Reference, StepRange } from '../judge/reference.ts';
 import { idOf, isLock, namedOf, noNaming } from '../judge/state.ts';
+import { isCleanStepOver, isFaultOver, isStepOver, quietMsMin, startUpMs } from '../judge/step-end.ts';
+import type { StepFacts, Timing } from '../judge/step-end.ts';
 import { unhealthy } from '../judge/unhealthy.ts';
 import type { Difference, Fault, Run, StepOutcome } from '../run.ts';
 import type { Step } from '../steps.ts';
 import { Injector } from './faults.ts';
 import { changesMax } from './history.ts';
 import { listensOnFixedPort } from '../../cluster/process-tree.ts';
-import { lastLines } from './operator.ts';
+import { errorLines, lastLines } from './operator.ts';
 import { QuietTimer } from './quiet-timer.ts';
 import type { Testbed } from './testbed.ts';
 import { Traffic } from './traffic.ts';
@@ -21,28 +27,21 @@ export interface TrialOptions {
   readonly reference?: Reference;
   /** in the order of their steps */
   readonly faults?: readonly Fault[];
-  /** the quiet time after which a step is over, if its state is not the expected one */
-  readonly settleMs: number;
-  /** the quiet time for a state that seems wrong; the second one if a write has failed, since retries have long timers */
-  readonly patienceMs: readonly [number, number];
-  /** true if a mismatch needs that patience, too */
-  readonly isPatient?: boolean;
-  /** the run ends with this step. With a reference and without a fault, it waits there with patience for late changes */
+  readonly timing: Timing;
+  /** for the first clean runs; a reference has its own */
+  readonly ignored?: readonly Ignored[];
+  /** true if a wrong state must last for the long timeouts */
+  readonly isRepetition?: boolean;
+  /** the run ends with this step. With a reference and without a fault, it waits there for late changes */
   readonly lastStep?: number;
   /** the file for the recording of a mismatch */
   readonly recording?: string;
 }
 
-/** The quiet time that ends a step whose state is right. */
-const shortMs = 150;
-/** The quiet time after which an operator that has just started is taken to have all its watches. */
-const startedMs = 1500;
 /** The limit of the time until its first request, and of a step that never comes to rest. */
 const stepMsMax = 60_000;
 const restartDelayMs = 300;
 const failuresMax = 3;
-/** A lasting fault ends after so many changes, even if the operator does not rest. */
-const lastingChangesMax = 100;
 
 /** One run: the operator starts in a cluster with the setup, and the steps follow, each when all is at rest. */
 export class Trial {
@@ -55,6 +54,8 @@ export class Trial {
   /** counts starts and kills, so that a late restart can see that it is no longer wanted */
   #life = 0;
   #hasStarted = false;
+  /** the objects at the end of each step of a clean run */
+  readonly #states: KubeObject[][] = [];
   readonly #compared: StepRange[] = [];
   /** the resources that the operator watched at the end of the last step */
   #watched: readonly string[] = [];
@@ -99,22 +100,47 @@ export class Trial {
         if (mismatch && faults) break;
       }
       const listens = !reference && listensOnFixedPort(operator.pids);
-      if (mismatch && recording) await this.#testbed.record(recording);
+      if (mismatch && recording) await this.#testbed.record(recording, this.#traffic.deleters(scenario.steps));
       const { writes, acts, created, locks, watches, oldLists } = this.#traffic;
       const kinds = reference ? new Map<string, string>() : await this.#testbed.kinds();
       const watched = [...kinds].flatMap(([resource, kind]) =>
         watches.has(resource) ? [{ resource, kind, allowsOld: oldLists.has(resource) }] : [],
       );
-      const { injected } = this.#injector;
-      const [electsLeader, durationMs] = [locks.size > 0, Math.round(systemClock.monotonicMs() - beganMs)];
-      return { steps, writes, acts, created, watched, electsLeader, listens, injected, durationMs, mismatch };
+      return {
+        steps,
+        writes,
+        acts,
+        created,
+        watched,
+        failedRequests: [...this.#traffic.failedRequests],
+        errorLines: reference ? [] : errorLines(operator.log),
+        electsLeader: locks.size > 0,
+        listens,
+        injected: this.#injector.injected,
+        durationMs: Math.round(systemClock.monotonicMs() - beganMs),
+        mismatch,
+      };
     } finally {
       await this.#kill();
     }
   }
 
   #connect(): void {
-    const [{ proxy }, traffic, injector] = [this.#testbed, this.#traffic, this.#injector];
+    const { proxy, scenario } = this.#testbed;
+    const traffic = this.#traffic;
+    const injector = this.#injector;
+    proxy.onRefusedStream = ({ info }, code) => traffic.noteFailure(`${info.verb} ${info.path}: ${code}`);
+    proxy.answerExec = (pod, command) => {
+      const answer = answerToExec(scenario.answers, traffic.step, pod, command);
+      this.#testbed.operator.note(`exec in ${pod} gets ${answer ? 'a canned' : 'an empty'} answer: ${command}`);
+      return answer;
+    };
+    this.#testbed.answerRequest = (request) => {
+      const { method, pod, port, path } = request;
+      const answer = answerToRequest(scenario.answers, traffic.step, request);
+      if (answer === undefined) traffic.noteFailure(`${method} ${pod}:${port}${path}: 404, the steps have no answer`);
+      return answer;
+    };
     proxy.onRequest = (request) => {
       traffic.noteRequest(request);
       this.#hasStarted ||= traffic.hasAsked;
@@ -185,7 +211,7 @@ export class Trial {
         return [{ symptom: step.name, text: `${step.name} fails: ${refusal}`, isFinal: false }];
     }
     if (injector.outlasts(number)) {
-      await this.#until(() => this.#quiet.quietMs >= shortMs);
+      await this.#until(() => this.#quiet.quietMs >= quietMsMin);
       return undefined;
     }
     this.#compared.push({ from: (this.#compared.at(-1)?.to ?? -1) + 1, to: number });
@@ -217,26 +243,26 @@ export class Trial {
   async #endFault(): Promise<void> {
     await this.#injector.end();
     this.#quiet.restart();
-    await this.#until(() => this.#isUp() && this.#quiet.quietMs >= startedMs);
+    await this.#until(() => this.#isUp() && this.#quiet.quietMs >= startUpMs);
   }
 
   /** True if the operator has all watches that it had before, or if it seems to need no more. */
   #isUp(): boolean {
     const open = this.#testbed.proxy.watchedResources;
     const hasAll = this.#traffic.step === 0 ? open.size > 0 : this.#watched.every((resource) => open.has(resource));
-    return this.#hasStarted && (hasAll || this.#quiet.quietMs >= startedMs);
+    return this.#hasStarted && (hasAll || this.#quiet.quietMs >= startUpMs);
   }
 
   /** Resolves with false if the step has taken too long. */
   async #until(isDone: () => boolean): Promise<boolean> {
     const { operator, history } = this.#testbed;
-    const { reference, patienceMs } = this.#options;
-    const untilMs = this.#quiet.totalMs + stepMsMax + patienceMs[1];
+    const { reference, timing } = this.#options;
+    const untilMs = this.#quiet.totalMs + stepMsMax + timing.retryTimeoutMs;
     while (this.#quiet.totalMs < untilMs && history.changes.length < changesMax) {
       await this.#quiet.tick();
       const { failures } = operator;
       if (!reference && failures.length >= failuresMax) throw this.#refusal(`the operator ${failures[0]}`);
-      if (!reference && !this.#hasStarted && this.#quiet.quietMs > patienceMs[0]) {
+      if (!reference && !this.#hasStarted && this.#quiet.quietMs > timing.timeoutMs) {
         const { lastRequest } = this.#traffic;
         throw this.#refusal(
           lastRequest === undefined
@@ -249,67 +275,82 @@ export class Trial {
     return false;
   }
 
+  /** Waits for the end of the step's fault, and then of the step. Resolves with the differences from the reference. */
   async #settle(): Promise<Difference[]> {
-    const { reference, faults: [fault] = [], settleMs, patienceMs, isPatient, lastStep } = this.#options;
+    const { reference, faults, timing, isRepetition, lastStep } = this.#options;
     if (reference === undefined) return this.#settleClean();
-    const [{ history }, traffic, injector, quiet] = [this.#testbed, this.#traffic, this.#injector, this.#quiet];
-    const quickMs = Math.min(settleMs, shortMs + 1.5 * reference.reactionMs);
-    const isWaitingForLate = fault === undefined && traffic.step === lastStep;
-    let judged = { changes: -1, differences: [] as Difference[] };
-    const differences = (): Difference[] => {
-      const changes = history.changes.length;
-      if (judged.changes !== changes)
-        judged = { changes, differences: differencesOf(reference, this.#compared, history.objects, traffic) };
-      return judged.differences;
-    };
-    const isAtRest = (): boolean => {
-      if (quiet.quietMs < quickMs) return false;
-      const longMs =
-        isPatient || isWaitingForLate ? patienceMs[traffic.failedWrites.size > 0 && fault ? 1 : 0] : settleMs;
-      if (quiet.quietMs >= Math.max(longMs, settleMs)) return true;
-      if (isWaitingForLate || !this.#isUp()) return false;
-      return (
-        differences().length === 0 || (differences()[0]!.isFinal && quiet.quietMs >= Math.min(settleMs, startedMs))
-      );
+    const { history } = this.#testbed;
+    const injector = this.#injector;
+    const isObserving = faults === undefined && this.#traffic.step === lastStep;
+    const purpose = isObserving ? 'observe' : isRepetition ? 'confirm' : 'search';
+    const differences = this.#differencesFrom(reference);
+    const state: StepFacts['state'] = () => {
+      const [first] = differences();
+      if (first === undefined) return 'right';
+      return first.isFinal ? 'damaged' : 'wrong';
     };
     for (;;) {
-      const changesLimit = history.changes.length + lastingChangesMax;
-      const isFaultOver = (): boolean =>
-        history.changes.length > changesLimit ||
-        (injector.keepsDown ? quiet.quietMs >= shortMs : quiet.quietMs >= 2 * quickMs && this.#isUp());
-      const hasRested = await this.#until(() => (injector.isLasting ? isFaultOver() : isAtRest()));
+      const changesBefore = history.changes.length;
+      const hasRested = await this.#until(() => {
+        const facts = { quietMs: this.#quiet.quietMs, reactionMs: reference.reactionMs, isUp: this.#isUp() };
+        const changes = history.changes.length - changesBefore;
+        if (injector.isLasting) return isFaultOver({ ...facts, keepsDown: injector.keepsDown, changes }, timing);
+        const awaitsRetry = faults !== undefined && this.#traffic.failedWrites.size > 0;
+        return isStepOver({ ...facts, purpose, awaitsRetry, state }, timing);
+      });
       if (!injector.isLasting) return hasRested ? differences() : [this.#neverRests()];
       await injector.end();
-      quiet.restart();
+      this.#quiet.restart();
     }
   }
 
-  /** Waits for the end of a step of the reference. Throws if it is unhealthy. */
-  async #settleClean(): Promise<Difference[]> {
-    const [{ history, scenario }, traffic, quiet] = [this.#testbed, this.#traffic, this.#quiet];
-    const { settleMs, patienceMs, lastStep } = this.#options;
-    const problems = (): string[] => {
-      const isLast = traffic.step === scenario.steps.length && lastStep === undefined;
-      const isIdle = isLast && traffic.writes.length === 0;
-      const refused = traffic.refusals.map((text) => `the API refuses its request ${text}`);
-      return [
-        ...refused,
-        ...unhealthy(history.objects),
-        ...(isIdle ? ['the operator changes nothing in any step'] : []),
-      ];
+  /** Returns a function that compares the present state, and does so again only after a change. */
+  #differencesFrom(reference: Reference): () => Difference[] {
+    const { history } = this.#testbed;
+    let comparedChanges = -1;
+    let differences: Difference[] = [];
+    return () => {
+      if (comparedChanges !== history.changes.length)
+        differences = differencesOf(reference, this.#compared, history.objects, this.#traffic);
+      comparedChanges = history.changes.length;
+      return differences;
     };
+  }
+
+  /** Waits for the end of a step of the reference. Throws if it is unhealthy, or if the last step leaves a goal unreached. */
+  async #settleClean(): Promise<Difference[]> {
+    const { history, scenario, proxy } = this.#testbed;
+    const { timing, lastStep, ignored = [] } = this.#options;
+    const traffic = this.#traffic;
+    const { step } = traffic;
+    const isLast = step === scenario.steps.length && lastStep === undefined;
+    const problems = (): string[] => [
+      ...traffic.refusals.map((text) => `the API refuses its request ${text}`),
+      ...unhealthy(history.objects),
+      ...(isLast && traffic.writes.length === 0 ? ['the operator changes nothing in any step'] : []),
+    ];
+    const missed = (): string[] => missedGoals(scenario.steps, [...this.#states, history.objects], ignored);
     const hasRested = await this.#until(() => {
-      const isWatching = this.#testbed.proxy.watchedResources.size > 0;
-      const usualMs = traffic.step === 0 && isWatching ? Math.min(startedMs, settleMs) : settleMs;
-      if (!this.#hasStarted || quiet.quietMs < usualMs) return false;
-      // waiting brings no rights
-      if (traffic.refusals.some((text) => /: 403 .* cannot /.test(text))) return true;
-      // an operator that polls may not have looked yet
-      return quiet.quietMs >= patienceMs[0] || ((isWatching || traffic.hasAsked) && problems().length === 0);
+      const facts = {
+        step,
+        quietMs: this.#quiet.quietMs,
+        hasStarted: this.#hasStarted,
+        isWatching: proxy.watchedResources.size > 0,
+        hasPolled: traffic.hasAsked,
+        isForbidden: traffic.refusals.some((text) => /: 403 .* cannot /.test(text)),
+        isHealthy: () => problems().length === 0 && missed().length === 0,
+      };
+      return isCleanStepOver(facts, timing);
     });
     const found = hasRested ? problems() : [this.#neverRests().text];
-    const where = traffic.step === 0 ? "the operator's start" : scenario.steps[traffic.step - 1]?.name;
+    const where = step === 0 ? "the operator's start" : scenario.steps[step - 1]?.name;
     if (found.length > 0) throw this.#refusal(`the state after ${where} cannot serve as a reference`, found);
+    if (isLast && missed().length > 0) {
+      const advice =
+        'if it waits for its pods, give answers in answers.yaml; if this is meant, name the field in --ignore';
+      throw this.#refusal('the steps never reach their goal', [...missed().slice(0, 5), advice]);
+    }
+    this.#states.push(history.objects);
     return [];
   }
 
@@ -320,9 +361,11 @@ export class Trial {
   }
 
   #refusal(what: string, reasons: readonly string[] = []): UserError {
+    const failed = [...this.#traffic.failedRequests].filter((text) => !reasons.some((one) => one.includes(text)));
     const output = lastLines(this.#testbed.operator.log, 12);
     const lines = [
       ...reasons.slice(0, 8),
+      ...failed.slice(0, 5).map((text) => `a request fails: ${text}`),
       ...(output.length > 0 ? ['its last output:', ...output.map((line) => `  ${line}`)] : []),
     ];
     return new UserError([`without any fault, ${what}`, ...lines].join('\n  '));

@@ -4,18 +4,25 @@ import { isTrue } from '../../../apiserver/request/request-info.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { dialUpgrade, joinStreams, upgradeHead, upgradeHeaders } from '../../../base/http/upgrade-tunnel.ts';
 import { statusOf } from '../../../node/runtime/streaming/remote-command.ts';
+import type { CommandStreams } from '../../../node/runtime/streaming/remote-command.ts';
 import { StreamingServer } from '../../../node/runtime/streaming/streaming-server.ts';
 import type { StreamName } from '../../../node/runtime/streaming/streaming-server.ts';
 
+import type { ExecAnswer } from '../answers.ts';
+
+export type AnswerExec = (pod: string, command: string) => ExecAnswer | undefined;
+
 const timeoutMs = 60_000;
 
-/** Serves the operator's upgraded connections. Simulated pods run no commands, so exec succeeds here without output. */
+/** Serves the operator's upgraded connections. Simulated pods run no commands, so exec gets a canned answer here, or succeeds without output. */
 export class Tunnels {
   readonly #server: string;
   readonly #ca: string;
+  readonly #answerExec: AnswerExec;
   #commands: Promise<StreamingServer> | undefined;
 
-  constructor(server: string, ca: string) {
+  constructor(server: string, ca: string, answerExec: AnswerExec) {
+    this.#answerExec = answerExec;
     this.#server = server;
     this.#ca = ca;
   }
@@ -26,7 +33,8 @@ export class Tunnels {
     head: Buffer,
   ): Promise<void> {
     const asked = new URL(`${this.#server}${path}`);
-    const url = /\/pods\/[^/]+\/exec$/.test(asked.pathname) ? await this.#emptyCommand(asked.searchParams) : asked;
+    const pod = /\/pods\/([^/]+)\/exec$/.exec(asked.pathname)?.[1];
+    const url = pod === undefined ? asked : await this.#cannedCommand(pod, asked.searchParams);
     const own = { ...upgradeHeaders(rawHeaders), authorization: headers.authorization ?? '' };
     const other = await dialUpgrade({ url, method, headers: own, tls: { ca: this.#ca }, timeoutMs });
     if (other.kind === 'answered') {
@@ -39,11 +47,21 @@ export class Tunnels {
     await joinStreams(socket, other.socket);
   }
 
-  async #emptyCommand(query: URLSearchParams): Promise<URL> {
+  async close(): Promise<void> {
+    await (await this.#commands)?.close();
+  }
+
+  async #cannedCommand(pod: string, query: URLSearchParams): Promise<URL> {
     const has = (name: string): boolean => isTrue(query.get(name));
     const streams = ['stdin', 'stdout', ...(has('tty') ? [] : ['stderr'])].filter(has);
     const wanted = ['error', ...streams, ...(has('tty') ? ['resize'] : [])] as StreamName[];
     this.#commands ??= StreamingServer.start(systemClock);
-    return new URL((await this.#commands).open({ kind: 'exec', wanted, run: () => Promise.resolve(statusOf(0)) }));
+    const { stdout = '', stderr = '', exitCode = 0 } = this.#answerExec(pod, query.getAll('command').join(' ')) ?? {};
+    const run = async (client: CommandStreams): Promise<object> => {
+      if (stdout !== '') client.stdout?.write(stdout);
+      if (stderr !== '') (has('tty') ? client.stdout : client.stderr)?.write(stderr);
+      return statusOf(exitCode);
+    };
+    return new URL((await this.#commands).open({ kind: 'exec', wanted, run }));
   }
 }

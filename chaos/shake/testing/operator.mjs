@@ -77,6 +77,14 @@ const operators = {
     await setStatus({ checkedAt: new Date().toISOString(), checks: (shop.status?.checks ?? 0) + 1 });
   },
 
+  /** Asks a Service for its status, and reports to be ready if the answer and its own variable say so. */
+  async asks() {
+    const answer = await fetch('http://db.default.svc:8080/status').then((response) => response.text());
+    await api('GET', 'widgets').catch((error) => process.stderr.write(`ERROR ${error.message}\n`));
+    const status = answer === process.env.SHOP_ANSWER ? 'True' : 'False';
+    await setStatus({ conditions: [{ type: 'Ready', status, message: `db says ${answer}` }] });
+  },
+
   async idle() {},
 };
 

@@ -9,13 +9,16 @@ import { shake } from '../../../library/shake.ts';
 
 export const testingFile = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
+export const stepsOf = (operator: string): string =>
+  testingFile(operator.startsWith('time-travel') ? 'resize' : 'create');
+
 /** Shakes one of operator.mjs, such as `half-done fixed`. They have no long timers. */
 export function shakeOperator(t: Test, operator: string, options: Partial<ShakeOptions> = {}): Promise<ShakeResult> {
   buildOnce();
   const recordings = mkdtempSync(join(tmpdir(), 'kuorum-shake-test-'));
   t.teardown(() => rmSync(recordings, { recursive: true, force: true }));
   return shake({
-    steps: testingFile(operator.startsWith('time-travel') ? 'resize' : 'create'),
+    steps: stepsOf(operator),
     command: [process.execPath, testingFile('operator.mjs'), ...operator.split(' ')],
     settle: '1s',
     patience: '2s',

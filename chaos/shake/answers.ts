@@ -1,0 +1,99 @@
+/** Canned answers, which stand in for the programs in simulated pods. */
+import { YamlValue } from '../scenario/yaml-value.ts';
+
+interface Answer {
+  /** the first step in which it applies */
+  readonly fromStep: number;
+  readonly pod: RegExp;
+}
+
+export interface ExecAnswer extends Answer {
+  /** a part of the command line */
+  readonly command: string;
+  readonly stdout: string;
+  readonly stderr: string;
+  readonly exitCode: number;
+}
+
+export interface PortAnswer extends Answer {
+  readonly port: number;
+  readonly method: string | undefined;
+  readonly path: RegExp;
+  readonly status: number;
+  readonly body: string;
+}
+
+export interface Answers {
+  readonly exec: readonly ExecAnswer[];
+  readonly ports: readonly PortAnswer[];
+}
+
+const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
+
+function globOf(value: YamlValue | undefined): RegExp {
+  const escaped = (value?.text() ?? '*').replace(/[^\w*]/g, '\\$&');
+  return new RegExp(`^${escaped.replace(/\*+/g, '.*')}$`);
+}
+
+function numberOf(value: YamlValue, min: number, max: number): number {
+  const number = /^\d+$/.test(value.text()) ? Number(value.text()) : NaN;
+  return number >= min && number <= max ? number : value.refuse(`must be a number from ${min} to ${max}`);
+}
+
+const outputOf = (value: YamlValue | undefined): string => (value === undefined ? '' : `${value.text()}\n`);
+
+function execAnswerOf(item: YamlValue, fromStep: number): ExecAnswer {
+  const { pod, command, stdout, stderr, exitCode } = item.fields(['pod', 'command', 'stdout', 'stderr', 'exitCode']);
+  return {
+    fromStep,
+    pod: globOf(pod),
+    command: command?.text() ?? '',
+    stdout: outputOf(stdout),
+    stderr: outputOf(stderr),
+    exitCode: exitCode === undefined ? 0 : numberOf(exitCode, 0, 255),
+  };
+}
+
+function portAnswerOf(item: YamlValue, fromStep: number): PortAnswer {
+  const { pod, port, method, path, status, body } = item.fields(['pod', 'port', 'method', 'path', 'status', 'body']);
+  if (path !== undefined && !/^[/*][^?]*$/.test(path.text())) path.refuse('must begin with / and have no query');
+  return {
+    fromStep,
+    pod: globOf(pod),
+    port: numberOf(port ?? item.refuse('needs a port'), 1, 65_535),
+    method: method?.oneOf(methods),
+    path: globOf(path),
+    status: status === undefined ? 200 : numberOf(status, 200, 599),
+    body: body?.text() ?? '',
+  };
+}
+
+/** Puts the answers of a file before the `earlier` ones, since the first match counts. Errors name file and line. */
+export function withAnswers(earlier: Answers, text: string, file: string, fromStep: number): Answers {
+  const { exec, ports } = YamlValue.parse(text, file, 'a file of answers').fields(['exec', 'ports']);
+  return {
+    exec: [...(exec?.list('an answer') ?? []).map((item) => execAnswerOf(item, fromStep)), ...earlier.exec],
+    ports: [...(ports?.list('an answer') ?? []).map((item) => portAnswerOf(item, fromStep)), ...earlier.ports],
+  };
+}
+
+export const answerToExec = ({ exec }: Answers, step: number, pod: string, command: string): ExecAnswer | undefined =>
+  exec.find((one) => one.fromStep <= step && one.pod.test(pod) && command.includes(one.command));
+
+export interface PortRequest {
+  /** the name of the pod, or of the Service through which the operator asks */
+  readonly pod: string;
+  readonly port: number;
+  readonly method: string;
+  readonly path: string;
+}
+
+export const answerToRequest = ({ ports }: Answers, step: number, asked: PortRequest): PortAnswer | undefined =>
+  ports.find(
+    ({ fromStep, pod, port, method = asked.method, path }) =>
+      fromStep <= step &&
+      port === asked.port &&
+      method === asked.method &&
+      pod.test(asked.pod) &&
+      path.test(asked.path),
+  );

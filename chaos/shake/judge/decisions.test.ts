@@ -1,0 +1,198 @@
+/** Tables for the decisions of a search: when a step is over, what a run says, and what runs next. */
+import t from 'tap';
+import type { KubeObject } from '../../../client/types.ts';
+import type { Fault, Run, StepOutcome, Write } from '../run.ts';
+import type { Step } from '../steps.ts';
+import { missedGoals } from './goal.ts';
+import { parseIgnored } from './ignored.ts';
+import { nextTurn } from './order.ts';
+import type { Turn } from './order.ts';
+import type { Plan } from './plans.ts';
+import { isCleanStepOver, isFaultOver, isStepOver } from './step-end.ts';
+import type { CleanStepFacts, FaultFacts, StepFacts } from './step-end.ts';
+import { firstVerdicts, verdict } from './verdict.ts';
+import { warningsOf } from './warnings.ts';
+
+const timing = { settleMs: 4000, timeoutMs: 20_000, retryTimeoutMs: 65_000 };
+
+/** Returns the shortest quiet time that ends the wait. */
+function endMs(isOver: (quietMs: number) => boolean): number {
+  for (let quietMs = 0; quietMs <= 100_000; quietMs += 50) if (isOver(quietMs)) return quietMs;
+  return Infinity;
+}
+
+void t.test('isStepOver', async (t) => {
+  const usual: StepFacts = {
+    purpose: 'search',
+    quietMs: 0,
+    reactionMs: 100,
+    isUp: true,
+    awaitsRetry: false,
+    state: () => 'right',
+  };
+  const cases: Record<string, [Partial<StepFacts>, number]> = {
+    'a right state': [{}, 300],
+    'an operator that reacts slowly': [{ reactionMs: 9000 }, 4000],
+    'an operator without its watches': [{ isUp: false }, 4000],
+    'a wrong state': [{ state: () => 'wrong', awaitsRetry: true }, 4000],
+    'a right state in a repetition': [{ purpose: 'confirm' }, 300],
+    'a wrong state in a repetition': [{ purpose: 'confirm', state: () => 'wrong' }, 20_000],
+    'the same after a failed write': [{ purpose: 'confirm', state: () => 'wrong', awaitsRetry: true }, 65_000],
+    'damage that waiting cannot undo': [{ purpose: 'confirm', state: () => 'damaged' }, 1500],
+    'a wait for late changes': [{ purpose: 'observe' }, 20_000],
+  };
+  for (const [name, [facts, wantedMs]] of Object.entries(cases))
+    t.equal(
+      endMs((quietMs) => isStepOver({ ...usual, ...facts, quietMs }, timing)),
+      wantedMs,
+      name,
+    );
+});
+
+void t.test('isFaultOver', async (t) => {
+  const usual = { reactionMs: 100, isUp: true, keepsDown: false, changes: 0 };
+  const cases: Record<string, [Partial<FaultFacts>, number]> = {
+    'an operator that runs': [{}, 600],
+    'one that is still starting': [{ isUp: false }, Infinity],
+    'one that is down': [{ isUp: false, keepsDown: true }, 150],
+    'one that never rests': [{ changes: 101 }, 0],
+  };
+  for (const [name, [facts, wantedMs]] of Object.entries(cases))
+    t.equal(
+      endMs((quietMs) => isFaultOver({ ...usual, ...facts, quietMs }, timing)),
+      wantedMs,
+      name,
+    );
+});
+
+void t.test('isCleanStepOver', async (t) => {
+  const usual = {
+    step: 1,
+    hasStarted: true,
+    isWatching: true,
+    hasPolled: false,
+    isForbidden: false,
+    isHealthy: () => true,
+  };
+  const cases: Record<string, [Partial<CleanStepFacts>, number]> = {
+    'a healthy state': [{}, 4000],
+    "the operator's start": [{ step: 0 }, 1500],
+    'an operator that asks for nothing': [{ hasStarted: false }, Infinity],
+    'one that has polled': [{ isWatching: false, hasPolled: true }, 4000],
+    'one that has not polled yet': [{ isWatching: false }, 20_000],
+    'an unhealthy state': [{ isHealthy: () => false }, 20_000],
+    'missing rights': [{ isHealthy: () => false, isForbidden: true }, 4000],
+  };
+  for (const [name, [facts, wantedMs]] of Object.entries(cases))
+    t.equal(
+      endMs((quietMs) => isCleanStepOver({ ...usual, ...facts, quietMs }, timing)),
+      wantedMs,
+      name,
+    );
+});
+
+const crash = (step: number): Fault => ({ type: 'crash', step, write: '', occurrence: 1 });
+const old = (step: number): Fault => ({ type: 'old-state', step, moment: { step: 0 } });
+const down = (step: number, lastStep = step): Fault => ({ type: 'down', step, lastStep });
+const mismatch = { step: 1, differences: [] };
+
+void t.test('firstVerdicts', async (t) => {
+  const cases: Record<string, [typeof crash, injected: number[], Run['mismatch'], string]> = {
+    'all pass': [crash, [0, 1, 2], undefined, 'passed, passed, passed'],
+    'no write comes': [crash, [], undefined, 'not reached, not reached, not reached'],
+    'a write is missing after a fault': [crash, [1], undefined, 'not reached, passed, undecided'],
+    'a mismatch after two faults': [crash, [0, 1], mismatch, 'undecided, suspect, undecided'],
+    'the same with restarts': [old, [0, 1], mismatch, 'passed, suspect, undecided'],
+    'a mismatch before any fault': [crash, [], mismatch, 'suspect, undecided, undecided'],
+  };
+  for (const [name, [faultOf, injected, found, wanted]] of Object.entries(cases))
+    t.equal(firstVerdicts([1, 2, 3].map(faultOf), { injected, mismatch: found }).join(', '), wanted, name);
+});
+
+void t.test('verdict', async (t) => {
+  const cases: [injected: number[], Run['mismatch'], pauseMs: number, string][] = [
+    [[0], mismatch, 5000, 'failed'],
+    [[0], undefined, 3999, 'passed'],
+    [[0], undefined, 4000, 'slow'],
+    [[], mismatch, 0, 'not reached'],
+    [[], undefined, 0, 'not reached'],
+  ];
+  for (const [injected, found, pauseMs, wanted] of cases)
+    t.equal(verdict({ injected, mismatch: found, steps: [undefined, { pauseMs } as StepOutcome] }, 4000), wanted);
+});
+
+const planOf = (fault: Fault, index: number): Plan => ({
+  id: `${index}`,
+  text: '',
+  fault,
+  rank: index / 10,
+  subject: `${index}`,
+});
+
+void t.test('nextTurn joins the best plan with others of its type in other steps', async (t) => {
+  const shared = (...faults: Fault[]): string[] => nextTurn(faults.map(planOf), []).map(({ id }) => id);
+  t.strictSame(shared(down(2, 3), down(3), down(1, 2), down(1)), ['3', '0']);
+  t.strictSame(shared(old(2), down(3), old(2), old(1), old(3)), ['3', '0', '2']);
+});
+
+void t.test('nextTurn takes turns among the types, and runs each plan once', async (t) => {
+  const plans = [old, crash, down].flatMap((faultOf) => Array.from({ length: 30 }, () => faultOf(1))).map(planOf);
+  const turns: Turn[] = [];
+  for (let waiting = plans; waiting.length > 0;) {
+    const turn = nextTurn(waiting, turns);
+    turns.push({ plans: turn });
+    waiting = waiting.filter((plan) => !turn.includes(plan));
+  }
+  const types = turns.slice(0, 5).map((turn) => turn.plans[0]!.fault.type);
+  t.strictSame(types, ['old-state', 'crash', 'old-state', 'crash', 'down']);
+  t.equal(turns.flatMap((turn) => turn.plans).length, plans.length);
+});
+
+void t.test('nextTurn learns from symptoms', async (t) => {
+  const found = planOf(crash(1), 0);
+  const near = (fault: Fault, index: number): Plan => ({ ...planOf(fault, index), subject: found.subject });
+  const next = (waiting: Plan[], isNew?: boolean): string | undefined => {
+    const suspect = isNew === undefined ? undefined : { plan: found, isNew };
+    return nextTurn(waiting, [{ plans: [found], suspect }])[0]?.id;
+  };
+  const missed = planOf({ type: 'missed', step: 1, lastStep: 1 }, 2);
+  t.equal(next([planOf(crash(1), 1), missed]), '2');
+  t.equal(next([planOf(crash(1), 1), missed], true), '1', 'a new symptom earns its type a turn');
+  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)]), '1');
+  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known one costs it a turn');
+  t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other faults at its subject run sooner');
+  t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault there runs later');
+});
+
+const manifest = { apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } };
+const step: Step = { name: '01-apply.yaml', action: 'apply', objects: [manifest] };
+
+void t.test('missedGoals names the custom resources of the steps that are ready after no step', async (t) => {
+  const shop = (status: object): KubeObject[] => [{ ...manifest, status } as KubeObject];
+  const ready = (status: string) => shop({ conditions: [{ type: 'Ready', status, message: 'why' }] });
+  const cases: Record<string, [KubeObject[][], string[], ignored?: string]> = {
+    'never ready': [
+      [ready('False'), [], ready('False')],
+      ['Shop a has status.conditions[Ready].status "False": "why"'],
+    ],
+    'ready once': [[ready('False'), ready('True'), ready('False')], []],
+    'a phase': [[shop({ phase: 'Initializing' })], ['Shop a has status.phase "Initializing"']],
+    'a status that does not tell': [[shop({ phase: 'Running' })], []],
+    'an ignored field': [[ready('False')], [], 'Shop status.conditions'],
+    'an ignored object': [[ready('False')], [], 'Shop/a'],
+    'an object of the operator': [[[{ ...ready('False')[0], metadata: { name: 'b' } }]], []],
+  };
+  for (const [name, [states, wanted, ignored = '']] of Object.entries(cases))
+    t.strictSame(missedGoals([step], states, parseIgnored([ignored], '')), wanted, name);
+});
+
+void t.test('warningsOf lists each failure once, and steps without an effect', async (t) => {
+  const run = { failedRequests: [], errorLines: [], writes: [{ step: 1 } as Write] };
+  t.strictSame(warningsOf([run], [step, { ...step, action: 'delete' }]), []);
+  const failing = { failedRequests: ['get /x: 403'], errorLines: ['1 error id=4fa0', '2 error id=b7c'], writes: [] };
+  t.strictSame(warningsOf([failing], [step]), [
+    'without any fault, these requests of the operator fail:\n  get /x: 403',
+    'without any fault, the operator logs errors:\n  2 error id=b7c',
+    'without any fault, the operator changes nothing in 01-apply.yaml',
+  ]);
+});

@@ -1,0 +1,73 @@
+/** Decides which plans run next, so that a short run finds the most. */
+import type { Fault } from '../run.ts';
+import type { Plan } from './plans.ts';
+
+/** A run of plans of one type, which may still be under way. */
+export interface Turn {
+  readonly plans: readonly Plan[];
+  /** the plan that has shown a symptom, and whether it was the first to show it */
+  readonly suspect?: { readonly plan: Plan; readonly isNew: boolean };
+}
+
+/** A type with the period 2 gets half as many turns as one with 1. Published bugs of operators are mostly of the first three types. */
+const periods: Readonly<Record<Fault['type'], number>> = {
+  'old-state': 1,
+  crash: 1,
+  missed: 1.5,
+  stale: 2,
+  lost: 2,
+  refused: 2,
+  conflict: 2,
+  down: 2.5,
+  'second-leader': 2.5,
+  throttled: 4,
+};
+
+/** The first turns are short, so that each type soon has had one. */
+const shortTurns = 10;
+const shortTurnPlansMax = 3;
+const turnPlansMax = 6;
+/** How far a plan's rank moves for each symptom that its subject has shown. */
+const lessonRanks = 2;
+
+/** Returns when a type's next turn is due. A new symptom earns it a turn, and a known one costs it one. */
+function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
+  const own = turns.filter(({ plans }) => plans[0]?.fault.type === type);
+  const earned = own.filter(({ suspect }) => suspect?.isNew === true).length;
+  const lost = own.filter(({ suspect }) => suspect?.isNew === false).length;
+  return (own.length + 1 - earned + lost) * periods[type];
+}
+
+/** Other faults around the subject of a symptom run sooner. The same fault there would likely show the same symptom, and runs later. */
+function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number {
+  const suspects = turns.flatMap(({ suspect }) => (suspect?.plan.subject === subject ? [suspect.plan] : []));
+  const alike = suspects.filter((plan) => plan.fault.type === fault.type).length;
+  return rank + lessonRanks * (alike > 0 ? alike : -suspects.length);
+}
+
+const lastStepOf = (fault: Fault): number => ('lastStep' in fault ? fault.lastStep : fault.step);
+
+/** A step has one fault, or several restarts with old state after it. */
+const canShare = (a: Fault, b: Fault): boolean =>
+  a.type === 'old-state' || lastStepOf(a) < b.step || lastStepOf(b) < a.step;
+
+/**
+ * Returns the plans of the next run, in the order of their steps. They have one type, since a restart would hide the damage that another
+ * fault has left in the operator's memory.
+ */
+export function nextTurn(waiting: readonly Plan[], turns: readonly Turn[]): Plan[] {
+  const types = (Object.keys(periods) as Fault['type'][]).filter((type) =>
+    waiting.some(({ fault }) => fault.type === type),
+  );
+  const [type] = types.sort((a, b) => dueOf(a, turns) - dueOf(b, turns));
+  const candidates = waiting
+    .filter(({ fault }) => fault.type === type)
+    .map((plan) => ({ plan, rank: rankOf(plan, turns) }))
+    .sort((a, b) => a.rank - b.rank);
+  const plansMax = turns.length < shortTurns ? shortTurnPlansMax : turnPlansMax;
+  const shared: Plan[] = [];
+  for (const { plan } of candidates) {
+    if (shared.length < plansMax && shared.every(({ fault }) => canShare(fault, plan.fault))) shared.push(plan);
+  }
+  return shared.sort((a, b) => a.fault.step - b.fault.step);
+}

@@ -1,0 +1,33 @@
+/** Decides what runs say about their plans. */
+import type { Fault, Run } from '../run.ts';
+
+/** `suspect`: a repetition must decide. `undecided`: the plan must run again. */
+export type FirstVerdict = 'passed' | 'not reached' | 'suspect' | 'undecided';
+
+/** Returns a verdict for each fault of a shared run, of which at least one is not `undecided`. */
+export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected' | 'mismatch'>): FirstVerdict[] {
+  const { injected, mismatch } = run;
+  const earliest = injected[0] ?? Infinity;
+  const latest = injected.at(-1) ?? 0;
+  return faults.map(({ type }, index) => {
+    const withoutMismatch = injected.includes(index) ? 'passed' : 'not reached';
+    // an earlier fault may be the reason why a write has not come
+    if (mismatch === undefined) return injected.includes(index) || index < earliest ? withoutMismatch : 'undecided';
+    if (index === latest) return 'suspect';
+    // the damage of an earlier fault may show late, unless a restart has cleared the operator's memory
+    return type === 'old-state' && index < latest ? withoutMismatch : 'undecided';
+  });
+}
+
+/** `slow`: it has passed, but only after a pause that the first run did not wait for. */
+export type Verdict = 'failed' | 'passed' | 'slow' | 'not reached';
+
+/** Judges the repetition of a suspect plan, which has run alone and with the long timeouts. */
+export function verdict(
+  { injected, mismatch, steps }: Pick<Run, 'injected' | 'mismatch' | 'steps'>,
+  settleMs: number,
+): Verdict {
+  if (injected.length === 0) return 'not reached';
+  if (mismatch !== undefined) return 'failed';
+  return steps.some((outcome) => outcome !== undefined && outcome.pauseMs >= settleMs) ? 'slow' : 'passed';
+}

@@ -1,0 +1,35 @@
+import type { Run } from '../run.ts';
+import type { Step } from '../steps.ts';
+
+const linesMax = 5;
+
+/** Lines that differ only in numbers and ids stand once. */
+function listed(title: string, lines: readonly string[]): string[] {
+  const different = [...new Map(lines.map((line) => [line.replace(/[\da-f-]*\d[\da-f-]*/g, ''), line])).values()];
+  if (different.length === 0) return [];
+  const more = different.length > linesMax ? [`… and ${different.length - linesMax} more`] : [];
+  return [[`without any fault, ${title}:`, ...different.slice(0, linesMax), ...more].join('\n  ')];
+}
+
+/** Returns what has gone wrong in clean runs. No plan tests the code that the operator does not reach because of it. */
+export function warningsOf(
+  runs: readonly Pick<Run, 'failedRequests' | 'errorLines' | 'writes'>[],
+  steps: readonly Step[],
+): string[] {
+  const hasWrites = (step: number): boolean => runs.some(({ writes }) => writes.some((write) => write.step === step));
+  // the garbage collector may do all the work of a deletion
+  const idle = steps.filter(({ action }, index) => action !== 'delete' && !hasWrites(index + 1));
+  return [
+    ...listed(
+      'these requests of the operator fail',
+      runs.flatMap(({ failedRequests }) => failedRequests),
+    ),
+    ...listed(
+      'the operator logs errors',
+      runs.flatMap(({ errorLines }) => errorLines),
+    ),
+    ...(idle.length === 0
+      ? []
+      : [`without any fault, the operator changes nothing in ${idle.map(({ name }) => name).join(', ')}`]),
+  ];
+}

@@ -1,0 +1,237 @@
+import { rmSync } from 'node:fs';
+import { systemClock } from '../../base/clock.ts';
+import { counted } from '../../base/text/counted.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { ShakeFinding, ShakePlan } from '../../library/shake-types.ts';
+import type { Ignored } from './judge/ignored.ts';
+import { nextTurn } from './judge/order.ts';
+import type { Turn } from './judge/order.ts';
+import { plansOf } from './judge/plans.ts';
+import type { Plan } from './judge/plans.ts';
+import { referenceOf, uncompared } from './judge/reference.ts';
+import type { Reference } from './judge/reference.ts';
+import type { Timing } from './judge/step-end.ts';
+import { firstVerdicts, verdict } from './judge/verdict.ts';
+import type { Run } from './run.ts';
+import type { Scenario } from './steps.ts';
+import type { TrialOptions } from './testbed/trial.ts';
+
+export interface SearchSettings {
+  readonly scenario: Scenario;
+  readonly timing: Timing;
+  /** ids or their first parts; empty for all */
+  readonly plans: readonly string[];
+  readonly ignored: readonly Ignored[];
+  /** returns the file for a plan's recording */
+  readonly recordingOf: (plan: string) => string;
+  /** returns the command that repeats a plan */
+  readonly repeatOf: (plan: string) => string;
+  readonly note: (text: string) => void;
+  readonly onPlan: (done: number, all: number, leftMs: number) => void;
+  readonly onFinding: (finding: ShakeFinding) => void;
+}
+
+/** `isUrgent` trials do not wait behind others. */
+export type RunTrial = (trial: TrialOptions, isUrgent?: boolean) => Promise<Run>;
+
+type Mismatch = NonNullable<Run['mismatch']>;
+
+/** The operator acts after a longer pause than a step waits, so the reference is incomplete. */
+export class LateChange extends Error {
+  readonly pauseMs: number;
+  constructor(pauseMs: number) {
+    super('late');
+    this.pauseMs = pauseMs;
+  }
+}
+
+const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom;
+const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** An id is also the first part of the ids of later occurrences. */
+const isMeant = ({ id }: Plan, wanted: string): boolean =>
+  id === wanted || (id.startsWith(`${wanted}:`) && wanted.split(':').length < 4);
+
+/** Runs the plans of one reference. judge/order.ts chooses them, and judge/verdict.ts judges them. */
+export class Search {
+  readonly #settings: SearchSettings;
+  readonly #runTrial: RunTrial;
+  readonly #clean: Run[];
+  readonly #possible: readonly Plan[];
+  /** those that the user has asked for */
+  readonly #plans: readonly Plan[];
+  readonly #waiting: Set<Plan>;
+  readonly #turns: Turn[] = [];
+  #reference: Reference;
+  /** by symptom */
+  readonly #findings = new Map<string, ShakeFinding & { plans: string[] }>();
+  readonly #outcomes = new Map<Plan, Omit<ShakePlan, 'id' | 'text'>>();
+  /** by step: a clean run that waits there for late changes */
+  readonly #observations = new Map<number, Promise<void>>();
+  /** by symptom: the repetitions, which run one after the other */
+  readonly #repetitions = new Map<string, Promise<void>>();
+  /** `TYPE SYMPTOM` of symptoms that go away with time */
+  readonly #slow = new Set<string>();
+  /** symptoms that further clean runs have had */
+  readonly #byChance = new Set<string>();
+  #isOver = false;
+
+  constructor(settings: SearchSettings, runTrial: RunTrial, clean: Run[]) {
+    this.#settings = settings;
+    this.#runTrial = runTrial;
+    this.#clean = clean;
+    this.#reference = referenceOf(clean, settings.ignored);
+    this.#possible = plansOf(clean, settings.scenario.steps, this.#reference.naming);
+    const wanted = settings.plans;
+    this.#plans = this.#possible.filter((plan) => wanted.length === 0 || wanted.some((one) => isMeant(plan, one)));
+    this.#waiting = new Set(this.#plans);
+  }
+
+  /** Ends the search, and returns what it has found. The plans are in the order in which they began. */
+  end(): { findings: ShakeFinding[]; plans: ShakePlan[] } {
+    this.#isOver = true;
+    const ordered = new Set([...this.#turns.flatMap(({ plans }) => plans), ...this.#plans]);
+    const plans = [...ordered].map((plan): ShakePlan => {
+      const outcome = this.#outcomes.get(plan) ?? { outcome: 'not run', durationMs: 0 };
+      return { id: plan.id, text: plan.text, ...outcome };
+    });
+    return { findings: structuredClone([...this.#findings.values()]), plans };
+  }
+
+  /** `untilMs` only bounds the estimate of the time left. */
+  async run(jobs: number, untilMs: number): Promise<void> {
+    const { note, onPlan, plans: wanted } = this.#settings;
+    const unknown = wanted.find((one) => !this.#plans.some((plan) => isMeant(plan, one)));
+    if (unknown !== undefined) {
+      const ids = this.#possible.map(({ id }) => id).sort();
+      throw new UserError([`there is no plan ${unknown}. These steps have:`, ...ids].join('\n  '));
+    }
+    const all = this.#plans.length;
+    for (const line of uncompared(this.#reference)) note(line);
+    note(
+      `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} without faults; ${counted(all, 'plan')}, ${Math.min(jobs, all)} at a time`,
+    );
+    const beganMs = systemClock.monotonicMs();
+    const confirmations: Promise<void>[] = [];
+    let fail: (error: unknown) => void = () => {};
+    const failed = new Promise<never>((_, reject) => (fail = reject));
+    const work = async (): Promise<void> => {
+      while (this.#waiting.size > 0 && !this.#isOver) {
+        await this.#takeTurn((confirmation) => confirmations.push(confirmation.catch(fail)));
+        const done = this.#outcomes.size;
+        const nowMs = systemClock.monotonicMs();
+        const leftMs = Math.min(untilMs - nowMs, ((nowMs - beganMs) / done) * (all - done));
+        if (!this.#isOver) onPlan(done, all, Math.max(0, leftMs));
+      }
+    };
+    const workers = Promise.all(Array.from({ length: jobs }, work));
+    try {
+      await Promise.race([failed, workers.then(() => Promise.all(confirmations))]);
+    } finally {
+      this.#isOver = true;
+    }
+  }
+
+  #trial(options: Partial<TrialOptions>, isUrgent = false): Promise<Run> {
+    return this.#runTrial({ reference: this.#reference, timing: this.#settings.timing, ...options }, isUrgent);
+  }
+
+  /** Runs the next plans in one trial. The confirmation of a suspect goes on beside later turns. */
+  async #takeTurn(onSuspect: (confirmation: Promise<void>) => void): Promise<void> {
+    const waiting = this.#plans.filter((plan) => this.#waiting.has(plan));
+    const plans = nextTurn(waiting, this.#turns);
+    const turn = this.#turns.push({ plans }) - 1;
+    for (const plan of plans) this.#waiting.delete(plan);
+    const faults = plans.map(({ fault }) => fault);
+    const run = await this.#trial({ faults });
+    const verdicts = firstVerdicts(faults, run);
+    const durationMs = Math.ceil(run.durationMs / verdicts.filter((one) => one !== 'undecided').length);
+    for (const [index, plan] of plans.entries()) {
+      const outcome = verdicts[index]!;
+      if (outcome === 'undecided') this.#waiting.add(plan);
+      else if (outcome !== 'suspect') this.#outcomes.set(plan, { outcome, durationMs });
+      else {
+        const mismatch = run.mismatch!;
+        this.#outcomes.set(plan, { outcome: 'not run', durationMs, unconfirmed: mismatch.differences[0]!.text });
+        this.#turns[turn] = { plans, suspect: { plan, isNew: !this.#repetitions.has(symptomOf(mismatch)) } };
+        onSuspect(this.#confirmInTurn(plan, mismatch));
+      }
+    }
+  }
+
+  #confirmInTurn(plan: Plan, mismatch: Mismatch): Promise<void> {
+    const earlier = this.#repetitions.get(symptomOf(mismatch)) ?? Promise.resolve();
+    const confirmation = earlier.then(() => this.#confirm(plan, mismatch));
+    this.#repetitions.set(symptomOf(mismatch), confirmation);
+    return confirmation;
+  }
+
+  /** Decides a suspect plan. It runs again, unless its symptom is known. */
+  async #confirm(plan: Plan, first: Mismatch): Promise<void> {
+    const sort = `${plan.fault.type} ${symptomOf(first)}`;
+    if (this.#isOver) return;
+    if (this.#findings.has(symptomOf(first))) return this.#fail(plan, first);
+    if (this.#slow.has(sort)) return this.#decide(plan, 'passed');
+    const run = await this.#repeat(plan, first);
+    const outcome = verdict(run, this.#settings.timing.settleMs);
+    const isNewFinding = outcome === 'failed' && !this.#findings.has(symptomOf(run.mismatch!));
+    if (!isNewFinding) rmSync(this.#settings.recordingOf(plan.id), { force: true });
+    if (outcome === 'slow') this.#slow.add(sort);
+    if (outcome === 'failed') this.#fail(plan, run.mismatch!);
+    else this.#decide(plan, outcome === 'slow' ? 'passed' : outcome);
+  }
+
+  /** Runs a plan alone and with the long timeouts, and lets the reference wait as long. */
+  async #repeat(plan: Plan, first: Mismatch): Promise<Run> {
+    const recording = this.#settings.recordingOf(plan.id);
+    const repeat = (): Promise<Run> => this.#trial({ faults: [plan.fault], isRepetition: true, recording }, true);
+    const [run] = await Promise.all([repeat(), this.#observe(first)]);
+    if (run.mismatch === undefined) return run;
+    await this.#observe(run.mismatch);
+    // a further clean run has had this symptom, too, and the reference allows it now
+    return run.mismatch.differences.some(({ symptom }) => this.#byChance.has(symptom)) ? repeat() : run;
+  }
+
+  /** Makes sure that the operator has no timer that changes the reference of this step. */
+  #observe({ step, differences: [first] }: Mismatch): Promise<void> {
+    if (first?.isFinal || first?.isBehind) return Promise.resolve();
+    const { timing, ignored } = this.#settings;
+    const run = async (): Promise<void> => {
+      const clean = await this.#trial({ lastStep: step, isRepetition: true }, true);
+      const pauseMs = clean.steps[step]?.pauseMs ?? 0;
+      if (pauseMs >= timing.settleMs && timing.settleMs < timing.timeoutMs) throw new LateChange(pauseMs);
+      for (const { symptom } of clean.mismatch?.differences ?? []) this.#byChance.add(symptom);
+      this.#clean.push(clean);
+      this.#reference = referenceOf(this.#clean, ignored);
+    };
+    const running = this.#observations.get(step) ?? run();
+    this.#observations.set(step, running);
+    return running;
+  }
+
+  /** Adds the plan to the finding with its symptom, or reports a new one. */
+  #fail(plan: Plan, mismatch: Mismatch): void {
+    const { scenario, recordingOf, repeatOf, onFinding } = this.#settings;
+    this.#decide(plan, 'failed');
+    const known = this.#findings.get(symptomOf(mismatch));
+    if (known !== undefined) {
+      known.plans.push(plan.id);
+      return;
+    }
+    const differences = mismatch.differences.map(({ text }) => text);
+    const finding = {
+      text: `${capitalized(plan.text)}, ${differences[0]}.`,
+      step: scenario.steps[mismatch.step - 1]?.name ?? "the operator's start",
+      differences,
+      plans: [plan.id],
+      recording: recordingOf(plan.id),
+      repeat: repeatOf(plan.id),
+    };
+    this.#findings.set(symptomOf(mismatch), finding);
+    if (!this.#isOver) onFinding(finding);
+  }
+
+  #decide(plan: Plan, outcome: ShakePlan['outcome']): void {
+    this.#outcomes.set(plan, { outcome, durationMs: this.#outcomes.get(plan)!.durationMs });
+  }
+}

@@ -1,0 +1,17 @@
+import t from 'tap';
+import { isKeyOf } from './traffic.ts';
+
+void t.test('isKeyOf tells apart objects of one name, such as a Service and its Endpoints', async (t) => {
+  const keys = {
+    '/registry/services/specs/default/a': { resource: 'services', group: '' },
+    '/registry/services/endpoints/default/a': { resource: 'endpoints', group: '' },
+    '/registry/minions/a': { resource: 'nodes', group: '' },
+    '/registry/statefulsets/default/a': { resource: 'statefulsets', group: 'apps' },
+    '/registry/example.test/shops/default/a': { resource: 'shops', group: 'example.test' },
+  };
+  for (const [key, info] of Object.entries(keys))
+    t.strictSame(
+      Object.keys(keys).filter((one) => isKeyOf(one, info)),
+      [key],
+    );
+});

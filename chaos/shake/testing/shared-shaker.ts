@@ -1,0 +1,47 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Test } from 'tap';
+import { buildOnce } from '../../../testing/local-cluster.ts';
+import type { ShakeResult } from '../../../library/shake-types.ts';
+import { shakeOn } from '../shake.ts';
+import { readScenario } from '../steps.ts';
+import { TestbedPool } from '../testbed-pool.ts';
+import { stepsOf, testingFile } from './shake-operator.ts';
+
+const nothing = (): void => {};
+
+/** Returns a function like `shakeOperator`. Its operators take turns in one cluster for each folder of steps, which saves the starts. */
+export function sharedShaker(t: Test): (operator: string, plans?: readonly string[]) => Promise<ShakeResult> {
+  buildOnce();
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-shake-test-'));
+  const choice = join(folder, 'operator');
+  const script = 'read -r words <"$2"; exec "$0" "$1" $words';
+  const command = ['sh', '-c', script, process.execPath, testingFile('operator.mjs'), choice];
+  const pools = new Map<string, TestbedPool>();
+  t.teardown(async () => {
+    for (const pool of pools.values()) await pool.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  return async (operator, plans = []) => {
+    const steps = stepsOf(operator);
+    const scenario = await readScenario(steps, undefined, nothing);
+    const pool = pools.get(steps) ?? new TestbedPool({ scenario, command, controllers: undefined }, nothing);
+    if (!pools.has(steps)) await pool.add();
+    pools.set(steps, pool);
+    writeFileSync(choice, `${operator}\n`);
+    return shakeOn(Promise.resolve({ run: (trial, isUrgent) => pool.run(trial, isUrgent), others: [] }), {
+      scenario,
+      plans,
+      timing: { settleMs: 1000, timeoutMs: 2000, retryTimeoutMs: 2000 },
+      timeMs: Infinity,
+      ignored: [],
+      signal: new AbortController().signal,
+      recordingOf: (plan) => join(folder, `${encodeURIComponent(plan)}.tgz`),
+      repeatOf: (plan) => plan,
+      note: nothing,
+      onPlan: nothing,
+      onFinding: nothing,
+    });
+  };
+}
