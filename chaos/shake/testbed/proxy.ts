@@ -44,6 +44,17 @@ const ofOneConnection =
 
 const passedOn = (headers: Headers): Headers =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !ofOneConnection.test(name)));
+
+/** Node.js joins repeated headers with commas, which would make one group of two `Impersonate-Group`s. */
+export function distinctHeaders(rawHeaders: readonly string[]): Headers {
+  const values = new Map<string, string[]>();
+  for (let index = 0; index < rawHeaders.length; index += 2) {
+    const name = rawHeaders[index]!.toLowerCase();
+    values.set(name, [...(values.get(name) ?? []), rawHeaders[index + 1]!]);
+  }
+  return Object.fromEntries(values);
+}
+
 const whole = (body: AsyncIterable<Uint8Array>): Promise<Buffer> =>
   readAtMost(body, bodyBytesMax, () => new Error('the body is too long'));
 
@@ -161,7 +172,7 @@ export class Proxy {
   }
 
   async #forward<T>(
-    { method, headers }: Http2ServerRequest,
+    { method, rawHeaders }: Http2ServerRequest,
     { url, body }: Request,
     read: (source: ClientHttp2Stream, code: number, headers: Headers) => Promise<T>,
   ): Promise<T> {
@@ -170,7 +181,7 @@ export class Proxy {
     }
     this.underWay++;
     try {
-      const head = { ...passedOn(headers), ':method': method, ':path': url.pathname + url.search };
+      const head = { ...passedOn(distinctHeaders(rawHeaders)), ':method': method, ':path': url.pathname + url.search };
       const source = this.#session.request(head, { endStream: body.length === 0 }).on('error', () => {});
       if (body.length > 0) source.end(body);
       const answered = await new Promise<Headers>((resolve, reject) => {
