@@ -22,7 +22,7 @@ import type { Check, ChaosResult } from './report/run-result.ts';
 import { checkFaultsHappened, judge } from './report/verdict.ts';
 import { Run } from './run.ts';
 import type { Part, Surroundings } from './run.ts';
-import { planFaults } from './scenario/fault-plan.ts';
+import { coolDownMs, planFaults, warmUpMs } from './scenario/fault-plan.ts';
 import { hasFaultOf } from './scenario/scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { pause, unlessAborted } from './waits.ts';
@@ -47,9 +47,6 @@ export interface ChaosOutcome {
   readonly history?: History;
 }
 
-/** The time of our clients before the first fault, and the time after the last one in which its effects may still show. */
-const warmUpMs = 1500;
-const coolDownMs = 2000;
 /** After an interruption, the user's cluster has this time to heal. */
 const healWithinMs = 5000;
 const stopWithinMs = 5000;

@@ -170,6 +170,6 @@ export class FaultRunner {
     const replicas = victims.filter((name) => cluster.names.includes(name));
     const isBack = replicas.length === 0 || (await this.#run.untilServing(replicas));
     const state = `${victims.join(', ')} ${victims.length === 1 ? 'is' : 'are'} ${isBack ? 'back' : 'not back yet'}`;
-    tell('fault', faultKindOf(fault).verb === undefined && isBack ? `${fault} is over (${detail})` : state);
+    tell('fault', faultKindOf(fault).verb === undefined && isBack ? `end of ${fault} (${detail})` : state);
   }
 }

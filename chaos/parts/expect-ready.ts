@@ -1,12 +1,12 @@
 import { isReady } from '../../api/meta/conditions.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
 import type { DaemonSet, Deployment } from '../../api/types/apps-v1.ts';
-import type { Pod } from '../../api/types/core-v1.ts';
+import type { Event, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import { counted } from '../../base/text/counted.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { InformerFactory } from '../../client/informer.ts';
-import { daemonSets, deployments, pods, statefulSets } from '../../client/resources.ts';
+import { daemonSets, deployments, events, pods, statefulSets } from '../../client/resources.ts';
 import { checkOf } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
 import { workloadPattern } from '../scenario/scenario.ts';
@@ -36,6 +36,25 @@ const notReadyIn = (all: readonly Pod[]): string[] =>
     .slice(0, statesMax)
     .map(stateOf);
 
+/** Returns the latest warnings about these pods and their owners, such as a failed probe or a refused replacement. */
+async function warningsAbout({ client }: Run, namespace: string, all: readonly Pod[]): Promise<string[]> {
+  const uids = new Set(
+    all
+      .flatMap((pod) => [...(counts(pod) ? [] : [pod.metadata]), ...(pod.metadata?.ownerReferences ?? [])])
+      .map((each) => each?.uid),
+  );
+  const { items } = await client.resource<Event>(events).list({ namespace, fieldSelector: 'type=Warning' });
+  const timeOf = ({ lastTimestamp, eventTime }: Event): string => lastTimestamp ?? eventTime ?? '';
+  const latest = items
+    .filter(({ involvedObject }) => uids.has(involvedObject?.uid))
+    .toSorted((a, b) => timeOf(a).localeCompare(timeOf(b)))
+    .map(({ involvedObject: about, reason, message }) => {
+      const cause = `${about?.kind?.toLowerCase()}/${about?.name}: ${reason}`;
+      return [cause, `${cause}: ${message}`] as const;
+    });
+  return [...new Map(latest).values()].slice(-statesMax);
+}
+
 /** Returns the selector of the expected pods, and their number. */
 async function podsOf({ client }: Run, { ready, namespace, atLeast }: Omit<ReadyExpectation, 'place' | 'withinMs'>) {
   const [, kind, name = ''] = workloadPattern.exec(ready) ?? [];
@@ -63,7 +82,8 @@ export async function untilReady(run: Run, expected: Parameters<typeof podsOf>[1
   };
   if (!(await areReady())) run.progress(`waiting for ${counted(wanted, 'ready pod')} of ${ready}`);
   if (await until(areReady, startMs)) return { labelSelector, wanted };
-  const states = notReadyIn(all).join('; ') || `there are no others in the namespace ${namespace}`;
+  const warnings = await warningsAbout(run, namespace, all);
+  const states = [...notReadyIn(all), ...warnings].join('; ') || `there are no others in the namespace ${namespace}`;
   const few = `${ready} has only ${all.filter(counts).length} of ${wanted} pods ready`;
   throw new Error(`${few} after ${secondsText(startMs)}, without any fault: ${states}`);
 }
@@ -79,6 +99,7 @@ export async function expectReady(run: Run, expected: ReadyExpectation): Promise
   /** by the monotonic clock; the last one may have no end yet */
   const dips: { fromMs: number; toMs?: number; fewest: number; states: string[] }[] = [];
   const openDip = () => (dips.at(-1)?.toMs === undefined ? dips.at(-1) : undefined);
+  const first = informer.lister.list(); // these name the owners even if no pod is left
   const note = (): void => {
     const all = informer.lister.list();
     const count = all.filter(counts).length;
@@ -91,8 +112,10 @@ export async function expectReady(run: Run, expected: ReadyExpectation): Promise
   informer.addHandlers({ added: note, updated: note, deleted: note });
   const finish: Part['finish'] = async (faults) => {
     await until(() => systemClock.monotonicMs() - (openDip()?.fromMs ?? -Infinity) > withinMs, Infinity);
+    const seen = [...first, ...informer.lister.list()];
+    openDip()?.states.push(...(await warningsAbout(run, namespace, seen).catch(() => [])));
     const spans = dips.map(({ fromMs, toMs, fewest, states }): BadSpan => ({
-      what: `only ${fewest} of ${counted(wanted, 'pod')} ${fewest === 1 ? 'was' : 'were'} ready`,
+      what: `too few pods were ready (${fewest} instead of ${wanted})`,
       fromMs: fromMs - run.zeroMs,
       toMs: (toMs ?? systemClock.monotonicMs()) - run.zeroMs,
       isOpen: toMs === undefined,

@@ -5,6 +5,10 @@ const seconds = (ms: number): string => (ms < 10_000 ? `${(ms / 1000).toFixed(2)
 const percent = (share: number): string => `${(share * 100).toFixed(share > 0.995 ? 2 : 1)} %`;
 
 const apiNames = { etcd: 'etcd API', kubernetes: 'Kubernetes API' } as const;
+const withoutViolations: Partial<Record<RunResult['verdict'], string>> = {
+  incomplete: 'Faults are missing, so this says little.',
+  failed: 'These clients got no wrong answer, but a check below has failed.',
+};
 
 function apiLine(result: RunResult, api: 'etcd' | 'kubernetes'): string {
   const { calls, answered, writes, available, longestMs, outages } = result[api];
@@ -18,7 +22,7 @@ function apiLine(result: RunResult, api: 'etcd' | 'kubernetes'): string {
 /** Returns the report for a terminal: the faults, their effect, and the violations. */
 export function textReport(result: RunResult): string {
   const { checked, violations, faultSummary } = result;
-  const none = result.verdict === 'incomplete' ? 'Faults are missing, so this says little.' : 'No violations.';
+  const none = withoutViolations[result.verdict] ?? 'No violations.';
   const lines = [
     '',
     `${result.scenario}, seed ${result.seed}: ${counted(result.replicas, 'replica')}, ${seconds(result.durationMs)}, ` +

@@ -7,14 +7,17 @@ import { checkFaultsHappened, judge, junitReport } from './verdict.ts';
 
 const listed = 'faults:\n- kill\n- pause';
 const random = 'order: random\nfaults:\n- node-cut\n- {fault: kill, extra: true}\n- {fault: pod-kill, target: a=b}';
+const ours = 'order: random\nfaults:\n- node-cut\n- node-pause\n- {fault: kill, extra: true}';
 
 const cases: readonly (readonly [scenario: string, happened: string[], skipped: string[], problem?: string])[] = [
   [listed, ['kill', 'pause'], []],
   [listed, ['kill'], [], 'my.yaml:3: pause never happened: the command ended too soon, after 5 s'],
-  [random, ['node-cut'], ['kill']],
+  [random, ['node-cut', 'pod-kill'], ['kill']],
   [random, ['node-cut'], ['pod-kill'], 'my.yaml:5: pod-kill never happened: no target'],
+  [random, ['pod-kill', 'kill'], [], 'my.yaml:3: node-cut never happened: the command ended too soon, after 5 s'],
+  [ours, ['node-cut'], ['kill']],
   [
-    random,
+    ours,
     ['kill'],
     ['node-cut'],
     "none of the scenario's own faults could be carried out in 5 s, so nothing was tested: no target",
@@ -23,7 +26,7 @@ const cases: readonly (readonly [scenario: string, happened: string[], skipped: 
 
 void t.test("a run passes only if the scenario's own faults have happened", async (t) => {
   for (const [text, happened, skipped, problem] of cases) {
-    const scenario = parseScenario(text, 'my.yaml', '.');
+    const scenario = parseScenario(text, text === ours ? 'nodes' : 'my.yaml', '.');
     const entries = (names: string[]) => scenario.faults.filter(({ fault }) => names.includes(fault));
     const runner = {
       happened: new Set(entries(happened)),

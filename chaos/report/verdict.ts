@@ -3,24 +3,22 @@ import { escapeText } from '../../base/text/html-page.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { faultText } from '../faults/fault-record.ts';
 import type { FaultRunner } from '../faults/fault-runner.ts';
-import type { Scenario } from '../scenario/scenario.ts';
+import { type Scenario, requiredFaults } from '../scenario/scenario.ts';
 import { secondsText } from '../waits.ts';
 import type { ChaosResult, Check } from './run-result.ts';
 
 const faultsHappen = 'the faults happen';
 const problemsShownMax = 5;
 
-/**
- * Listed faults must all have happened. At random, one of the scenario's own is enough, but pods that were looked for must have been
- * found. `ending` says what has ended the faults, and when.
- */
+/** `ending` says what has ended the faults, and when. */
 export function checkFaultsHappened(
-  { faults, isRandom }: Pick<Scenario, 'faults' | 'isRandom'>,
+  scenario: Scenario,
   { happened, skipped }: Pick<FaultRunner, 'happened' | 'skipped'>,
   ending: { readonly what: 'the run' | 'the command'; readonly ms: number },
 ): Check {
+  const { faults } = scenario;
   const absent = faults.filter((entry) => !happened.has(entry));
-  const missed = absent.filter((entry) => !isRandom || (skipped.has(entry) && entry.fault.startsWith('pod-')));
+  const missed = requiredFaults(scenario).filter((entry) => !happened.has(entry));
   const problems = missed.map((entry) => {
     const reason = skipped.get(entry) ?? `${ending.what} ended too soon, after ${secondsText(ending.ms)}`;
     return `${entry.place}: ${entry.fault} never happened: ${reason}`;

@@ -2,7 +2,7 @@ import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { faultKindOf } from '../faults/fault-table.ts';
 import { builtInScenarios } from './built-in.ts';
-import { planFaults } from './fault-plan.ts';
+import { planFaults, planLines } from './fault-plan.ts';
 import type { PlannedFault } from '../faults/planned-fault.ts';
 import { parseScenario, readScenario } from './read-scenario.ts';
 import type { Scenario } from './scenario.ts';
@@ -49,4 +49,11 @@ void t.test('planFaults keeps the order of a list, and ends with it', async (t) 
     ],
   );
   t.strictSame(first(1, readScenario('calm'), 1), []);
+});
+
+void t.test('planLines refuses a run that is too short for one of the faults', async (t) => {
+  const scenario = parseScenario('order: random\nfaults:\n- {fault: kill, duration: 10s}', 'my.yaml', '.');
+  const lines = (durationMs: number) => planLines({ scenario, replicas: 3, seed: 1, durationMs });
+  t.throws(() => lines(12_000), /my.yaml:3: kill would never happen\nThe run ends after 12 s/);
+  t.equal(lines(14_000).length, 1);
 });

@@ -1,10 +1,11 @@
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
 import { faultKindOf } from '../faults/fault-table.ts';
 import type { FaultEntry, PlannedFault } from '../faults/planned-fault.ts';
 import type { TimeRange } from '../faults/fault-settings.ts';
 import { secondsText } from '../waits.ts';
-import type { Scenario } from './scenario.ts';
+import { type Scenario, requiredFaults } from './scenario.ts';
 
 const between = (random: Random, [low, high]: TimeRange): number => Math.round(low + random.next() * (high - low));
 
@@ -46,16 +47,22 @@ export function* planFaults(scenario: Scenario, replicas: number, random: Random
   }
 }
 
+/** The time of our clients before the first fault, and the time after the last one in which its effects may still show. */
+export const warmUpMs = 1500;
+export const coolDownMs = 2000;
 const shownMax = 100;
 
-/** Describes the faults that would fit into a run if the cluster recovered at once. */
+/** Describes the faults that would fit into a run if the cluster recovered at once. Throws a UserError if required ones would not. */
 export function planLines(run: { scenario: Scenario; replicas: number; seed: number; durationMs: number }): string[] {
   const lines: string[] = [];
+  const unplanned = new Set(requiredFaults(run.scenario));
+  const untilMs = run.durationMs - warmUpMs - (run.scenario.isRandom ? coolDownMs : 0);
   let endMs = 0;
   for (const planned of planFaults(run.scenario, run.replicas, seededRandom(run.seed))) {
     const { number, fault, entry, gapMs, durationMs, overlaps, prefersLeader } = planned;
     endMs = (entry.atMs ?? endMs + gapMs) + (overlaps ? 0 : durationMs);
-    if (run.scenario.isRandom && endMs > run.durationMs) break;
+    if (endMs > untilMs + (entry.atMs === undefined ? 0 : warmUpMs)) break;
+    unplanned.delete(entry);
     if (run.scenario.isRandom && number > shownMax) return [...lines, '   …'];
     const { hits } = faultKindOf(fault);
     const replica = prefersLeader || run.replicas === 1 ? 'leader' : 'follower';
@@ -67,5 +74,9 @@ export function planLines(run: { scenario: Scenario; replicas: number; seed: num
     const length = waits ? ', until its pods have moved' : durationMs > 0 ? `, for ${secondsText(durationMs)}` : '';
     lines.push(`${String(number).padStart(4)}  ${fault} (${target}) ${start}${length}`);
   }
-  return lines;
+  const problems = [...unplanned].map(({ place, fault }) => `${place}: ${fault} would never happen`);
+  if (problems.length === 0) return lines;
+  throw new UserError(
+    `${problems.join('\n')}\nThe run ends after ${secondsText(run.durationMs)}. Give it a longer duration`,
+  );
 }

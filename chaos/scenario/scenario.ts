@@ -3,6 +3,7 @@ import type { Need } from '../faults/fault-table.ts';
 import type { FaultEntry } from '../faults/planned-fault.ts';
 import type { Placed, TimeRange } from '../faults/fault-settings.ts';
 import { UserError } from '../../base/user-error.ts';
+import { builtInScenarios } from './built-in.ts';
 
 export type SetUpStep = Placed & ({ readonly apply: string } | { readonly run: string });
 
@@ -62,6 +63,10 @@ export const hasFaultOf = ({ faults }: Scenario, hits: 'node' | 'pods'): boolean
 
 export const hasNeed = ({ faults }: Scenario, need: Need): boolean =>
   faults.some(({ fault }) => faultKindOf(fault).needs?.includes(need));
+
+/** Returns the faults without which a run is incomplete. Our own mixes have more than fit into a short run, and need any one. */
+export const requiredFaults = ({ name, faults, isRandom }: Scenario): FaultEntry[] =>
+  isRandom && builtInScenarios.has(name) ? [] : faults.filter(({ isExtra }) => !isExtra);
 
 /** Returns what the fault needs and the cluster lacks. */
 function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Offer): string | undefined {
