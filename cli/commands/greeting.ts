@@ -34,7 +34,9 @@ export function greeting(layout: Layout, ms: number): string {
   const kuorum = commandName();
   const awaited = awaitedMachines(layout);
   if (awaited.length > 0)
-    return pc.yellow(`Started, but ${awaitedText(awaited)}. It becomes ready by itself when they are back`);
+    return pc.yellow(
+      `Started, but ${awaitedText(awaited)}. It becomes ready by itself when they are back. If their addresses have changed, run \`kuorum machine find ADDRESS\``,
+    );
   const services = layout.nodes.length === 0 ? undefined : serviceUrlOf(layout);
   const command = (text: string, why: string): string => `  ${pc.cyan(text.padEnd(58))}${pc.dim(why)}`.trimEnd();
   return [

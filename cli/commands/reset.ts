@@ -86,6 +86,9 @@ export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
   const { config, dataDir } = loadStateOrDefaults(dataBehind(folder));
   // scripts need no confirmation
   if (!yes && canAsk()) {
+    if (otherMachines(config.machines).length > 0 && haltOf(dataDir) === undefined) {
+      print('Other machines count on this one. `kuorum leave` takes it out of their cluster first');
+    }
     const answer = await ask(`Delete the cluster ${config.name} with all its data in ${dataDir}? [y/N] `);
     if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');
   }

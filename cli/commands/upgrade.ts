@@ -23,8 +23,13 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
       const plan = await cluster.planUpgrade(allowOutage);
       return plan.steps.length === 0 ? isCurrent() : printSteps(plan);
     }
-    if (!(await cluster.upgrade(allowOutage, { progress: printProgress, say: print }))) return isCurrent();
-    print(`${name} runs kuorum ${version}`);
+    const hasChanged = await cluster.upgrade(allowOutage, { progress: printProgress, say: print });
+    if (hasChanged) print(`${name} runs kuorum ${version}`);
+    else isCurrent();
+    // an interrupted upgrade leaves one stopped
+    const running = runningComponents(layout);
+    const stopped = layout.replicas.map((replica) => replica.name).filter((each) => !running.includes(each));
+    if (stopped.length > 0) print(`Not running: ${stopped.join(', ')}. See \`kuorum status\`, or run \`kuorum up\``);
   };
   await (dryRun ? change(loadState(dataDir)) : changeCluster(dataDir, change));
 }

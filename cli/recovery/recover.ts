@@ -76,9 +76,11 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
   if (!yes) planRecovery({ ...observed, reports: await askMachines(layout) });
   noteStarted(layout);
   await withRun(layout, { say: print }, (run) => performSteps([step], run));
-  print(
-    `${step.replica} is now the only member. Run \`kuorum up\` to start it; the other replicas then copy its data and join.`,
-  );
+  const others =
+    step.lost.length > 0
+      ? `. To add ${step.lost.join(', ')} again, run \`kuorum reset\` there, and \`kuorum invite --replica\` here`
+      : '; the other replicas then copy its data and join';
+  print(`${step.replica} is now the only member. Run \`kuorum up\` to start it${others}.`);
 }
 
 async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRun: boolean): Promise<void> {

@@ -34,7 +34,7 @@ import { Peer, remoteHostOf } from './peer.ts';
 import { silentTicks } from './presence.ts';
 import { dialMachine, openPort } from './port.ts';
 import type { Port } from './port.ts';
-import { checked, isCount, isHost, isMachineName, isTable } from './shapes.ts';
+import { checked, isCount, isHost, isMachineName, isTable, machinesMax } from './shapes.ts';
 import { copyText, findOriginal, noteCopy } from './twins.ts';
 
 export type Opening = Record<string, unknown>;
@@ -191,7 +191,9 @@ export class Link {
     const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
     const port = this.#port?.port ?? this.#file.port;
     const own = { key: this.#table.own, hosts, port, ...(this.#options.hasVxlan?.() === true && { hasVxlan: true }) };
-    const keys = this.#table.machines.map(({ key }) => key);
+    // `kuorum status` asks whether the machines that a recovery took for lost are really gone
+    const lost = this.#table.recovery?.lost.toReversed() ?? [];
+    const keys = [...this.#table.machines.map(({ key }) => key), ...lost].slice(0, machinesMax);
     const addresses = mergeAddresses([...this.#file.addresses, ...heard], keys, own);
     if (isDeepStrictEqual(addresses, this.#file.addresses)) return;
     for (const each of addresses) if (!this.#file.addresses.includes(each)) this.#peers.get(each.key)?.noteNewAddress();

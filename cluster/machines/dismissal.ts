@@ -21,7 +21,7 @@ const servedAgoMs = (layout: Layout): number =>
   systemClock.nowMs() - (readLinkFile<number>(servedFileOf(layout)) ?? -Infinity);
 
 const toKeep = ({ dataDir }: Layout, others: string): string =>
-  `Its data is unchanged: to continue with it instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\``;
+  `Its data is unchanged: to continue with it instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. Without a majority of its own, it also needs \`kuorum recover\``;
 
 /** Answers a machine that says that a recovery has removed this one. Rejects if neither side can stop yet. */
 export async function answerRecovery({ layout, link }: Host, teller: Machine, recoveredAgoMs: number): Promise<void> {

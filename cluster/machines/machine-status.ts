@@ -13,6 +13,7 @@ import { disagreements } from '../members/status/disagreements.ts';
 import { askMachines, ownFacts } from '../members/status/machine-report.ts';
 import type { MachineReport, Reports } from '../members/status/machine-report.ts';
 import { lossesText, newestTable } from '../members/status/losses.ts';
+import { rivalWarnings } from './rivals.ts';
 
 const noProcess = { state: 'unknown', stopReason: null, pid: null, residentBytes: 0 } as const;
 const noMember = { role: null, term: null, revision: null, appliedIndex: null, dbSizeBytes: null, hash: null };
@@ -46,7 +47,7 @@ function copyWarnings(reports: Reports): string[] {
   const copies = [...reports.values()].flatMap((asked) => answerOf(asked)?.facts?.copies ?? []);
   return [...new Map(copies.map((copy) => [`${copy.of} ${copy.host}`, copy])).values()].map(
     ({ of, host, atMs }) =>
-      `A copy of ${of} at ${host} was refused at ${rfc3339(atMs)}. Run \`kuorum reset\` there before it joins`,
+      `A copy of ${of} at ${host} was refused at ${rfc3339(atMs)}. Run \`kuorum reset\` there, unless you did. This warning ends after a day`,
   );
 }
 
@@ -63,7 +64,12 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
   const known = layout.config.machines!;
   const addresses = readAddressFile(addressFileOf(layout.dataDir))?.addresses ?? [];
   const viewing = apiView(layout);
-  const [view, local, others] = await Promise.all([viewing, clusterStatus(layout, viewing), askMachines(layout)]);
+  const [view, local, others, rivals] = await Promise.all([
+    viewing,
+    clusterStatus(layout, viewing),
+    askMachines(layout),
+    rivalWarnings(layout),
+  ]);
   const own = { replicas: local.replicas, nodes: local.nodes, facts: await ownFacts(layout, false) };
   const reports: Reports = new Map([...others, [known.own, { state: 'answered', answer: own }]]);
   const table = newestTable(known, reports);
@@ -99,6 +105,6 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     link: processStatus(layout, linkName),
     machines,
     losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports),
-    warnings: [...copyWarnings(reports), ...disagreements(table.machines, reports)],
+    warnings: [...rivals, ...copyWarnings(reports), ...disagreements(table.machines, reports)],
   };
 }

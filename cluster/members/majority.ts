@@ -39,4 +39,4 @@ export function restartObstacle(
 }
 
 export const outageAdvice = (voters: readonly string[]): string =>
-  `${voters.length < 3 ? 'Add' : 'Start the other replicas first, or add'} --allow-outage to accept a pause`;
+  `${voters.length < 3 ? 'Add' : 'First run `kuorum up` where they are stopped, or add'} --allow-outage to accept a pause`;

@@ -67,6 +67,8 @@ export function checkContinues(token: Pick<Token, 'key' | 'isReplica'>, existing
     if (!token.isReplica || own.replicas.length > 0) return;
     throw new UserError('this machine is in the cluster without a replica. Run `kuorum leave`, and then join again');
   }
+  if (own?.key === token.key)
+    throw new UserError('this machine has made the invitation. Run the command on the other machine');
   const cure = 'Delete it with `kuorum reset`, or choose another folder with --data-dir';
   const what = table && !own ? 'the data of a removed machine' : `the cluster ${existing.name}`;
   throw new UserError(`${folder} already has ${what}. ${cure}`);

@@ -57,6 +57,7 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
     `This removes the machines ${names}. Writes that only their replicas have are lost.`,
     ...fates.map((fate) => `  ${fate}`),
     '  If they are only stopped or out of reach, bring them back instead.',
+    '  Recover on one machine only. Two that recover become two clusters.',
     '',
   ];
 }
@@ -80,7 +81,7 @@ export function planRecovery(observed: ObservedForRecovery): {
 } {
   const { running, hasStarted, findings, table, reports } = observed;
   if (running.length > 0) {
-    throw refusal(`replicas are running (${running.join(', ')}). Stop the cluster first with \`kuorum down\``);
+    throw refusal(`components are running (${running.join(', ')}). Stop the cluster first with \`kuorum down\``);
   }
   if (!hasStarted) {
     throw new UserError(

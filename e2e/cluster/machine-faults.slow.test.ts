@@ -87,7 +87,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     await c.ok('kuorum stop replica-5');
     t.match((await b.run(upgrade)).stderr, /would cost the majority, because replica-5 is not healthy/);
     await c.ok('kuorum start replica-5');
-    t.match(await b.ok(upgrade), /replica-4 +restarted.*\n.*link +restarted.*\n.*front +restarted/);
+    t.match(await b.ok(upgrade), /replica-4 +restarted.*\n.*link +restarted.*\n.*balancer +restarted/);
     const outputs = await Promise.all([a, c, d].map((machine) => machine.ok(upgrade)));
     for (const output of outputs) t.match(output, /runs kuorum/);
     t.match(outputs.join(), /Waiting for `kuorum upgrade` on [ac] to finish/);
@@ -187,6 +187,15 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     await write(d);
     t.equal((await d.ok('kubectl get configmaps -o name')).match(/write-/g)?.length, writes);
     await c.boot();
-    t.match((await c.run('kuorum up --detach')).stderr, /removed from the cluster by `kuorum recover` on b/);
+    const { stderr } = await c.run('kuorum up --detach');
+    t.match(stderr, /removed from the cluster by `kuorum recover` on b/);
+    t.notMatch(await b.ok('kuorum status'), /second cluster/);
+
+    await b.ok('kuorum down');
+    await c.ok(
+      `kuorum down; rm ${/delete (\S+halted)/.exec(stderr)?.[1]} && kuorum recover --yes && kuorum up --detach`,
+    );
+    await b.ok('kuorum up --detach');
+    for (const machine of [b, c]) t.match(await machine.until('kuorum status', /second cluster/), /Choose one/);
   });
 });

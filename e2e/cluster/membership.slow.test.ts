@@ -57,7 +57,7 @@ void t.test('recover after two of three replicas lost their disks', async (t) =>
   await cluster.until('all replicas hold the same', converged);
 
   const early = await cluster.tryRun('recover', '--yes');
-  t.match(early, { code: 1, stderr: /replicas are running .*Stop the cluster first with `kuorum down`/ });
+  t.match(early, { code: 1, stderr: /components are running .*Stop the cluster first with `kuorum down`/ });
   await cluster.run('down');
   const needless = await cluster.tryRun('recover', '--yes');
   t.match(needless, { code: 1, stdout: /A quorum of the 3 voters survives.*no recovery is needed/ });

@@ -49,6 +49,11 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
   const needed = working.filter((machine) => leftAfter(0) - votesOf(machine) < majority).map(({ name }) => name);
   const missing = 3 - machines.filter(({ replicas }) => replicas.length > 0).length;
   const invite = `Add ${missing === 1 ? 'one more machine' : 'two more machines'} with \`kuorum invite --replica\``;
-  const cure = down.length > 0 ? bringBack : missing > 0 ? invite : 'Learners vote once all of them have caught up';
+  const ifGone =
+    silent.length > 0
+      ? `. If a machine was reset or is gone for good, run \`kuorum machine remove ${silent[0]!.name}\` instead`
+      : '';
+  const cure =
+    down.length > 0 ? bringBack + ifGone : missing > 0 ? invite : 'Learners vote once all of them have caught up';
   return `The cluster does not survive the loss of ${needed.join(' or ')}. ${cure}`;
 }

@@ -79,11 +79,15 @@ export async function ownReport(layout: Layout): Promise<MachineReport> {
 const request = { service: 'status' };
 
 /** Dials the machine from this process, so that it works while this machine's components are stopped. */
-async function askDirectly({ dataDir }: Layout, { key }: Machine): Promise<Asked<MachineReport>> {
+export async function askDirectly(
+  { dataDir }: Layout,
+  { key }: Pick<Machine, 'key'>,
+  withinMs = dialMs,
+): Promise<Asked<MachineReport>> {
   const place = readAddressFile(addressFileOf(dataDir))?.addresses.find((each) => each.key === key);
   if (place === undefined) return { state: 'not asked', why: 'no address is known' };
   try {
-    const socket = await dialMachine(await ensureIdentity(join(dataDir, linkName)), key, place, dialMs);
+    const socket = await dialMachine(await ensureIdentity(join(dataDir, linkName)), key, place, withinMs);
     sendMessage(socket, request);
     return { state: 'answered', answer: await readAnswer<MachineReport>(socket, askMs) };
   } catch (error) {

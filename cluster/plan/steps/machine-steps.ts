@@ -28,7 +28,7 @@ async function happensSoon(isDone: () => boolean): Promise<boolean> {
 
 /** No start may wait long for other machines, because they may wait for a person. The components become ready when a majority answers. */
 export const meetMachines: StepKind = {
-  text: () => 'connect to the other machines, and skip the next steps if no majority answers',
+  text: () => 'connect to a majority of the machines',
   async perform(_, { layout, starts }) {
     await endStart(layout, starts.get(linkName) ?? runningStart(layout, linkName));
     const hasMet = await happensSoon(() => {
