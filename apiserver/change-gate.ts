@@ -36,8 +36,8 @@ const newRestored = (): StatusError =>
   new StatusError(409, 'Conflict', 'the cluster returns to a snapshot; read the objects again before you change them');
 
 /**
- * Refuses changes that clients decided on before the store returned to an earlier state. Otherwise a controller that has seen a
- * restored ReplicaSet, but not its pods yet, would create more pods.
+ * Refuses changes that clients decided on before the store returned to an earlier state.
+ * Otherwise a controller that has seen a restored ReplicaSet, but not its pods yet, would create more pods.
  *
  *     close            changes get 409; those that run may finish
  *     (the store is written)
@@ -64,7 +64,8 @@ export class ChangeGate {
     if (!changesObjects(ctx.info)) return next();
     if (this.#isClosed) throw newRestored();
     if (this.#isLate(ctx)) {
-      // a watch that was reconnecting when the gate opened has missed its bookmark, and the next regular one takes a minute
+      // a watch that was reconnecting when the gate opened has missed its bookmark, and the next regular one takes a
+      // minute
       for (const cache of this.#storages.caches()) cache.announceProgress();
       throw newRestored();
     }

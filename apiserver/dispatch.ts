@@ -106,8 +106,8 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 }
 
 /**
- * `/api/v1/namespaces/x` is parsed as part of the namespace x, so that administrators of x may use it. No other namespace must
- * be reachable that way, neither by `…/x/namespaces/y` nor by a list under x.
+ * `/api/v1/namespaces/x` is parsed as part of the namespace x, so that administrators of x may use it.
+ * No other namespace must be reachable that way, neither by `…/x/namespaces/y` nor by a list under x.
  */
 const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && name === namespace && fieldSelector === undefined;
@@ -145,7 +145,10 @@ export async function catchUp(catalog: ResourceCatalog): Promise<void> {
   await catalog.catchUp();
 }
 
-/** Finds the resource. An unknown one in a custom group, whose name has a dot, may be so new that only another server knows it. */
+/**
+ * Finds the resource.
+ * An unknown one in a custom group, whose name has a dot, may be so new that only another server knows it.
+ */
 async function findEntry(
   catalog: ResourceCatalog,
   group: string,

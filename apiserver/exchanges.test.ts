@@ -1,4 +1,7 @@
-/** Requests that a real 1.32 server was sent, in order, and its answers, with the values in errors as 1.37 prints them: ours must be the same. */
+/**
+ * Requests that a real 1.32 server was sent, in order, and its answers, with the values in errors as 1.37 prints them:
+ * ours must be the same.
+ */
 import t from 'tap';
 import { isObject } from '../api/meta/clone.ts';
 import { readTestdata } from '../api/testdata/read-testdata.ts';

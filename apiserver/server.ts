@@ -156,7 +156,9 @@ type PresenceParts = Pick<Foundation, 'client' | 'storages' | 'objects' | 'range
 };
 type Presence = Pick<ServerPresence, 'start' | 'stop'>;
 
-/** Tells the cluster of this server: always where it is, and with the feature StorageVersionAPI how it stores objects. */
+/**
+ * Tells the cluster of this server: always where it is, and with the feature StorageVersionAPI how it stores objects.
+ */
 function createPresence(parts: PresenceParts, host: string, port: number): Presence {
   const { client, storages, objects, ranges, options, log, enables } = parts;
   const presence = new ServerPresence({
@@ -185,7 +187,9 @@ function createPresence(parts: PresenceParts, host: string, port: number): Prese
   };
 }
 
-/** Starts the server without waiting for the store. Until the store answers, /readyz reports it, and requests get 503. */
+/**
+ * Starts the server without waiting for the store. Until the store answers, /readyz reports it, and requests get 503.
+ */
 export async function startApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const log = options.log ?? createLog('apiserver');
   const host = options.bindAddress ?? '127.0.0.1';

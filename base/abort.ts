@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events';
 
 /**
- * Returns a controller that aborts with the first of `signals`. Unlike AbortSignal.any, it leaves no listener on long-lived signals
- * after `unlink`.
+ * Returns a controller that aborts with the first of `signals`.
+ * Unlike AbortSignal.any, it leaves no listener on long-lived signals after `unlink`.
  */
 export function linkedAbort(signals: readonly (AbortSignal | undefined)[]): {
   controller: AbortController;

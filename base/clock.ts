@@ -9,7 +9,10 @@ export interface Clock {
   nowMs(): number;
   /** never goes back; for measuring and for timeouts */
   monotonicMs(): number;
-  /** runs `action` once after `delayMs`, and after the input that has arrived by then; returns a function that cancels it */
+  /**
+   * runs `action` once after `delayMs`, and after the input that has arrived by then; returns a function that cancels
+   * it
+   */
   after(delayMs: number, action: () => void): () => void;
   /** runs `action` every `periodMs` until cancelled; the first run may be slightly late */
   every(periodMs: number, action: () => void): () => void;
@@ -20,8 +23,8 @@ export interface Clock {
   /** the sum of all `advanceWallClock`; see elapsedMs */
   advancedMs?(): number;
   /**
-   * Calls `action` whenever the wall clock has been advanced, and with 0 soon after the machine's clock was set. Returns a function that
-   * ends this.
+   * Calls `action` whenever the wall clock has been advanced, and with 0 soon after the machine's clock was set.
+   * Returns a function that ends this.
    */
   onAdvance?(action: (byMs: number) => void): () => void;
 }
@@ -30,7 +33,10 @@ export interface Clock {
 export const machineTimeMs = (clock: Pick<Clock, 'nowMs' | 'machineMs'>): number =>
   clock.machineMs?.() ?? clock.nowMs();
 
-/** The monotonic clock plus the time that a test has let pass. For the durations of workloads, such as back-offs and grace periods. */
+/**
+ * The monotonic clock plus the time that a test has let pass.
+ * For the durations of workloads, such as back-offs and grace periods.
+ */
 export const elapsedMs = (clock: Pick<Clock, 'monotonicMs' | 'advancedMs'>): number =>
   clock.monotonicMs() + (clock.advancedMs?.() ?? 0);
 
@@ -47,8 +53,8 @@ export const jumpBetween = (beforeMs: number, afterMs: number): number =>
 const originReadings = 5;
 
 /**
- * The wall clock's time when the monotonic clock began. `performance.timeOrigin` is wrong by as long as a busy machine held up the start of
- * the process, so this takes the shortest of several readings of both clocks.
+ * The wall clock's time when the monotonic clock began. `performance.timeOrigin` is wrong by as long as a busy machine
+ * held up the start of the process, so this takes the shortest of several readings of both clocks.
  */
 export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | 'nowMs'>): number {
   const readings = Array.from({ length: originReadings }, () => {
@@ -60,7 +66,10 @@ export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | '
 }
 
 const clocks = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
-/** Counts from 1970, so that all processes of a machine do their periodic work at the same instants and wake each other less often. */
+/**
+ * Counts from 1970, so that all processes of a machine do their periodic work at the same instants and wake each other
+ * less often.
+ */
 const originMs = wallOrigin(clocks);
 export const beatTimeMs = (): number => originMs + performance.now();
 const beat = new Beat(beatTimeMs);
@@ -72,8 +81,8 @@ const advanceListeners = new Set<(byMs: number) => void>();
 export const wallClockAheadMs = (): number => aheadMs;
 
 /**
- * Lets the time of this thread's wall clock pass, for tests of schedules and deadlines. Timers, heartbeats and timeouts use the
- * monotonic clock, which does not change.
+ * Lets the time of this thread's wall clock pass, for tests of schedules and deadlines.
+ * Timers, heartbeats and timeouts use the monotonic clock, which does not change.
  */
 export function advanceWallClock(byMs: number): void {
   aheadMs += byMs;
@@ -97,8 +106,8 @@ function checkForJumps(): () => void {
 const delayMsMax = 2 ** 31 - 1;
 
 /**
- * Node.js runs timers before it reads sockets, so after a stall a timeout would overtake an answer that has already arrived. This timer lets
- * the answer go first. With `holds`, it keeps the process alive.
+ * Node.js runs timers before it reads sockets, so after a stall a timeout would overtake an answer that has already
+ * arrived. This timer lets the answer go first. With `holds`, it keeps the process alive.
  */
 export function startTimer(delayMs: number, action: () => void, holds = true): () => void {
   let due: NodeJS.Immediate | undefined;
@@ -140,8 +149,8 @@ export const inBackground = (periodMs: number, action: () => void): (() => void)
 const afterBeatMs = 5;
 
 /**
- * Returns the first time from `fromMs` on at which the process is awake for periodic work of whole seconds, by the monotonic clock: for
- * single timers that may come late.
+ * Returns the first time from `fromMs` on at which the process is awake for periodic work of whole seconds, by the
+ * monotonic clock: for single timers that may come late.
  */
 export const awakeFrom = (fromMs: number): number =>
   Math.ceil((fromMs + originMs) / 1000) * 1000 - originMs + afterBeatMs;
@@ -178,8 +187,8 @@ export function sleep(delayMs: number, clock: Clock = systemClock, signal?: Abor
 }
 
 /**
- * Resolves at the next run of `clock.every(periodMs)` at which `isDue` returns true, or as soon as the signal aborts. Unlike `sleep`,
- * it does not wake an idle process separately.
+ * Resolves at the next run of `clock.every(periodMs)` at which `isDue` returns true, or as soon as the signal aborts.
+ * Unlike `sleep`, it does not wake an idle process separately.
  */
 export function nextRound(periodMs: number, clock: Clock, signal: AbortSignal, isDue = () => true): Promise<void> {
   return new Promise((resolve) => {

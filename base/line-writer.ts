@@ -10,8 +10,9 @@ const lastBusyTriesMax = 100;
 const isBusy = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EAGAIN';
 
 /**
- * Writes lines to a file or a pipe in the background. If the disk is full, lines wait for the next attempt, and are dropped if there
- * are too many. So the process continues, and can end. (pino's own destination retries forever at the end.)
+ * Writes lines to a file or a pipe in the background. If the disk is full, lines wait for the next attempt, and are
+ * dropped if there are too many. So the process continues, and can end. (pino's own destination retries forever at the
+ * end.)
  */
 export class LineWriter {
   readonly #fd: number;
@@ -35,7 +36,10 @@ export class LineWriter {
     if (!this.#isWriting) this.#writeNext();
   }
 
-  /** Writes all lines at the end of the process, when nothing can run in the background. Gives up if writing is impossible. */
+  /**
+   * Writes all lines at the end of the process, when nothing can run in the background.
+   * Gives up if writing is impossible.
+   */
   flushSync(): void {
     // the system completes the running write
     if (this.#isUnderWay) this.#chunk = new Uint8Array();

@@ -45,7 +45,9 @@ function targetTo(name: string, format: LogFormat | undefined): Target {
 
 type Bindings = Readonly<Record<string, unknown>>;
 
-/** pino writes a field again for each child that sets it, and JSON may hold a name only once: the last one counts here. */
+/**
+ * pino writes a field again for each child that sets it, and JSON may hold a name only once: the last one counts here.
+ */
 class BoundLog implements Log {
   readonly #root: Logger;
   readonly #bindings: Bindings;
@@ -81,8 +83,8 @@ class BoundLog implements Log {
 }
 
 /**
- * Lines on each of `outputs`: stderr (the default), stdout, or files that are appended to. They are JSON, and text on a terminal,
- * where `format` does not say. Throws where an output cannot be opened.
+ * Lines on each of `outputs`: stderr (the default), stdout, or files that are appended to.
+ * They are JSON, and text on a terminal, where `format` does not say. Throws where an output cannot be opened.
  */
 export function createLog(
   component: string,

@@ -34,8 +34,8 @@ function parsed(line: string): Record<string, unknown> | undefined {
 }
 
 /**
- * Formats a JSON log line for people: `15:04:05.123 INFO  store: ready port=2379`. Returns any other line unchanged. The result ends
- * with a line feed if `line` does.
+ * Formats a JSON log line for people: `15:04:05.123 INFO  store: ready port=2379`. Returns any other line unchanged.
+ * The result ends with a line feed if `line` does.
  */
 export function readableLine(line: string, isColored: boolean): string {
   const entry = parsed(line);

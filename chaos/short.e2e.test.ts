@@ -13,7 +13,8 @@ t.teardown(() => rmSync(folder, { recursive: true, force: true }));
 
 /** A run of the short scenario in folders of its own, which finds nothing. */
 async function shortRun(t: Test, duration: string): Promise<RunResult> {
-  const [report, dataDir] = [join(folder, `report-${duration}`), join(folder, `data-${duration}`)];
+  const report = join(folder, `report-${duration}`);
+  const dataDir = join(folder, `data-${duration}`);
   mkdirSync(dataDir);
   const args = [
     '--scenario',

@@ -14,7 +14,9 @@ export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal, gr
   return Promise.race([work, aborted.then(() => Promise.reject(signal.reason as Error))]);
 }
 
-/** Resolves with false if `holds` has not returned true within the time, or before an abort. An error counts as false. */
+/**
+ * Resolves with false if `holds` has not returned true within the time, or before an abort. An error counts as false.
+ */
 export async function until(
   holds: () => boolean | Promise<boolean>,
   timeoutMs: number,

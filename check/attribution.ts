@@ -28,8 +28,8 @@ interface Candidate {
 
 /**
  * Assigns unanswered operations and ends of leases to the revisions that no answer accounts for. Each makes at
- * most one revision, with the same events, and was called before anybody saw that revision. This is a perfect matching by
- * augmenting paths: if a revision's candidate is taken, the other revision looks for a new one.
+ * most one revision, with the same events, and was called before anybody saw that revision. This is a perfect matching
+ * by augmenting paths: if a revision's candidate is taken, the other revision looks for a new one.
  */
 export function attribute(
   timeline: Timeline,
@@ -63,7 +63,9 @@ export function attribute(
   }
 }
 
-/** Returns by when revision `first + i` existed: when it was applied, or when an answer first showed it or a later one. */
+/**
+ * Returns by when revision `first + i` existed: when it was applied, or when an answer first showed it or a later one.
+ */
 export function seenAt(timeline: Timeline, placed: readonly Placed[]): number[] {
   const { first, last } = timeline;
   const seen = Array.from({ length: last - first + 1 }, (_, i) => timeline.record(first + i)?.time ?? Infinity);
@@ -99,7 +101,9 @@ function match(
   return owners;
 }
 
-/** Returns the keys that an operation may put. Undefined if it may delete or read ranges, so that any key is possible. */
+/**
+ * Returns the keys that an operation may put. Undefined if it may delete or read ranges, so that any key is possible.
+ */
 function touched(step: TxnStep): readonly Key[] | undefined {
   if (step.kind === 'put') return [step.key];
   if (step.kind === 'range') return [];

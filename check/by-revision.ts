@@ -1,14 +1,15 @@
 /**
  * Checks linearizability by the revisions, which give the order. Every answer carries its revision, so each
- * answered operation has its place: a write makes revision r, and reads of revision r come between it and r + 1. The check
- * then compares each answer with the state at its place, and the places with real time. Only unanswered writes
+ * answered operation has its place: a write makes revision r, and reads of revision r come between it and r + 1. The
+ * check then compares each answer with the state at its place, and the places with real time. Only unanswered writes
  * need a search for their place (`attribute`).
  *
  *     revision      1 ──────── 2 ──────── 3 ──────── 4
  *                  reads     put a=1     ?        put b=2
  *                            reads    an unanswered write that fits, called before anyone saw 3
  *
- * It takes n log n steps and names the exact mistake. On small histories, the search in linearizability.ts confirms the result.
+ * It takes n log n steps and names the exact mistake.
+ * On small histories, the search in linearizability.ts confirms the result.
  */
 import { attribute, seenAt } from './attribution.ts';
 import { describeEvents, describeOperation, describeRequest } from './describe.ts';
@@ -40,8 +41,8 @@ export function placedOperations(operations: readonly Operation[]): Placed[] {
 }
 
 /**
- * Derives the revisions from the acknowledged writes. Returns false if some are missing: unanswered operations made them,
- * and only the search can find out which.
+ * Derives the revisions from the acknowledged writes.
+ * Returns false if some are missing: unanswered operations made them, and only the search can find out which.
  */
 export function deriveRevisions(timeline: Timeline, history: History): boolean {
   const writes = placedOperations(history.operations).filter(({ writes }) => writes);
@@ -72,7 +73,8 @@ export class ByRevision {
   check(operations: readonly Operation[], leases: LeaseTimes): Claims {
     const seen = seenAt(this.#timeline, this.#placed);
     const isRevoke = ({ operation }: Placed): boolean => operation.request.kind === 'lease-revoke';
-    // a revocation's answer does not say whether it deleted keys. So it made the revision only if no other operation did
+    // a revocation's answer does not say whether it deleted keys.
+    // So it made the revision only if no other operation did
     const placed = [
       ...this.#placed.filter((one) => !isRevoke(one)).map((one) => this.#checkPlace(one, one.writes)),
       ...this.#placed.filter(isRevoke).map((one) => this.#checkPlace(one, this.#revoked(one, seen))),
@@ -164,14 +166,16 @@ export class ByRevision {
         if (highest === undefined || done.response.revision >= highest.response.revision) highest = done;
       }
       if (highest === undefined) continue;
-      const [earlier, later] = [highest.response.revision, one.response.revision];
+      const earlier = highest.response.revision;
+      const later = one.response.revision;
       if (later > earlier || (later === earlier && !one.writes)) continue;
       this.#outOfOrder(highest, one);
     }
   }
 
   #outOfOrder(earlier: Placed, later: Placed): void {
-    const [a, b] = [earlier.response.revision, later.response.revision];
+    const a = earlier.response.revision;
+    const b = later.response.revision;
     const text = !later.writes
       ? `stale read: answered from revision ${b} though revision ${a} had been answered before it began`
       : earlier.writes

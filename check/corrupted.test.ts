@@ -9,7 +9,9 @@ const shape = { operations: 40, clients: 5, keys: 4, unknownPercent: 8, leases: 
 
 for (const [name, change] of Object.entries(wrongAnswers)) {
   void t.test(`checkHistory finds one wrong answer in a random history: ${name}`, (t) => {
-    let [corrupted, missed, named] = [0, 0, 0];
+    let corrupted = 0;
+    let missed = 0;
+    let named = 0;
     for (let seed = 1; seed <= 150 && missed < 3; seed++) {
       const random = seededRandom(seed);
       const broken = corruptSurely(random, randomHistory(random, shape), change);
@@ -54,7 +56,8 @@ const watchChanges: Readonly<Record<string, (watch: Watch, place: number) => Wat
 
 for (const [name, change] of Object.entries(watchChanges)) {
   void t.test(`checkHistory finds one wrong watch in a random history: ${name}`, (t) => {
-    let [corrupted, missed] = [0, 0];
+    let corrupted = 0;
+    let missed = 0;
     for (let seed = 1; seed <= 120; seed++) {
       const random = seededRandom(seed);
       const history = randomHistory(random, { ...shape, watches: 3 });

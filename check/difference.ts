@@ -21,7 +21,8 @@ export const sameEvent = (a: Event, b: Event): boolean => a.type === b.type && s
 export function eventsDifference(expected: readonly Event[], found: readonly Event[]): string | undefined {
   if (expected.length === found.length && expected.every((event, i) => sameEvent(event, found[i]!))) return undefined;
   const at = expected.findIndex((event, i) => found[i] === undefined || !sameEvent(event, found[i]));
-  const [should, is] = [expected[at], found[at]];
+  const should = expected[at];
+  const is = found[at];
   if (should !== undefined && is !== undefined && describeEvent(should) === describeEvent(is)) {
     return `should be ${describeKv(should.kv)}, is ${describeKv(is.kv)}`;
   }

@@ -219,8 +219,8 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
 }
 
 /**
- * Selects the operations for the search. It leaves out those that certainly never happened, and serializable reads, which
- * may be stale. It adds the end of each lease, which may come at any time after the lease ran out.
+ * Selects the operations for the search. It leaves out those that certainly never happened, and serializable reads,
+ * which may be stale. It adds the end of each lease, which may come at any time after the lease ran out.
  */
 export function timedOperations(
   history: Pick<History, 'operations' | 'unitsPerSecond' | 'initial' | 'revisions' | 'compactedByOthers'>,

@@ -20,7 +20,10 @@ import type {
   TxnStepResult,
 } from './history.ts';
 
-/** True if `[key, rangeEnd)` contains the candidate. No end means the key alone; the end `'\0'` means all keys from `key` on. */
+/**
+ * True if `[key, rangeEnd)` contains the candidate.
+ * No end means the key alone; the end `'\0'` means all keys from `key` on.
+ */
 export function inRange(candidate: Key, key: Key, rangeEnd: Key | undefined): boolean {
   if (rangeEnd === undefined || rangeEnd === '') return candidate === key;
   return candidate >= key && (rangeEnd === '\0' || candidate < rangeEnd);
@@ -118,11 +121,15 @@ const operands: Readonly<Record<Compare['target'], (kv: Kv | undefined) => strin
 function difference(compare: Compare, kv: Kv | undefined): number {
   const found = operands[compare.target](kv);
   if (compare.target !== 'lease') return sign(found, compare.operand);
-  const [a, b] = [BigInt(found), BigInt(compare.operand)];
+  const a = BigInt(found);
+  const b = BigInt(compare.operand);
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** A comparison over a range is true if it is true for each key. For an absent key, every comparison of its value is false. */
+/**
+ * A comparison over a range is true if it is true for each key.
+ * For an absent key, every comparison of its value is false.
+ */
 export function compareHolds(view: View, compare: Compare): boolean {
   const kvs = view.list(compare.key, compare.rangeEnd);
   const holds = (kv: Kv | undefined): boolean => verdicts[compare.result](difference(compare, kv));

@@ -1,6 +1,6 @@
 /**
- * The observations of a cluster's clients, and the cluster's own record of its changes. All checkers in this folder read
- * them.
+ * The observations of a cluster's clients, and the cluster's own record of its changes.
+ * All checkers in this folder read them.
  *
  * It is plain JSON. The simulator and the chaos runs write it, the checkers read it, and a failing run can be
  * saved in a file (one `History` as JSON) and checked again.
@@ -17,8 +17,9 @@
 export type Time = number;
 
 /**
- * Keys and values, as strings whose order by code unit is the byte order (ASCII, or one char for each byte as in `latin1`).
- * A range is `[key, rangeEnd)`; no `rangeEnd` (or '') means the key alone, `'\0'` means from `key` on to the end.
+ * Keys and values, as strings whose order by code unit is the byte order (ASCII, or one char for each byte as in
+ * `latin1`). A range is `[key, rangeEnd)`; no `rangeEnd` (or '') means the key alone, `'\0'` means from `key` on to the
+ * end.
  */
 export type Key = string;
 
@@ -178,7 +179,10 @@ export type Outcome =
   | { readonly status: 'ok'; readonly response: Response }
   /** The store refused the request because of its state, and changed nothing. */
   | { readonly status: 'error'; readonly error: StateError }
-  /** The request will certainly never be applied, for example because it was not proposed. It reveals nothing about the state. */
+  /**
+   * The request will certainly never be applied, for example because it was not proposed.
+   * It reveals nothing about the state.
+   */
   | { readonly status: 'failed'; readonly reason?: string }
   /** There was no answer, or an error such as a time-out, after which the request may still be applied. */
   | { readonly status: 'unknown'; readonly reason?: string };
@@ -190,7 +194,9 @@ export interface Operation {
   readonly client: number;
   /** the member that got the request */
   readonly member?: string;
-  /** the number of that member's start. Within one, serializable reads must not go back in time. Not checked if absent */
+  /**
+   * the number of that member's start. Within one, serializable reads must not go back in time. Not checked if absent
+   */
   readonly session?: number;
   /** When the client sent the request, and when it knew the outcome. `return` means nothing for an unknown outcome. */
   readonly call: Time;
@@ -234,7 +240,10 @@ export interface WatchResponse {
   readonly reason?: string;
 }
 
-/** One watch on one stream to one member. If a client continues after a broken stream, that is a new Watch that `resumes` it. */
+/**
+ * One watch on one stream to one member.
+ * If a client continues after a broken stream, that is a new Watch that `resumes` it.
+ */
 export interface Watch {
   /** unique in the history, unlike the id on the wire */
   readonly id: number;
@@ -292,8 +301,9 @@ export interface History {
   readonly watches?: readonly Watch[];
   readonly locks?: readonly LockTaken[];
   /**
-   * All revisions after the initial one, in ascending order and without gaps, as one member applied them. They come from the
-   * replicated log, or from an uninterrupted watch on all keys. If absent, the check derives them from the operations.
+   * All revisions after the initial one, in ascending order and without gaps, as one member applied them. They come
+   * from the replicated log, or from an uninterrupted watch on all keys. If absent, the check derives them from the
+   * operations.
    */
   readonly revisions?: readonly RevisionRecord[];
   /** the members at the end, when they had time to catch up after the faults */

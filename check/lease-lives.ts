@@ -48,8 +48,8 @@ function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> 
  *     end                  * revision 7
  *     keep-alive              |---|ok         too late: it had ended (etcd 20271)
  *
- * A keep-alive during the end is wrong in any case: before the end it would have prevented it, and after the end it came too late.
- * A lease that is gone must have no keys. Leases whose id was granted twice are skipped.
+ * A keep-alive during the end is wrong in any case: before the end it would have prevented it, and after the end it
+ * came too late. A lease that is gone must have no keys. Leases whose id was granted twice are skipped.
  */
 export function checkLeaseLives(history: History, timeline: Timeline, findings: Findings): void {
   const lives = livesOf(history);

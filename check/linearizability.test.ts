@@ -93,7 +93,8 @@ void t.test('checkLinearizability agrees with trying every order on 3000 random 
   for (let seed = 1; seed <= 3000; seed++) {
     const random = seededRandom(seed);
     const operations = Array.from({ length: 6 }, () => {
-      const [key, call] = [random.below(2) === 0 ? 'x' : 'y', random.below(12)];
+      const key = random.below(2) === 0 ? 'x' : 'y';
+      const call = random.below(12);
       const end = random.below(6) === 0 ? undefined : call + random.below(8);
       return random.below(2) === 0 ? w(key, 1 + random.below(2), call, end) : r(key, random.below(3), call, end);
     });

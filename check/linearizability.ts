@@ -1,6 +1,6 @@
 /**
- * Searches for an order of the operations that agrees with real time and that a model allows. It follows Wing & Gong ("Testing and
- * verifying concurrent objects"), with Lowe's memory of failed configurations.
+ * Searches for an order of the operations that agrees with real time and that a model allows.
+ * It follows Wing & Gong ("Testing and verifying concurrent objects"), with Lowe's memory of failed configurations.
  *
  *     client 1  |-- write 1 --|
  *     client 2       |-- read → 0 --|          the search tries each possible first operation:
@@ -17,7 +17,10 @@ export interface Timed<O> {
 
 export interface Model<S, O> {
   init(): S;
-  /** Returns the state after `op` with its outcome. Undefined if that is impossible or, for an unknown outcome, changes nothing. */
+  /**
+   * Returns the state after `op` with its outcome.
+   * Undefined if that is impossible or, for an unknown outcome, changes nothing.
+   */
   step(state: S, op: O): S | undefined;
   /** Returns an integer below 2^52, which is equal for equal states and almost always different for others. */
   hash(state: S): number;
@@ -55,7 +58,10 @@ export function checkLinearizability<S, O>(
   return new Search(model, operations, options.stepsMax ?? stepsMaxDefault).run();
 }
 
-/** A call or a return in a list sorted by time. The search removes linearized operations, and puts them back when it steps back. */
+/**
+ * A call or a return in a list sorted by time.
+ * The search removes linearized operations, and puts them back when it steps back.
+ */
 interface Entry {
   readonly index: number;
   readonly time: number;

@@ -5,8 +5,8 @@ import type { History, LeaseName, Operation, Request, StateError } from './histo
 import type { LeaseTimes } from './lease-times.ts';
 
 /**
- * Checks compactions and leases, which revisions do not show. Each rule reports only answers that no order can explain, so
- * there are no false alarms. The search has the exact rules.
+ * Checks compactions and leases, which revisions do not show. Each rule reports only answers that no order can explain,
+ * so there are no false alarms. The search has the exact rules.
  */
 export class Refusals {
   readonly #leases: LeaseTimes;
@@ -154,7 +154,8 @@ export class Refusals {
   }
 
   #knownAt(time: number): number {
-    let [low, high] = [0, this.#answered.length];
+    let low = 0;
+    let high = this.#answered.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#answered[middle]!.time < time) low = middle + 1;

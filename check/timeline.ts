@@ -12,7 +12,8 @@ interface Stage {
 
 /** Counts the items up to `limit`. */
 function countUpTo<T>(items: readonly T[], limit: number, of: (item: T) => number): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (of(items[middle]!) <= limit) low = middle + 1;
@@ -89,7 +90,10 @@ export class Timeline {
     return found;
   }
 
-  /** Returns the state as if every lease existed and nothing was compacted. Revisions do not show those; other checks do. */
+  /**
+   * Returns the state as if every lease existed and nothing was compacted.
+   * Revisions do not show those; other checks do.
+   */
   view(revision: number): View {
     return {
       revision,
@@ -118,7 +122,8 @@ export class Timeline {
   }
 
   #placeOf(key: Key): number {
-    let [low, high] = [0, this.#keys.length];
+    let low = 0;
+    let high = this.#keys.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#keys[middle]! < key) low = middle + 1;

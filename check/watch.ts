@@ -1,7 +1,7 @@
 /**
- * Checks the guarantees of etcd's watches (etcd.io/docs, "KV API guarantees", and the checks of etcd's robustness suite), each
- * under its own name. Two more checks cover what clients rely on: events are `Genuine`, and a compaction cancels a
- * watch only if the watch needs lost history.
+ * Checks the guarantees of etcd's watches (etcd.io/docs, "KV API guarantees", and the checks of etcd's robustness
+ * suite), each under its own name. Two more checks cover what clients rely on: events are `Genuine`, and a compaction
+ * cancels a watch only if the watch needs lost history.
  */
 import { describeEvent, describeKv } from './describe.ts';
 import { sameEvent, sameKv } from './difference.ts';

@@ -15,9 +15,9 @@ import type {
 } from './history.ts';
 
 /**
- * Converts a history's requests to etcd's messages, and etcd's answers to a history's results. Absent fields are written as
- * undefined, and no field follows a spread. Otherwise Node.js 20 gives each object its own shape, which slows down
- * all its readers.
+ * Converts a history's requests to etcd's messages, and etcd's answers to a history's results. Absent fields are
+ * written as undefined, and no field follows a spread. Otherwise Node.js 20 gives each object its own shape, which
+ * slows down all its readers.
  */
 
 export const bytesOf = (text: string): Uint8Array => {

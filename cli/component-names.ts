@@ -1,4 +1,7 @@
-/** The balancer and the router keep their released names in files and in JSON. Commands say the plain ones, and take both. */
+/**
+ * The balancer and the router keep their released names in files and in JSON.
+ * Commands say the plain ones, and take both.
+ */
 const plainNames = new Map([
   ['front', 'balancer'],
   ['boundary', 'router'],

@@ -3,7 +3,9 @@ import type { Log, LogFormat } from '../base/log.ts';
 import { UserError } from '../base/user-error.ts';
 import type { FlagValues } from './flags/flags.ts';
 
-/** etcd calls readable lines `console`, and Kubernetes `text`. Undefined means text on a terminal and JSON elsewhere. */
+/**
+ * etcd calls readable lines `console`, and Kubernetes `text`. Undefined means text on a terminal and JSON elsewhere.
+ */
 export function logFormatOf(value: string | undefined): LogFormat | undefined {
   if (value === undefined || value === 'json') return value;
   if (value === 'text' || value === 'console') return 'text';

@@ -4,7 +4,10 @@ import { ApiError } from './types.ts';
 const isCode = (error: unknown, code: number): error is ApiError => error instanceof ApiError && error.code === code;
 
 export const isNotFound = (error: unknown): error is ApiError => isCode(error, 404);
-/** True for a 404 of the whole path: the server does not have the resource type, or not yet. It says nothing about the object. */
+/**
+ * True for a 404 of the whole path: the server does not have the resource type, or not yet.
+ * It says nothing about the object.
+ */
 export const isPathNotFound = (error: unknown): error is ApiError =>
   isNotFound(error) &&
   (error.reason !== 'NotFound' || error.message.startsWith('the server could not find the requested resource'));

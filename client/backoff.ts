@@ -5,7 +5,9 @@ export interface BackoffOptions {
   readonly maxMs: number;
 }
 
-/** An exponential backoff. Half of each delay is random, so that clients that failed together do not return together. */
+/**
+ * An exponential backoff. Half of each delay is random, so that clients that failed together do not return together.
+ */
 export class Backoff {
   readonly #options: BackoffOptions;
   readonly #random: Random;

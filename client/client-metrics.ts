@@ -14,7 +14,8 @@ export class ClientMetrics {
   }
 
   text(): string {
-    const [answers, durations] = [this.#answers.samples, this.#durations.samples];
+    const answers = this.#answers.samples;
+    const durations = this.#durations.samples;
     return (
       metric(
         'rest_client_requests_total',

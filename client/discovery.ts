@@ -23,8 +23,8 @@ const isAggregated = (answer: { readonly kind?: string }): answer is APIGroupDis
   answer.kind === 'APIGroupDiscoveryList';
 
 /**
- * Returns each resource (no subresources) once, in the first version of its group that has it. The group's preferred version comes
- * first, but it need not have all resources of the group.
+ * Returns each resource (no subresources) once, in the first version of its group that has it.
+ * The group's preferred version comes first, but it need not have all resources of the group.
  */
 export async function discoverResources(client: KubeClient, signal?: AbortSignal): Promise<Discovery> {
   const ask = <T>(path: string): Promise<T | APIGroupDiscoveryList> =>

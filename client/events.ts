@@ -11,7 +11,10 @@ import type { KubeClient, KubeObject, ResourceRef } from './types.ts';
 
 const queuedEventsMax = 500;
 const rememberedEventsMax = 2_000;
-/** As in client-go's spam filter, an object can have this many events of each type at once, and one more every 5 minutes. */
+/**
+ * As in client-go's spam filter, an object can have this many events of each type at once, and one more every 5
+ * minutes.
+ */
 const burstPerObject = 25;
 const refillMs = 300_000;
 /** the time to send queued events after `stop`; then they are dropped */
@@ -20,7 +23,9 @@ const drainMs = 1_000;
 export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
-  /** Records an event. It never throws and never waits. `ref` is the kind of the object, and `fieldPath` a part of it. */
+  /**
+   * Records an event. It never throws and never waits. `ref` is the kind of the object, and `fieldPath` a part of it.
+   */
   event(
     ref: ResourceRef,
     object: KubeObject,

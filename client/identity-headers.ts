@@ -47,7 +47,10 @@ export function identityHeaders(config: ClientConfig, clock: Clock): () => Heade
   };
 }
 
-/** Returns undefined if the file is unreadable at the moment, for example during its replacement. The last token then stays in use. */
+/**
+ * Returns undefined if the file is unreadable at the moment, for example during its replacement.
+ * The last token then stays in use.
+ */
 function readToken(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8').trim() || undefined;

@@ -5,7 +5,8 @@ const account = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /** Returns the configuration for programs in a pod, with its service account; undefined outside of pods. */
 export function inClusterConfig(environment: NodeJS.ProcessEnv, folder = account): ClientConfig | undefined {
-  const [host, port = '443'] = [environment['KUBERNETES_SERVICE_HOST'], environment['KUBERNETES_SERVICE_PORT']];
+  const host = environment['KUBERNETES_SERVICE_HOST'];
+  const port = environment['KUBERNETES_SERVICE_PORT'] ?? '443';
   const tokenFile = `${folder}/token`;
   if (host === undefined || !existsSync(tokenFile)) return undefined;
   return {

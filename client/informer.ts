@@ -227,8 +227,8 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   }
 
   /**
-   * Drops managedFields, which are about 40 % of a pod and which nobody reads here. Servers keep those of objects that are written without
-   * them.
+   * Drops managedFields, which are about 40 % of a pod and which nobody reads here.
+   * Servers keep those of objects that are written without them.
    */
   #kept(object: T): T {
     if (object.metadata?.managedFields) object.metadata.managedFields = undefined;

@@ -5,7 +5,10 @@ class LineTooLongError extends Error {
   override name = 'LineTooLongError';
 }
 
-/** Splits a stream of chunks into lines and parses each as JSON. Drops an unfinished last line, because its event is incomplete. */
+/**
+ * Splits a stream of chunks into lines and parses each as JSON.
+ * Drops an unfinished last line, because its event is incomplete.
+ */
 export async function* parseJsonLines<T>(
   chunks: AsyncIterable<Uint8Array>,
   bytesMax: number = lineBytesMax,

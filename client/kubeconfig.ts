@@ -56,8 +56,8 @@ export class KubeconfigError extends Error {
 }
 
 /**
- * Reads the connection of a kubeconfig's current context (or of `contextName`). Relative file names are relative to the file, as in kubectl.
- * Throws KubeconfigError naming the file and what is missing in it.
+ * Reads the connection of a kubeconfig's current context (or of `contextName`). Relative file names are relative to the
+ * file, as in kubectl. Throws KubeconfigError naming the file and what is missing in it.
  */
 export function loadKubeconfig(path: string, contextName?: string): ClientConfig {
   return parseKubeconfig(textOf(path), path, contextName);
@@ -112,7 +112,9 @@ export function parseKubeconfig(text: string, path: string, contextName?: string
   return connectionOf(kubeconfigIn(text, path), path, contextName);
 }
 
-/** Returns the connection of a context. `allowsPrograms` also accepts users that log in with a program or a password. */
+/**
+ * Returns the connection of a context. `allowsPrograms` also accepts users that log in with a program or a password.
+ */
 export function connectionOf(
   config: Kubeconfig,
   path: string,

@@ -45,7 +45,10 @@ export interface LeaderElector {
 }
 
 const jitterFactor = 1.2;
-/** Candidates with a witness do not need the release, and without a quorum it cannot succeed, as when a whole cluster stops. */
+/**
+ * Candidates with a witness do not need the release, and without a quorum it cannot succeed, as when a whole cluster
+ * stops.
+ */
 const witnessedReleaseMs = 1000;
 /** client-go's default duration; we never extend a lease beyond it */
 const durationMsMax = 15_000;
@@ -53,9 +56,10 @@ const durationMsMax = 15_000;
 const calming = 0.95;
 
 /**
- * Campaigns for the Lease until it is stopped. While it holds the Lease, `lead(signal)` runs. `signal` aborts when the lease is lost or
- * on stop, and no new campaign starts before `lead` has returned. Like client-go's leaderelection package, it never compares another
- * machine's clock with ours: a lease has expired when *we* have seen it unchanged for its duration.
+ * Campaigns for the Lease until it is stopped. While it holds the Lease, `lead(signal)` runs. `signal` aborts when the
+ * lease is lost or on stop, and no new campaign starts before `lead` has returned. Like client-go's leaderelection
+ * package, it never compares another machine's clock with ours: a lease has expired when *we* have seen it unchanged
+ * for its duration.
  */
 export function startLeaderElection(
   options: LeaderElectionOptions,
@@ -85,9 +89,9 @@ class Campaign {
   readonly #retryMs: number;
   readonly #renewMs: number;
   /**
-   * The factor by which a lease lasts longer than configured. On a very busy machine, a leader may be unable to renew in time, and would start
-   * and stop its work forever. So losing a lease to nobody doubles this factor, and quick renewals reduce it to 1. Others wait for the
-   * recorded duration, so it grows only between two terms.
+   * The factor by which a lease lasts longer than configured. On a very busy machine, a leader may be unable to renew
+   * in time, and would start and stop its work forever. So losing a lease to nobody doubles this factor, and quick
+   * renewals reduce it to 1. Others wait for the recorded duration, so it grows only between two terms.
    */
   #durationFactor = 1;
   #observedLease: Lease | undefined;
@@ -153,8 +157,8 @@ class Campaign {
   }
 
   /**
-   * Waits until the lease is released or expires. It watches the Lease instead of polling it. Returns earlier if it cannot
-   * watch.
+   * Waits until the lease is released or expires. It watches the Lease instead of polling it.
+   * Returns earlier if it cannot watch.
    */
   async #follow(): Promise<void> {
     const { client, namespace, name } = this.#options;

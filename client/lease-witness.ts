@@ -17,8 +17,8 @@ export interface LeaseWitness {
 export const looksEveryMs = 1000;
 
 /**
- * Waits until the next renewal, at a multiple of `periodMs`, so that the renewals of several Leases share one write. Returns
- * earlier if the leader is cut off (`true`), or if its process was suspended and may have been replaced.
+ * Waits until the next renewal, at a multiple of `periodMs`, so that the renewals of several Leases share one write.
+ * Returns earlier if the leader is cut off (`true`), or if its process was suspended and may have been replaced.
  */
 export async function restUnderWitness(
   witness: LeaseWitness,

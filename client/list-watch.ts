@@ -23,7 +23,9 @@ export interface Follower<T> {
   page(list: KubeList<T>): boolean | Promise<boolean>;
   complete?(resourceVersion: string): void | Promise<void>;
   event(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void | Promise<void>;
-  /** A list or watch has failed. Throw to end `run`, or return the milliseconds until the next try; default: a backoff. */
+  /**
+   * A list or watch has failed. Throw to end `run`, or return the milliseconds until the next try; default: a backoff.
+   */
   failed?(error: unknown): number | undefined | Promise<number | undefined>;
 }
 
@@ -38,7 +40,9 @@ export interface ListWatchEnvironment {
   readonly watchIdleMsMax?: number;
 }
 
-/** Lists in pages and then watches. It resumes a watch after its last event, and lists again if that is too old (410). */
+/**
+ * Lists in pages and then watches. It resumes a watch after its last event, and lists again if that is too old (410).
+ */
 export class ListWatch<T extends KubeObject> {
   readonly #resource: ResourceClient<T>;
   readonly #filter: ListOptions;

@@ -3,7 +3,10 @@ import type { KubeObject, Lister } from './types.ts';
 
 type IndexValues<T> = (object: T) => string[];
 
-/** By value, the only object or a Map of objects by key. Most values have one object, and a Map for each would take 200 bytes. */
+/**
+ * By value, the only object or a Map of objects by key.
+ * Most values have one object, and a Map for each would take 200 bytes.
+ */
 type Index<T> = Map<string, T | Map<string, T>>;
 
 const namespaceIndex = ' namespace';
@@ -11,7 +14,8 @@ const ownerIndex = ' controllerUid';
 
 /**
  * An informer's objects by key, and by the values of its indexes.
- * Invariant: an object is in index `i` under value `v` exactly when it is in the cache and `i.valuesOf(object)` contains `v`.
+ * Invariant: an object is in index `i` under value `v` exactly when it is in the cache and `i.valuesOf(object)`
+ * contains `v`.
  */
 export class ObjectCache<T extends KubeObject> implements Lister<T> {
   readonly #objects = new Map<string, T>();

@@ -90,7 +90,10 @@ export class Transport {
     return this.#credentials ? this.#afterLogin(request, this.#credentials) : this.#request(request);
   }
 
-  /** A login may wait for the user, so it does not count for the request's time. After a 401, tries once more with a new token. */
+  /**
+   * A login may wait for the user, so it does not count for the request's time.
+   * After a 401, tries once more with a new token.
+   */
   async #afterLogin(request: TransportRequest, credentials: CredentialSource): Promise<unknown> {
     for (let attempt = 1; ; attempt++) {
       await credentials.token();

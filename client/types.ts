@@ -25,7 +25,10 @@ export interface KubeList<T> {
   items: T[];
 }
 
-/** Identifies a resource: `{group: 'apps', version: 'v1', resource: 'deployments', namespaced: true, kind: 'Deployment'}`. resources.ts has constants. */
+/**
+ * Identifies a resource: `{group: 'apps', version: 'v1', resource: 'deployments', namespaced: true, kind:
+ * 'Deployment'}`. resources.ts has constants.
+ */
 export interface ResourceRef<T = KubeObject> {
   readonly group: string;
   readonly version: string;
@@ -98,8 +101,9 @@ export interface ResourceClient<T extends KubeObject> {
   /** Ends when the server ends it, or on `signal`. Throws ApiError if it cannot start. */
   watch(options: WatchOptions): AsyncIterable<WatchEvent<T>>;
   /**
-   * Informers register the version that they have seen; Infinity if they do not watch. The client sends the oldest one with its
-   * changes, which a cluster refuses if it has returned to a snapshot since then. Returns a function that ends this.
+   * Informers register the version that they have seen; Infinity if they do not watch. The client sends the oldest one
+   * with its changes, which a cluster refuses if it has returned to a snapshot since then. Returns a function that ends
+   * this.
    */
   tellSeen?(seen: () => number): () => void;
 }
@@ -127,7 +131,9 @@ export interface KubeClient {
 export interface ClientConfig extends ClientPem {
   /** the client tries them in turn if one is unreachable */
   readonly servers: readonly string[];
-  /** returns the current identity: the same object until something changes. With HTTP/2, the next request uses a new one */
+  /**
+   * returns the current identity: the same object until something changes. With HTTP/2, the next request uses a new one
+   */
   readonly current?: () => ClientPem;
   readonly token?: string;
   /** a file with the current token, which replaces `token` */
@@ -148,7 +154,10 @@ export interface ClientConfig extends ClientPem {
   readonly insecureSkipTlsVerify?: boolean;
   /** the total time limit of requests except watches; default 60 s */
   readonly requestTimeoutMs?: number;
-  /** the client probes a server that owes an answer and is silent for this time, and gives it up if the probe fails; default 5 s */
+  /**
+   * the client probes a server that owes an answer and is silent for this time, and gives it up if the probe fails;
+   * default 5 s
+   */
   readonly probeAfterSilenceMs?: number;
 }
 
@@ -170,7 +179,10 @@ export interface Lister<T extends KubeObject> {
   ownedBy(uid: string): T[];
 }
 
-/** Lists, watches, resumes, and lists again after a 410. Implemented in informer.ts; an InformerFactory shares informers. */
+/**
+ * Lists, watches, resumes, and lists again after a 410.
+ * Implemented in informer.ts; an InformerFactory shares informers.
+ */
 export interface Informer<T extends KubeObject> {
   readonly ref: ResourceRef;
   readonly lister: Lister<T>;

@@ -37,7 +37,8 @@ export type Reconcile = (key: string, signal: AbortSignal) => Promise<Requeue>;
 
 /**
  * Keys to process, each queued at most once and with at most one worker at a time.
- * If a key is added while a worker has it, it is processed again afterwards. The number of keys is limited by the number of objects.
+ * If a key is added while a worker has it, it is processed again afterwards.
+ * The number of keys is limited by the number of objects.
  *
  *     add a, add b, add a        waiting: a b
  *     worker takes a             waiting: b      busy: a

@@ -1,7 +1,9 @@
 /**
- * Runs clusters on this machine. A start is: wanted + observed ──plan──▶ steps ──run──▶ processes and objects (see plan/).
+ * Runs clusters on this machine.
+ * A start is: wanted + observed ──plan──▶ steps ──run──▶ processes and objects (see plan/).
  *
- * This is the main entry. files.ts, process.ts and host.ts are the others; they are apart because an import loads all of an entry.
+ * This is the main entry. files.ts, process.ts and host.ts are the others; they are apart because an import loads all
+ * of an entry.
  */
 export { serviceUrlOf } from './balancer/names/names-port.ts';
 export { dataDirFor, withClusterFolder } from './members/changes/cluster-folder.ts';

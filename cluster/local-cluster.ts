@@ -33,8 +33,9 @@ import type { ClusterStatus } from './members/status/cluster-status.ts';
 const quiet = (): void => {};
 
 /**
- * A cluster on this machine: a folder, and processes that outlive the one that started them. Components are named as in `kuorum status`:
- * `replica-1`, `front`, `node-1`. Commands that may run at the same time take turns with changes/cluster-lock.ts.
+ * A cluster on this machine: a folder, and processes that outlive the one that started them. Components are named as in
+ * `kuorum status`: `replica-1`, `front`, `node-1`. Commands that may run at the same time take turns with
+ * changes/cluster-lock.ts.
  */
 export class Cluster {
   readonly layout: Layout;
@@ -48,7 +49,10 @@ export class Cluster {
     return new Cluster(loadState(dataDir));
   }
 
-  /** Returns the steps that make a new or existing cluster run as wanted, and changes nothing. Throws a UserError if that cannot work. */
+  /**
+   * Returns the steps that make a new or existing cluster run as wanted, and changes nothing.
+   * Throws a UserError if that cannot work.
+   */
   static async plan(wanted: Wanted, say: Say = quiet): Promise<Plan> {
     const existing = findState(wanted.config.dataDir);
     const machines = existing?.config.machines;
@@ -62,7 +66,10 @@ export class Cluster {
     return planned;
   }
 
-  /** Returns the steps that restart the running components with this program, and changes nothing. Throws a UserError if that is not safe. */
+  /**
+   * Returns the steps that restart the running components with this program, and changes nothing.
+   * Throws a UserError if that is not safe.
+   */
   async planUpgrade(allowsOutage = false): Promise<Plan> {
     const { layout } = this;
     checkNodesSeeProgram(layout);
@@ -77,7 +84,10 @@ export class Cluster {
     });
   }
 
-  /** Waits for changes on other machines, and then plans and performs an upgrade. Resolves with false if there is nothing to do. */
+  /**
+   * Waits for changes on other machines, and then plans and performs an upgrade.
+   * Resolves with false if there is nothing to do.
+   */
   upgrade(allowsOutage: boolean, options: RunOptions): Promise<boolean> {
     const { layout } = this;
     return withRun(layout, { ...options, what: '`kuorum upgrade`' }, async (run) => {
@@ -116,7 +126,10 @@ export class Cluster {
     if (processes.length > 0) await stopComponents(this.layout, processes, graceMs);
   }
 
-  /** Kills a component, like a power cut. `kubeletOnly` keeps a node's containers running. Resolves with the process number, if the component has its own process. */
+  /**
+   * Kills a component, like a power cut. `kubeletOnly` keeps a node's containers running.
+   * Resolves with the process number, if the component has its own process.
+   */
   async kill(name: string, kubeletOnly = false): Promise<number | undefined> {
     return this.#halt(name, 'killed') ? undefined : killComponent(this.layout, name, kubeletOnly);
   }
@@ -143,7 +156,10 @@ export class Cluster {
     return isCutOff(this.layout, name);
   }
 
-  /** Replaces a replica by a new member, which copies the data of the others. Resolves with the milliseconds until it is ready. */
+  /**
+   * Replaces a replica by a new member, which copies the data of the others.
+   * Resolves with the milliseconds until it is ready.
+   */
   async replace(name: string, say: Say = quiet): Promise<number> {
     if (!this.layout.replicas.some((each) => each.name === name)) throw new UserError(`unknown replica "${name}"`);
     const began = systemClock.monotonicMs();
@@ -188,7 +204,10 @@ export class Cluster {
       rmSync(path, { recursive: true, force: true });
   }
 
-  /** Halts a node of a fleet. These nodes share a process, which simulates signals. Returns false if the component has its own process. */
+  /**
+   * Halts a node of a fleet. These nodes share a process, which simulates signals.
+   * Returns false if the component has its own process.
+   */
   #halt(name: string, halt: Halt | undefined): boolean {
     if (!isInFleet(this.layout, name)) return false;
     setHalt(this.layout, name, halt);

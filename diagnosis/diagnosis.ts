@@ -132,9 +132,13 @@ async function findingOf(
   };
 }
 
-/** True for the object with `uid`, for those that it owns, for a Service of its pods, and for a namesake such as its autoscaler. */
+/**
+ * True for the object with `uid`, for those that it owns, for a Service of its pods, and for a namesake such as its
+ * autoscaler.
+ */
 function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean {
-  const [target, other] = [record.objects.get(uid), record.objects.get(link.uid)];
+  const target = record.objects.get(uid);
+  const other = record.objects.get(link.uid);
   if (target === undefined || other === undefined) return false;
   if ([other, ...record.ownersOf(other)].includes(target)) return true;
   if (link.namespace === '' || link.namespace !== target.link.namespace) return false;

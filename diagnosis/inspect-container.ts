@@ -42,8 +42,8 @@ function withoutSecrets(lines: readonly string[], sources: readonly Source[]): s
 }
 
 /**
- * Looks for the mistake behind a cause in the container's log, ConfigMaps and Secrets. Values of the Secrets do not leave this function:
- * it returns the log without them.
+ * Looks for the mistake behind a cause in the container's log, ConfigMaps and Secrets.
+ * Values of the Secrets do not leave this function: it returns the log without them.
  */
 export async function inspectContainer(
   client: KubeClient,

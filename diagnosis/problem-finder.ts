@@ -26,7 +26,10 @@ export interface Findings {
   readonly objects: number;
 }
 
-/** Finds the objects that do not work. It judges an object again only after something that it depends on has changed, or time has passed. */
+/**
+ * Finds the objects that do not work.
+ * It judges an object again only after something that it depends on has changed, or time has passed.
+ */
 export class ProblemFinder {
   readonly #record: ClusterRecord;
   readonly #knows: Knows;

@@ -14,7 +14,9 @@ import type { Knows } from './record/record-view.ts';
 
 const pageItems = 500;
 const listsAtOnceMax = 8;
-/** Causes need only their names and finalizers. Only the Secrets of a failing container are read whole, with its log. */
+/**
+ * Causes need only their names and finalizers. Only the Secrets of a failing container are read whole, with its log.
+ */
 const namesOnly = new Set(['secrets', 'controllerrevisions.apps']);
 
 /** A cluster, read once. */
@@ -51,7 +53,10 @@ async function readKind(
   } while (token);
 }
 
-/** Lists the kinds that the dashboard watches. A kind that the user may not list in all namespaces is listed in `namespace`. */
+/**
+ * Lists the kinds that the dashboard watches.
+ * A kind that the user may not list in all namespaces is listed in `namespace`.
+ */
 export async function readCluster(client: KubeClient, namespace: string): Promise<Reading> {
   const { resources, failures } = await discoverResources(client);
   const record = new ClusterRecord();

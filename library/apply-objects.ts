@@ -87,8 +87,8 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
 }
 
 /**
- * Applies the objects in their order, after namespaces and definitions. Errors and warnings name the object and its file. `connect`
- * returns a client that passes on the API's warnings.
+ * Applies the objects in their order, after namespaces and definitions.
+ * Errors and warnings name the object and its file. `connect` returns a client that passes on the API's warnings.
  */
 export async function applyObjects(
   connect: (onWarning: (text: string) => void) => KubeClient,

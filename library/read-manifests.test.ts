@@ -18,7 +18,8 @@ void t.test('readManifests reads files, folders and objects in order', async (t)
     'README.md': 'no manifest',
     'below.yaml': { 'c.yaml': 'not read' },
   });
-  const [a, b] = [join(dir, 'a.json'), join(dir, 'b.yaml')];
+  const a = join(dir, 'a.json');
+  const b = join(dir, 'b.yaml');
   const object = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'n' } };
   const inB = [`${b}: Pod one`, `${b}: Pod two`];
   t.strictSame(await namesOf(object, dir, b), ['Namespace n', `${a}: Pod s`, ...inB, ...inB]);

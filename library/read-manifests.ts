@@ -34,7 +34,10 @@ async function buildKustomization(folder: string): Promise<string> {
   throw new UserError(`${folder} is a kustomization. Install kustomize or kubectl to build it, or name its files`);
 }
 
-/** Returns texts with their names. Of a folder, these are the files that `kubectl apply -f` reads, or else its kustomization. */
+/**
+ * Returns texts with their names.
+ * Of a folder, these are the files that `kubectl apply -f` reads, or else its kustomization.
+ */
 async function textsAt(path: string): Promise<{ readonly name: string; readonly text: string }[]> {
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined) throw new UserError(`${path}: no such file or folder`);

@@ -68,7 +68,8 @@ export interface ShakeResult {
 }
 
 /**
- * Runs an operator with one fault at a time, and compares the results with those of clean runs. Rejects with the reason if it cannot.
+ * Runs an operator with one fault at a time, and compares the results with those of clean runs.
+ * Rejects with the reason if it cannot.
  * @example
  * const { findings } = await shake({ steps: 'test/scenario', command: ['node', 'operator.js'] });
  * assert.deepEqual(findings, []);

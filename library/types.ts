@@ -9,25 +9,28 @@ export interface ClusterOptions {
   /** Number of nodes, 1 by default, or 0 with `controllers: false`. Without nodes, pods stay pending. */
   readonly nodes?: number;
   /**
-   * `false` starts only the API server and its store, as envtest does: nothing creates pods for a Deployment, and objects stay as
-   * you write them. Default: `true`.
+   * `false` starts only the API server and its store, as envtest does: nothing creates pods for a Deployment, and
+   * objects stay as you write them. Default: `true`.
    */
   readonly controllers?: boolean;
   /**
-   * `true` runs each replica and node in a process of its own, as `kuorum up` does. Default: `false` for a single replica with simulated
-   * nodes, which starts faster in one process; otherwise always `true`.
+   * `true` runs each replica and node in a process of its own, as `kuorum up` does. Default: `false` for a single
+   * replica with simulated nodes, which starts faster in one process; otherwise always `true`.
    */
   readonly separateProcesses?: boolean;
-  /** `simulated` (default): pods run without containers. `oci`: real containers, on Linux. Or the socket of a CRI runtime. */
+  /**
+   * `simulated` (default): pods run without containers. `oci`: real containers, on Linux.
+   * Or the socket of a CRI runtime.
+   */
   readonly runtime?: string;
   /**
-   * A new cluster begins with the objects of this file: a snapshot's `save(file)`, or one of `kuorum snapshot save`, `kuorum backup` or
-   * etcd. Start it with as many nodes as the old one, or more. Default: an empty cluster.
+   * A new cluster begins with the objects of this file: a snapshot's `save(file)`, or one of `kuorum snapshot save`,
+   * `kuorum backup` or etcd. Start it with as many nodes as the old one, or more. Default: an empty cluster.
    */
   readonly snapshot?: string;
   /**
-   * Flags for Kubernetes' components, without `--`, for example `{ 'kube-apiserver': { 'runtime-config': 'api/all=true' } }`. `kuorum
-   * apiserver --help` lists those of the API server. Default: none.
+   * Flags for Kubernetes' components, without `--`, for example `{ 'kube-apiserver': { 'runtime-config': 'api/all=true'
+   * } }`. `kuorum apiserver --help` lists those of the API server. Default: none.
    */
   readonly flags?: ComponentFlags;
   /** Keeps the cluster's data in this folder. By default it is in a temporary one, which `stop()` deletes. */
@@ -49,8 +52,8 @@ export type Manifest = string | object;
 
 export interface ClusterClock {
   /**
-   * Lets time pass for CronJobs, deadlines and everything else that the cluster keeps by its wall clock. Nodes stay ready, and tokens and
-   * certificates valid. Your own program's clock does not change.
+   * Lets time pass for CronJobs, deadlines and everything else that the cluster keeps by its wall clock.
+   * Nodes stay ready, and tokens and certificates valid. Your own program's clock does not change.
    * @param duration such as `90s`, `1h30m` or `720h`
    */
   advance(duration: string): Promise<void>;
@@ -58,7 +61,10 @@ export interface ClusterClock {
 
 /** The objects of a cluster at one moment. */
 export interface Snapshot {
-  /** Writes the objects to a file, with which `startCluster({ snapshot: file })` begins. It has the format of etcd's snapshots. */
+  /**
+   * Writes the objects to a file, with which `startCluster({ snapshot: file })` begins.
+   * It has the format of etcd's snapshots.
+   */
   save(file: string): Promise<void>;
   /** Forgets the objects, which frees memory. Snapshots end with their cluster, too. */
   delete(): Promise<void>;
@@ -72,26 +78,30 @@ export interface RunningCluster extends ObjectHelpers {
   /** The cluster's folder. Its `logs` has a file for each process. */
   readonly dataDir: string;
   /**
-   * Applies manifests: files, folders with `.yaml`, `.yml` and `.json` files, kustomization folders, and objects, also those that `get`
-   * has returned. Namespaces and CustomResourceDefinitions come first. Resolves when the API has accepted all of them, and rejects with
-   * an `ApiFailure` at the first one that it refuses.
+   * Applies manifests: files, folders with `.yaml`, `.yml` and `.json` files, kustomization folders, and objects, also
+   * those that `get` has returned. Namespaces and CustomResourceDefinitions come first. Resolves when the API has
+   * accepted all of them, and rejects with an `ApiFailure` at the first one that it refuses.
    */
   apply(...manifests: readonly Manifest[]): Promise<void>;
   /** The cluster's clock. Only clusters in a single process have their own. */
   readonly clock: ClusterClock;
   /**
-   * Remembers all objects of the cluster, so that `restore()` returns to them. Waits until the nodes are ready, each namespace has its
-   * ServiceAccount `default` and `kube-root-ca.crt`, and nothing has changed for 0.2 s. A cluster can have several snapshots; each takes
-   * as much memory as its objects.
+   * Remembers all objects of the cluster, so that `restore()` returns to them. Waits until the nodes are ready, each
+   * namespace has its ServiceAccount `default` and `kube-root-ca.crt`, and nothing has changed for 0.2 s. A cluster can
+   * have several snapshots; each takes as much memory as its objects.
    */
   snapshot(): Promise<Snapshot>;
   /**
-   * Brings back the objects of a snapshot. Programs that watch see ordinary events: objects are deleted, changed, or created again with
-   * their old `uid`. Resolves when the API shows the old state. What a program has decided before, it cannot write any more: the
-   * API refuses it with 409 (Conflict). The clock and the files in volumes do not go back.
+   * Brings back the objects of a snapshot. Programs that watch see ordinary events: objects are deleted, changed, or
+   * created again with their old `uid`. Resolves when the API shows the old state. What a program has decided before,
+   * it cannot write any more: the API refuses it with 409 (Conflict). The clock and the files in volumes do not go
+   * back.
    */
   restore(snapshot: Snapshot): Promise<void>;
-  /** Ends all processes of the cluster, and deletes its temporary folder. `keep` leaves the folder there, for example after a failed test. */
+  /**
+   * Ends all processes of the cluster, and deletes its temporary folder. `keep` leaves the folder there, for example
+   * after a failed test.
+   */
   stop(options?: { readonly keep?: boolean }): Promise<void>;
   /** For `await using cluster = await startCluster()`. */
   [Symbol.asyncDispose](): Promise<void>;
@@ -110,12 +120,14 @@ export interface ScaleOptions {
 export interface ReplicatedCluster extends RunningCluster {
   /** Kills the replica that leads, as a power cut would. Resolves with its name, for `start()`. */
   killLeader(): Promise<string>;
-  /** Freezes a component such as `replica-2`, by default the replica that leads. Resolves with its name, for `resume()`. */
+  /**
+   * Freezes a component such as `replica-2`, by default the replica that leads. Resolves with its name, for `resume()`.
+   */
   pause(component?: string): Promise<string>;
   resume(component: string): Promise<void>;
   /**
-   * Cuts a replica's member of the store off from the others, by default the one that leads. The others elect a new leader. Needs three
-   * replicas. Resolves with its name, for `heal()`.
+   * Cuts a replica's member of the store off from the others, by default the one that leads.
+   * The others elect a new leader. Needs three replicas. Resolves with its name, for `heal()`.
    */
   partition(replica?: string): Promise<string>;
   /** Connects a replica with the others again. */
@@ -123,8 +135,8 @@ export interface ReplicatedCluster extends RunningCluster {
   /** Starts a component that was killed, and waits until it is ready. */
   start(component: string): Promise<void>;
   /**
-   * Adds or removes replicas and nodes while the cluster keeps serving, like `kuorum scale`. Nodes are drained before they leave. Also starts
-   * the components that were killed.
+   * Adds or removes replicas and nodes while the cluster keeps serving, like `kuorum scale`.
+   * Nodes are drained before they leave. Also starts the components that were killed.
    * @example await cluster.scale({ replicas: 5, nodes: 4 });
    */
   scale(size: ScaleOptions): Promise<void>;

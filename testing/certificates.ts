@@ -65,7 +65,9 @@ export class TestCa {
     return new TestCa(keys, await this.#sign(name, keys, authorityExtensions()));
   }
 
-  /** Issues a certificate. `subject` is a string such as `O=system:masters,CN=admin`, or a name that needs another form. */
+  /**
+   * Issues a certificate. `subject` is a string such as `O=system:masters,CN=admin`, or a name that needs another form.
+   */
   async issue(subject: string | x509.JsonName, terms: CertificateTerms = {}): Promise<KeyPair> {
     const { names = [], days, usages = [x509.ExtendedKeyUsage.clientAuth, x509.ExtendedKeyUsage.serverAuth] } = terms;
     const keys = await newKeys();

@@ -9,8 +9,8 @@ const lastCheckMs = 60_000;
 type Check<T> = () => T | undefined | Promise<T | undefined>;
 
 /**
- * Calls `check` until its result is truthy, and returns that. Throws with `what` after `timeoutMs`. The default is long enough for
- * any busy machine. Pass a time only in tests of speed.
+ * Calls `check` until its result is truthy, and returns that. Throws with `what` after `timeoutMs`.
+ * The default is long enough for any busy machine. Pass a time only in tests of speed.
  */
 export function eventually(what: string, check: Check<boolean>, timeoutMs?: number): Promise<void>;
 export function eventually<T>(what: string, check: Check<T>, timeoutMs?: number): Promise<T>;

@@ -206,7 +206,10 @@ export async function placeCluster(replicas: number): Promise<LocalCluster> {
 export interface ClusterOptions {
   readonly replicas?: number;
   readonly nodes?: number;
-  /** the duration of the controllers' and scheduler's Leases. It is long for tests without a failover, because a busy machine is slow */
+  /**
+   * the duration of the controllers' and scheduler's Leases.
+   * It is long for tests without a failover, because a busy machine is slow
+   */
   readonly lease?: string;
   /** the runtime; default `simulated` */
   readonly runtime?: string;

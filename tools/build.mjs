@@ -1,6 +1,6 @@
-// Bundles the `kuorum` command into dist/kuorum.cjs: one file loads several times faster than a thousand. dist/help.cjs is the small
-// part that prints help texts.
-// Does nothing when nothing changed since the last build. `node tools/build.mjs [--force]`
+// Bundles the `kuorum` command into dist/kuorum.cjs: one file loads several times faster than a thousand. dist/help.cjs
+// is the small part that prints help texts. Does nothing when nothing changed since the last build. `node
+// tools/build.mjs [--force]`
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -17,7 +17,10 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = join(root, 'dist');
 const { wholeProgram, helpProgram, etcdProgram, apiserverProgram, controllersProgram, dashboardProgram } = runBundle;
 const { nodeProgram, loopsProgram } = runBundle;
-/** Programs of threads and of one process, and the package's library. Without the rest of the code they are smaller and start sooner. */
+/**
+ * Programs of threads and of one process, and the package's library.
+ * Without the rest of the code they are smaller and start sooner.
+ */
 const parts = {
   'boundary.cjs': 'cluster/components/router-main.ts',
   'apiserver-thread.cjs': 'apiserver/thread-program/thread-main.ts',
@@ -31,7 +34,10 @@ const libraryTypes = {
 };
 const notices = join(dist, 'THIRD-PARTY-NOTICES.txt');
 const stamp = join(dist, 'kuorum.stamp.json');
-/** The same for dist/help.cjs alone, which has few sources: to look at all of them would take longer than to print a help text. */
+/**
+ * The same for dist/help.cjs alone, which has few sources: to look at all of them would take longer than to print a
+ * help text.
+ */
 const helpStamp = join(dist, 'help.stamp.json');
 const sourceFolders = [
   'base',
@@ -96,7 +102,9 @@ export function isHelpCurrent() {
   }
 }
 
-/** A bundle has no sources beside it, so it contains the text of the node's shell programs and of the chaos scenarios. */
+/**
+ * A bundle has no sources beside it, so it contains the text of the node's shell programs and of the chaos scenarios.
+ */
 const shellPrograms = {
   name: 'shell-programs',
   setup(build) {
@@ -154,7 +162,10 @@ const onlyCommand = (...wanted) => ({
   },
 });
 
-/** Leaves out a library or a module that the command does not load, because a process keeps the text of its bundle in memory. */
+/**
+ * Leaves out a library or a module that the command does not load, because a process keeps the text of its bundle in
+ * memory.
+ */
 const withoutLibrary = (filter) => ({
   name: 'without-library',
   setup: (build) => build.onResolve({ filter }, () => ({ path: './not-in-this-bundle.cjs', external: true })),

@@ -1,17 +1,18 @@
-// Compiles test files and all that they import, the packages too, into few files: a process that starts from them takes a
-// quarter of the CPU time that tsx takes to find, read and compile the same modules, and there are hundreds of them.
+// Compiles test files and all that they import, the packages too, into few files: a process that starts from them takes
+// a quarter of the CPU time that tsx takes to find, read and compile the same modules, and there are hundreds of them.
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { external as nativeModules } from './build.mjs';
 
-// these find files beside themselves, are programs, or are CommonJS that is loaded by `import()`, which in a bundle finds no names
+// these find files beside themselves, are programs, or are CommonJS that is loaded by `import()`, which in a bundle
+// finds no names
 const external = [...nativeModules, 'etcd3', 'esbuild', 'playwright-core', 'reflect-metadata'];
 
 /**
- * A module's own address stays that of its source: testdata and programs to start lie beside that. A file's time limit goes, because it would
- * apply to its whole group, and the runner has a longer one.
+ * A module's own address stays that of its source: testdata and programs to start lie beside that.
+ * A file's time limit goes, because it would apply to its whole group, and the runner has a longer one.
  */
 const ownSources = {
   name: 'own-sources',

@@ -1,6 +1,6 @@
 /**
- * Generates apiserver/authorization/bootstrap-objects.generated.ts from api/data/kubernetes-bootstrap.json: the roles, bindings,
- * priority classes and flow schemas of a new Kubernetes cluster. Aggregated roles get the rules of the roles
+ * Generates apiserver/authorization/bootstrap-objects.generated.ts from api/data/kubernetes-bootstrap.json: the roles,
+ * bindings, priority classes and flow schemas of a new Kubernetes cluster. Aggregated roles get the rules of the roles
  * that they select, which a controller would fill in later. Run: npx tsx tools/generate-bootstrap-policy.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -36,7 +36,10 @@ export function importsOf(file: string, text = readFileSync(file, 'utf8')): Impo
 
 export type Graph = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Groups of nodes that reach each other (Tarjan's strongly connected components), each sorted: a ⇄ b → c gives [[a, b]]. */
+/**
+ * Groups of nodes that reach each other (Tarjan's strongly connected components), each sorted: a ⇄ b → c gives [[a,
+ * b]].
+ */
 export function circlesOf(graph: Graph): string[][] {
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();
@@ -80,7 +83,8 @@ export function folderCircles(imports: readonly Import[]): Map<string, string[][
   const graphs = new Map<string, Map<string, Set<string>>>();
   for (const { file, target } of imports) {
     if (target === undefined) continue;
-    const [from, to] = [file.split('/'), target.split('/')];
+    const from = file.split('/');
+    const to = target.split('/');
     const depth = from.findIndex((part, i) => part !== to[i]);
     if (depth < 0 || depth >= from.length - 1 || depth >= to.length - 1) continue;
     const parent = from.slice(0, depth).join('/');

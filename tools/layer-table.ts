@@ -126,8 +126,8 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
 export const unshipped: readonly string[] = ['bench/compare', 'e2e', 'testing'];
 
 /**
- * The only files of cluster/ that cli/, library/ and chaos/ may import. After the four entries come modules that few commands need, and
- * that would slow the start of the others.
+ * The only files of cluster/ that cli/, library/ and chaos/ may import.
+ * After the four entries come modules that few commands need, and that would slow the start of the others.
  */
 export const clusterEntries: readonly string[] = [
   'cluster.ts',
@@ -154,8 +154,8 @@ export const clusterEntries: readonly string[] = [
 export const pure: readonly string[] = ['raft/core', 'store/mvcc', 'store/auth', 'api', 'check'];
 
 /**
- * Rooms of a folder, from the lowest to the highest: each may import only those before it. Files that stand directly in the
- * folder connect the rooms, and no room may import them.
+ * Rooms of a folder, from the lowest to the highest: each may import only those before it.
+ * Files that stand directly in the folder connect the rooms, and no room may import them.
  */
 export const rooms: Readonly<Record<string, readonly string[]>> = {
   dashboard: ['model', 'page', 'proxy'],

@@ -1,4 +1,6 @@
-/** Checks that folders import each other in the order of layer-table.ts, and nothing in a circle. Run: npm run ok layers */
+/**
+ * Checks that folders import each other in the order of layer-table.ts, and nothing in a circle. Run: npm run ok layers
+ */
 import { readFileSync } from 'node:fs';
 import { fileCircles, folderCircles, importsOf, isTestFile, sources, type Import } from './import-graph.ts';
 import { clusterEntries, mayImport, pure, rooms, unshipped } from './layer-table.ts';
@@ -12,7 +14,8 @@ function roomProblemOf(file: string, target: string): string | undefined {
     if (!file.startsWith(`${folder}/`) || !target.startsWith(`${folder}/`)) continue;
     const [from, to] = [file, target].map((path) => path.slice(folder.length + 1).split('/')) as [string[], string[]];
     if (from.length === 1 || from[0] === to[0]) continue;
-    const [home = '', room = ''] = [from[0], to[0]];
+    const home = from[0] ?? '';
+    const room = to[0] ?? '';
     if (!order.includes(home)) return `tools/layer-table.ts does not say where ${folder}/${home}/ stands`;
     if (to.length === 1) return `${folder}/${home}/ may not import files of ${folder}/ itself (${room})`;
     if (order.indexOf(room) > order.indexOf(home))

@@ -1,6 +1,6 @@
 /**
- * Finds patterns of tap's `match` that accept too much: `[]` accepts any array, `{}` any object, and `reason: 'Ready'` also
- * accepts 'NotReady'.
+ * Finds patterns of tap's `match` that accept too much: `[]` accepts any array, `{}` any object, and `reason: 'Ready'`
+ * also accepts 'NotReady'.
  */
 
 /** Assertions whose second argument is such a pattern. */

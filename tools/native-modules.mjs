@@ -1,5 +1,5 @@
-// Copies the modules with native code into dist/native/, so that the package has no dependencies with install scripts, about which npm
-// warns. Each has its builds for the systems that Kuorum supports beside it.
+// Copies the modules with native code into dist/native/, so that the package has no dependencies with install scripts,
+// about which npm warns. Each has its builds for the systems that Kuorum supports beside it.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';

@@ -35,7 +35,9 @@ const requiredTexts = (fields: readonly Field[]): string[] =>
 const valueOf = (path: string): string => `object.${path.replace('.', '?.')}`;
 const plainName = (name: string): string => name.toLowerCase().replaceAll(/[^a-z]/g, '');
 
-/** An expression for each column; undefined if a column has no field of its name, so that the kind needs its own cells. */
+/**
+ * An expression for each column; undefined if a column has no field of its name, so that the kind needs its own cells.
+ */
 function cellsOf(
   { columns }: ResourceInfo,
   fields: readonly Field[],

@@ -1,5 +1,5 @@
-// The one command that says whether all is well. `npm run ok -- [--no-tests] [NAME...]` runs all checks, or the named ones.
-// The checks run side by side, since several use only one CPU; the tests follow alone.
+// The one command that says whether all is well. `npm run ok -- [--no-tests] [NAME...]` runs all checks, or the named
+// ones. The checks run side by side, since several use only one CPU; the tests follow alone.
 import { spawn } from 'node:child_process';
 import { resolve as resolvePath } from 'node:path';
 

@@ -1,5 +1,6 @@
-// npm runs this after `npm ci`, also in the clone that it packs for `npm install git+…`, and before `npm pack`. The scripts that call it
-// are `postprepare` and `prepack`, because npm warns users of a package that has `prepare` or `install`.
+// npm runs this after `npm ci`, also in the clone that it packs for `npm install git+…`, and before `npm pack`. The
+// scripts that call it are `postprepare` and `prepack`, because npm warns users of a package that has `prepare` or
+// `install`.
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,5 @@
-// A process and all that it starts, those too that outlive it: Linux keeps them in a control group, and adds up their CPU time.
+// A process and all that it starts, those too that outlive it: Linux keeps them in a control group, and adds up their
+// CPU time.
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 

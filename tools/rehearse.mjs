@@ -8,8 +8,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const timeout = 120_000;
 
 /**
- * Starts and stops a small cluster on loopback, whose processes keep the code that V8 has compiled for them (bin/run-bundle.cjs). If that fails,
- * clusters only start more slowly. A rebuild removes this code.
+ * Starts and stops a small cluster on loopback, whose processes keep the code that V8 has compiled for them
+ * (bin/run-bundle.cjs). If that fails, clusters only start more slowly. A rebuild removes this code.
  */
 export function rehearse() {
   if (readdirSync(join(root, 'dist')).some((name) => name.endsWith('.component-replica.cache'))) return;

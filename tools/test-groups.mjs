@@ -3,18 +3,23 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
 const filesMax = 24;
-/** Such files change, measure or start processes (some start themselves again), or hook into the root test: each keeps its own. */
+/**
+ * Such files change, measure or start processes (some start themselves again), or hook into the root test: each keeps
+ * its own.
+ */
 const needsOwnProcess =
   /\bprocess\.(?!(ts|pid|ppid|platform|arch|getuid|execPath)\b)|child_process|worker_threads|setFlagsFromString|OwnNetwork|inUserNamespace|^t\.(?!test\(|setTimeout\(\d)/m;
 
 const topFolder = (file) => file.split('/')[0];
 
 /**
- * Splits the files, in their order, into lists that may share a process. These take long, so they come before single files.
+ * Splits the files, in their order, into lists that may share a process.
+ * These take long, so they come before single files.
  * @param isAlone further files that keep their own
  */
 export function groupTests(root, files, isAlone) {
-  const [groups, singles] = [[], []];
+  const groups = [];
+  const singles = [];
   let open;
   for (const file of files) {
     if (isAlone(file) || needsOwnProcess.test(readFileSync(join(root, file), 'utf8'))) {

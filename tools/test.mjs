@@ -1,7 +1,7 @@
-// Runs test files, short ones several to a process: `node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [path ...]`.
-// test-suites.mjs defines the suites. Without `--suite`, a folder stands for its quick and its long tests.
-// A test file is a plain program (`import t from 'tap'`), so one also runs alone: npm run one raft/core/log.test.ts
-// Many files mostly wait, for a cluster, an election or a time-out: as long as a CPU is idle, another file starts.
+// Runs test files, short ones several to a process: `node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [path
+// ...]`. test-suites.mjs defines the suites. Without `--suite`, a folder stands for its quick and its long tests. A
+// test file is a plain program (`import t from 'tap'`), so one also runs alone: npm run one raft/core/log.test.ts Many
+// files mostly wait, for a cluster, an election or a time-out: as long as a CPU is idle, another file starts.
 import { spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
@@ -42,7 +42,8 @@ function* testFiles(folder, suites) {
 // GOGC: tests start kubectl hundreds of times, and Go's garbage collector takes a good part of its CPU time
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 
-// With this variable, each start of Node.js takes three times as long. Only tests against real programs may need it, for registries.
+// With this variable, each start of Node.js takes three times as long.
+// Only tests against real programs may need it, for registries.
 const authoritiesFor = (files) =>
   files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined };
 
@@ -61,7 +62,8 @@ for (const [signal, exitCode] of Object.entries({ SIGINT: 130, SIGTERM: 143 })) 
 
 function run({ name, files, program }, job) {
   return new Promise((resolve) => {
-    const [started, timeoutMs] = [performance.now(), timeoutMsOf(files)];
+    const started = performance.now();
+    const timeoutMs = timeoutMsOf(files);
     const child = spawn(process.execPath, ['--enable-source-maps', program], {
       cwd: root,
       // tap's own limit of 30 s a file would fail what is merely slow on a busy machine
@@ -124,7 +126,8 @@ async function cpusIdle(forMs) {
 
 /** Runs `jobs` processes at a time; without a number, one more than CPUs, and more while CPUs are idle. */
 async function runAll(groups, jobs, start) {
-  const [jobsAtLeast, jobsAtMost] = [jobs ?? Math.min(availableParallelism() + 1, jobsMax), jobs ?? jobsMax];
+  const jobsAtLeast = jobs ?? Math.min(availableParallelism() + 1, jobsMax);
+  const jobsAtMost = jobs ?? jobsMax;
   const jobsRunning = new Map();
   let room = true;
   for (const group of groups) {
@@ -180,7 +183,8 @@ const groups = groupTests(root, files, startsClusters).map((group) => ({
   files: group,
   program: programOf(group, compiled),
 }));
-const [rounds, jobs] = [Number(options.repeat), Number(options.jobs) || undefined];
+const rounds = Number(options.repeat);
+const jobs = Number(options.jobs) || undefined;
 for (let round = 1; round <= rounds; round++) {
   if (rounds > 1) console.log(`round ${round} of ${rounds}`);
   await runAll(groups, jobs, async (group, job) => report(await run(group, job)));

@@ -1,4 +1,5 @@
-// Writes dist/THIRD-PARTY-NOTICES.txt. The bundles lose the comments of the packages in them, so their licences travel in this file.
+// Writes dist/THIRD-PARTY-NOTICES.txt.
+// The bundles lose the comments of the packages in them, so their licences travel in this file.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -40,7 +41,9 @@ function noticeOf(folder) {
   return [`${title} (${license})`, ...texts].join('\n\n');
 }
 
-/** Returns the text for the bundled `files`, whose paths start at `root`. Throws if a package has an unknown licence. */
+/**
+ * Returns the text for the bundled `files`, whose paths start at `root`. Throws if a package has an unknown licence.
+ */
 export function thirdPartyNotices(root, files) {
   const folders = new Set(files.map(packageFolder).filter((folder) => folder !== undefined));
   const notices = new Set([...folders].map((folder) => noticeOf(join(root, folder))));

@@ -59,6 +59,17 @@ const rules: readonly Rule[] = [
     except: (file) => isTest(file) || !file.startsWith('apiserver/') || dialsThroughEgress.has(file),
   },
   {
+    pattern: /\b(const|let) \[[^=]*\] = \[(?!\.\.\.)(?!.*\]\.\w+\().*\];/,
+    what: 'hides which value belongs to which name; write one declaration a line',
+    except: () => false,
+  },
+  {
+    // diagrams are indented
+    pattern: /^(?=.{121}) *(\/\/|\/?\*+) \S/u,
+    what: 'a comment is wider than 120 columns',
+    except: () => false,
+  },
+  {
     pattern: /\bt\.only\(|\.only\(/,
     what: 'runs only a part of the tests',
     except: (file) => file.startsWith('tools/'),

@@ -1,6 +1,6 @@
 /**
- * Durations come from the monotonic clock (docs/internals/time.md). Any file may write the wall clock into a timestamp. Only the files
- * and folders here may use it in other ways.
+ * Durations come from the monotonic clock (docs/internals/time.md). Any file may write the wall clock into a timestamp.
+ * Only the files and folders here may use it in other ways.
  */
 
 /** They pass the time on, to be stored, shown, or used as a name. */
@@ -39,7 +39,10 @@ const stamps = [
   'store/etcd/services/cluster-service.ts',
 ];
 
-/** They compare it with dates: schedules, the validity of tokens and certificates, and ages for clean-ups that may come late. */
+/**
+ * They compare it with dates: schedules, the validity of tokens and certificates, and ages for clean-ups that may come
+ * late.
+ */
 const dates = [
   'apiserver/audit/file-sink.ts',
   'apiserver/election/',

@@ -31,7 +31,8 @@ class Walk {
   /** undefined stands for a missing value */
   compare(left: unknown, right: unknown, schema: TypedSchema): void {
     if (left === right && left !== undefined) return;
-    const [kindLeft, kindRight] = [kindOfValue(schema, left), kindOfValue(schema, right)];
+    const kindLeft = kindOfValue(schema, left);
+    const kindRight = kindOfValue(schema, right);
     let isLeaf: boolean;
     if (right === undefined) isLeaf = this.#handle(kindLeft, left, right, schema);
     else {
@@ -70,7 +71,8 @@ class Walk {
   }
 
   #maps(left: unknown, right: unknown, schema: MapSchema): boolean {
-    const [mapLeft, mapRight] = [isObject(left) ? left : undefined, isObject(right) ? right : undefined];
+    const mapLeft = isObject(left) ? left : undefined;
+    const mapRight = isObject(right) ? right : undefined;
     // two empty values are a leaf, because null and {} differ
     if (schema.atomic || (isEmptyValue(mapLeft) && isEmptyValue(mapRight))) return this.#leaf(left, right);
     for (const key in mapLeft) {
@@ -87,9 +89,11 @@ class Walk {
   }
 
   #lists(left: unknown, right: unknown, schema: ListSchema): boolean {
-    const [listLeft, listRight] = [Array.isArray(left) ? left : [], Array.isArray(right) ? right : []];
+    const listLeft = Array.isArray(left) ? left : [];
+    const listRight = Array.isArray(right) ? right : [];
     if (!schema.associative || (listLeft.length === 0 && listRight.length === 0)) return this.#leaf(left, right);
-    const [itemsLeft, itemsRight] = [byElement(schema, listLeft), byElement(schema, listRight)];
+    const itemsLeft = byElement(schema, listLeft);
+    const itemsRight = byElement(schema, listRight);
     for (const [element, items] of itemsLeft) this.#items(element, items, itemsRight.get(element) ?? [], schema);
     for (const [element, items] of itemsRight) {
       if (!itemsLeft.has(element)) this.#items(element, [], items, schema);

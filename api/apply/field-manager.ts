@@ -100,7 +100,9 @@ function readOr(
   }
 }
 
-/** Returns the request's entries if they are valid, otherwise those of the live object, because many clients omit them. */
+/**
+ * Returns the request's entries if they are valid, otherwise those of the live object, because many clients omit them.
+ */
 function managedOf(scope: FieldScope, live: Json, object: Json): Managed {
   const trusted = metadataOf(live).managedFields;
   const ofLive = (): Managed => readOr(emptyManaged, trusted, trusted);
@@ -175,8 +177,8 @@ function capped(managed: Managed): Managed {
 }
 
 /**
- * Returns the object with its managedFields after any write except an apply. `live` is undefined for a new object. If that fails (for example because
- * list items have no unique keys), it keeps the live ones.
+ * Returns the object with its managedFields after any write except an apply. `live` is undefined for a new object.
+ * If that fails (for example because list items have no unique keys), it keeps the live ones.
  */
 export function manageUpdate(
   scope: FieldScope,

@@ -1,6 +1,6 @@
 /**
- * Sets of paths into an object, in the format of FieldsV1: a tree of JSON objects, keyed by path elements. Set operations
- * need no decoding, and share unchanged parts.
+ * Sets of paths into an object, in the format of FieldsV1: a tree of JSON objects, keyed by path elements.
+ * Set operations need no decoding, and share unchanged parts.
  *
  *     { "f:spec": { "f:replicas": {}, "f:template": { ".": {}, "f:metadata": {} } } }
  *

@@ -25,8 +25,8 @@ function annotationsOf(object: Json): Record<string, unknown> | undefined {
 export const hasLastApplied = (object: Json): boolean => Boolean(annotationsOf(object)?.[lastAppliedAnnotation]);
 
 /**
- * Returns the fields that client-side apply has set and that have not changed since. Clients that change to server-side apply
- * may take them over. Returns undefined without a valid annotation.
+ * Returns the fields that client-side apply has set and that have not changed since.
+ * Clients that change to server-side apply may take them over. Returns undefined without a valid annotation.
  */
 export function fieldsOfLastApplied(live: Json, apiVersion: string, schema: TypedSchema): FieldSet | undefined {
   const text = annotationsOf(live)?.[lastAppliedAnnotation];

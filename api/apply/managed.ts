@@ -1,6 +1,6 @@
 /**
- * metadata.managedFields in the form that apply needs: a set of fields for each manager. A manager is identified by its name, its
- * operation, its subresource and, for updates, the version in which it wrote.
+ * metadata.managedFields in the form that apply needs: a set of fields for each manager.
+ * A manager is identified by its name, its operation, its subresource and, for updates, the version in which it wrote.
  */
 import { isObject } from '../meta/clone.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
@@ -17,7 +17,9 @@ export interface ManagerInfo {
   readonly subresource?: string;
 }
 
-/** `{"manager":"kubectl","operation":"Update","apiVersion":"apps/v1"}`, exactly as in Kubernetes, which also sorts by it */
+/**
+ * `{"manager":"kubectl","operation":"Update","apiVersion":"apps/v1"}`, exactly as in Kubernetes, which also sorts by it
+ */
 export type ManagerId = string;
 
 export interface VersionedSet {

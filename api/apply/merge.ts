@@ -1,4 +1,7 @@
-/** Merges an applied configuration into an object (structured-merge-diff, typed/merge.go). The result shares unchanged parts. */
+/**
+ * Merges an applied configuration into an object (structured-merge-diff, typed/merge.go).
+ * The result shares unchanged parts.
+ */
 import { isObject, setOwn } from '../meta/clone.ts';
 import { isEmptyValue } from './compare.ts';
 import { itemElement } from './list-items.ts';
@@ -15,7 +18,8 @@ function mergeValues(left: unknown, right: unknown, schema: TypedSchema): unknow
 }
 
 function mergeMaps(left: unknown, right: unknown, schema: MapSchema, leaf: unknown): unknown {
-  const [mapLeft, mapRight] = [isObject(left) ? left : undefined, isObject(right) ? right : undefined];
+  const mapLeft = isObject(left) ? left : undefined;
+  const mapRight = isObject(right) ? right : undefined;
   if (schema.atomic || (isEmptyValue(mapLeft) && isEmptyValue(mapRight))) return leaf;
   const merged: Record<string, unknown> = {};
   const add = (key: string): void => {
@@ -55,7 +59,8 @@ function indexed(schema: ListSchema, list: readonly unknown[]): Indexed {
  *     left [a b c d], right [d b x]  →  [a c d b x]
  */
 function mergeLists(left: unknown, right: unknown, schema: ListSchema, leaf: unknown): unknown {
-  const [listLeft, listRight] = [Array.isArray(left) ? left : [], Array.isArray(right) ? right : []];
+  const listLeft = Array.isArray(left) ? left : [];
+  const listRight = Array.isArray(right) ? right : [];
   if (!schema.associative || (listLeft.length === 0 && listRight.length === 0)) return leaf;
   const merged = new ListMerge(schema, listLeft, listRight).run();
   return merged.length === 0 ? undefined : merged;
@@ -79,7 +84,8 @@ class ListMerge {
   }
 
   run(): unknown[] {
-    const [left, right] = [this.#left.elements, this.#right.elements];
+    const left = this.#left.elements;
+    const right = this.#right.elements;
     for (let l = 0, r = 0; l < left.length || r < right.length;) {
       const own = left[l];
       if (own !== undefined && r < right.length) {
@@ -116,7 +122,8 @@ class ListMerge {
 
   #takeRight(element: PathElement): void {
     this.#taken.add(element);
-    const [left, right] = [this.#left.items.get(element), this.#right.items.get(element)];
+    const left = this.#left.items.get(element);
+    const right = this.#right.items.get(element);
     this.#push(mergeValues(left, right, this.#schema.element()));
   }
 

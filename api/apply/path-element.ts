@@ -77,10 +77,12 @@ const sortedPairs = (keys: Record<string, unknown>): [string, unknown][] =>
 export function compareText(a: string, b: string): number {
   const end = Math.min(a.length, b.length);
   for (let i = 0; i < end; i++) {
-    const [x, y] = [a.charCodeAt(i), b.charCodeAt(i)];
+    const x = a.charCodeAt(i);
+    const y = b.charCodeAt(i);
     if (x === y) continue;
     // surrogates stand for characters above all others
-    const [highX, highY] = [x >= 0xd800 && x <= 0xdfff, y >= 0xd800 && y <= 0xdfff];
+    const highX = x >= 0xd800 && x <= 0xdfff;
+    const highY = y >= 0xd800 && y <= 0xdfff;
     if (highX !== highY) return highX ? 1 : -1;
     return x - y;
   }
@@ -112,9 +114,11 @@ export function compareElements(a: PathElement, b: PathElement): number {
   if (a.charCodeAt(0) === fieldCode && b.charCodeAt(0) === fieldCode) return compareText(a, b);
   const kind = kinds.indexOf(a.charAt(0)) - kinds.indexOf(b.charAt(0));
   if (kind !== 0) return kind;
-  const [restA, restB] = [a.slice(2), b.slice(2)];
+  const restA = a.slice(2);
+  const restB = b.slice(2);
   if (a.startsWith('i')) return Number(restA) - Number(restB);
-  const [valueA, valueB] = [JSON.parse(restA) as unknown, JSON.parse(restB) as unknown];
+  const valueA = JSON.parse(restA) as unknown;
+  const valueB = JSON.parse(restB) as unknown;
   if (a.startsWith('v')) return compareValues(valueA, valueB);
   return comparePairs(sortedPairs(valueA as Record<string, unknown>), sortedPairs(valueB as Record<string, unknown>));
 }

@@ -1,7 +1,7 @@
 /**
- * Computes the field managers after an update or an apply (structured-merge-diff, merge/update.go). An update takes over
- * the fields that it changes. An apply owns the fields of its configuration, and removes fields that it named before if
- * nobody else owns them.
+ * Computes the field managers after an update or an apply (structured-merge-diff, merge/update.go). An update takes
+ * over the fields that it changes. An apply owns the fields of its configuration, and removes fields that it named
+ * before if nobody else owns them.
  */
 import { compareObjects, type Comparison } from './compare.ts';
 import { ApplyConflict, conflictsOf } from './conflicts.ts';
@@ -43,7 +43,8 @@ function schemaFor(versions: Versions, apiVersion: string): TypedSchema {
 }
 
 function compareIn(versions: Versions, left: Json, right: Json, apiVersion: string): Comparison {
-  const [a, b] = [versions.convert(left, apiVersion), versions.convert(right, apiVersion)];
+  const a = versions.convert(left, apiVersion);
+  const b = versions.convert(right, apiVersion);
   const { removed, changed } = compareObjects(a, b, schemaFor(versions, apiVersion));
   const reset = versions.resetFields(apiVersion);
   if (reset === undefined) return { removed, changed };
@@ -167,7 +168,8 @@ function withOwned({ versions, managers }: Pruning, merged: Json, cut: Json, cut
   for (const { set, apiVersion } of managers.values()) {
     byVersion.set(apiVersion, union(byVersion.get(apiVersion) ?? emptySet, set));
   }
-  let [whole, pruned] = [merged, cut];
+  let whole = merged;
+  let pruned = cut;
   for (const [version, owned] of byVersion) {
     const schema = versions.schemaOf(version);
     if (schema === undefined) continue;

@@ -6,7 +6,8 @@
  *     const outcome = evaluate(compiled, { self: valueOf(shape, json) });
  *     if ('error' in outcome) …             "no such key: max"
  *
- * We have our own implementation, because JavaScript libraries lack parts of the language that Kubernetes uses, and the checks, costs and messages of cel-go.
+ * We have our own implementation, because JavaScript libraries lack parts of the language that Kubernetes uses, and the
+ * checks, costs and messages of cel-go.
  */
 import { check, type Checked } from './checking/checker.ts';
 import type { Environment } from './environment.ts';

@@ -65,7 +65,8 @@ const valueOf = (value: Value): CelValue | undefined => {
     case 'mapValue': {
       let map = EntryMap.empty;
       for (const entry of kind.value.entries) {
-        const [key, held] = [entry.key && valueOf(entry.key), entry.value && valueOf(entry.value)];
+        const key = entry.key && valueOf(entry.key);
+        const held = entry.value && valueOf(entry.value);
         if (key === undefined || held === undefined) return undefined;
         map = map.with(key, held);
       }
@@ -96,7 +97,8 @@ const typeOf = (type: Type | undefined): CelType | undefined => {
       return element && listType(element);
     }
     case 'mapType': {
-      const [key, value] = [typeOf(kind.value.keyType), typeOf(kind.value.valueType)];
+      const key = typeOf(kind.value.keyType);
+      const value = typeOf(kind.value.valueType);
       return key && value && mapType(key, value);
     }
     default:

@@ -1,4 +1,7 @@
-/** Compiles and runs the selectors of device requests and device classes: `device.attributes["gpu.example.com"].model == "a100"`. */
+/**
+ * Compiles and runs the selectors of device requests and device classes: `device.attributes["gpu.example.com"].model ==
+ * "a100"`.
+ */
 import type { Device, DeviceAttribute } from '../types/resource-v1.ts';
 import { compile, evaluate, refusalText, type Program } from './cel.ts';
 import type { Environment } from './environment.ts';
@@ -48,7 +51,10 @@ class DeviceValue extends CelObject {
   }
 }
 
-/** Names of attributes by domain. A domain without any gives an empty map, so that `has()` works without a check of the domain. */
+/**
+ * Names of attributes by domain.
+ * A domain without any gives an empty map, so that `has()` works without a check of the domain.
+ */
 class Domains extends CelMap {
   readonly #known: EntryMap;
 

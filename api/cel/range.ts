@@ -15,7 +15,8 @@ export const one = exactly(1);
 export const anySize: Range = { min: 0, max: endless };
 
 export const sumOf = (...ranges: readonly Range[]): Range => {
-  let [min, max] = [0, 0];
+  let min = 0;
+  let max = 0;
   for (const range of ranges) [min, max] = [min + range.min, max + range.max];
   return { min: bounded(min), max: bounded(max) };
 };

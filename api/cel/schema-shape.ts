@@ -64,7 +64,10 @@ export interface ShapeField {
   readonly required: boolean;
 }
 
-/** Bounds for cost estimates: `sizeMax` is the highest number of elements or characters, `sizeMin` the shortest text in JSON. */
+/**
+ * Bounds for cost estimates: `sizeMax` is the highest number of elements or characters, `sizeMin` the shortest text in
+ * JSON.
+ */
 interface Sized {
   readonly type: CelType;
   readonly nullable: boolean;
@@ -192,8 +195,8 @@ const listShape = (node: SchemaNode, items: SchemaNode, name: string): Shape | u
 };
 
 /**
- * Returns undefined if expressions cannot use values of the schema. `name` is the name of the type. With `isResource`, kind, apiVersion and
- * metadata.name exist even if they are not in the schema.
+ * Returns undefined if expressions cannot use values of the schema. `name` is the name of the type.
+ * With `isResource`, kind, apiVersion and metadata.name exist even if they are not in the schema.
  */
 export const shapeOf = (node: SchemaNode, name: string, isResource = false): Shape | undefined => {
   if (node['x-kubernetes-int-or-string'] === true) {

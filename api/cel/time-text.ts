@@ -74,7 +74,8 @@ export const parseTimestamp = (text: string): CelTimestamp | undefined => {
   const zone = found[8]!;
   let offset = 0;
   if (!/^z$/i.test(zone)) {
-    const [hours, minutes] = [Number(zone.slice(1, 3)), Number(zone.slice(4, 6))];
+    const hours = Number(zone.slice(1, 3));
+    const minutes = Number(zone.slice(4, 6));
     if (hours > 24 || minutes > 59) return undefined;
     offset = (hours * 60 + minutes) * (zone[0] === '-' ? -60 : 60);
   }

@@ -17,7 +17,9 @@ export type TypeKind =
   | 'type'
   | 'param';
 
-/** A CEL type. Its parameters are the element of a list, key and value of a map, or the type that a `type` describes. */
+/**
+ * A CEL type. Its parameters are the element of a list, key and value of a map, or the type that a `type` describes.
+ */
 export class CelType {
   readonly kind: TypeKind;
   readonly name: string;
@@ -90,7 +92,10 @@ const named: Readonly<Record<string, CelType>> = {
   type: typeType,
 };
 
-/** Parses `list<A>`, `map<string, dyn>`, `optional<int>`, `kubernetes.Quantity`. A single capital letter is a type parameter. */
+/**
+ * Parses `list<A>`, `map<string, dyn>`, `optional<int>`, `kubernetes.Quantity`.
+ * A single capital letter is a type parameter.
+ */
 export const parseType = (text: string): CelType => {
   const trimmed = text.trim();
   const known = named[trimmed];

@@ -169,7 +169,8 @@ function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
     const what = Array.isArray(own) ? 'array' : typeof own === 'boolean' ? 'bool' : typeof own;
     throw new DecodeError(`json: cannot unmarshal ${what} into Go struct field .${key} of type string`);
   };
-  const [apiVersion, kind] = [text('apiVersion'), text('kind')];
+  const apiVersion = text('apiVersion');
+  const kind = text('kind');
   if ((apiVersion.match(/\//g)?.length ?? 0) > 1) {
     throw new DecodeError(`unexpected GroupVersion string: ${apiVersion}`);
   }

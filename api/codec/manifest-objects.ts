@@ -1,4 +1,7 @@
-/** Reads files of objects as `kubectl apply -f` does: YAML documents, JSON objects one after the other, and lists in both. */
+/**
+ * Reads files of objects as `kubectl apply -f` does: YAML documents, JSON objects one after the other, and lists in
+ * both.
+ */
 import { UserError } from '../../base/user-error.ts';
 import { isObject } from '../meta/clone.ts';
 import { JsonSyntaxError } from './json-scanner.ts';
@@ -11,7 +14,9 @@ export interface ManifestObject {
   readonly metadata?: { readonly name?: string; readonly namespace?: string };
 }
 
-/** Takes a `List` or a list such as `PodList` apart, and refuses what is no object of the API. `place` begins an error. */
+/**
+ * Takes a `List` or a list such as `PodList` apart, and refuses what is no object of the API. `place` begins an error.
+ */
 export function objectsOf(value: unknown, place = ''): ManifestObject[] {
   if (value === null || value === undefined) return [];
   const { apiVersion, kind, metadata, items } = value as Partial<ManifestObject> & { items?: unknown };
@@ -33,7 +38,8 @@ export function objectsOf(value: unknown, place = ''): ManifestObject[] {
 /** Returns the offsets at which the JSON objects at the start of the text end. */
 function jsonEnds(text: string): number[] {
   const ends: number[] = [];
-  let [depth, isInString] = [0, false];
+  let depth = 0;
+  let isInString = false;
   for (let at = 0; at < text.length; at++) {
     const sign = text.charAt(at);
     if (isInString && sign === '\\') at++;
@@ -58,7 +64,10 @@ function documentsIn(text: string): ParsedYaml[] {
   });
 }
 
-/** Files that were joined keep their byte order marks: at the start of a line, or behind a JSON object without a line end. */
+/**
+ * Files that were joined keep their byte order marks: at the start of a line, or behind a JSON object without a line
+ * end.
+ */
 const joinedMark = /^\ufeff|(?<=\})\ufeff(?=\{\s*")/gm;
 
 /** Frequent reasons why a file is no manifest, which the parser's words do not name. */
@@ -69,7 +78,10 @@ const hints: readonly (readonly [RegExp, string])[] = [
   [/^[\w .-]*(: +)?\{\{/m, 'the file looks like a template; render it first'],
 ];
 
-/** Returns all objects of a file's text. `onDuplicate` hears of each key that a map has twice; without it, they are errors. */
+/**
+ * Returns all objects of a file's text. `onDuplicate` hears of each key that a map has twice; without it, they are
+ * errors.
+ */
 export function objectsIn(text: string, file: string, onDuplicate?: (text: string) => void): ManifestObject[] {
   try {
     return documentsIn(text.replaceAll(joinedMark, '')).flatMap(({ value, duplicates }, i, all) => {

@@ -61,7 +61,8 @@ function readFields(
   if (end > reader.len) throw new ProtobufError('unexpected EOF');
   while (reader.pos < end) {
     const key = reader.uint32();
-    const [number, wireType] = [key >>> 3, key & 7];
+    const number = key >>> 3;
+    const wireType = key & 7;
     const wire = schema.wireByNumber.get(number);
     if (wire === undefined) {
       if (number === 0) throw new ProtobufError(`proto: ${schema.goName}: illegal tag 0 (wire type ${wireType})`);

@@ -67,7 +67,9 @@ export function decodeEnvelope(bytes: Uint8Array): ProtobufEnvelope {
   if (!hasProtobufPrefix(bytes)) {
     throw new ProtobufError('provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]');
   }
-  let [apiVersion, kind, contentType] = ['', '', ''];
+  let apiVersion = '';
+  let kind = '';
+  let contentType = '';
   let raw: Uint8Array = new Uint8Array(0);
   try {
     const reader = protobuf.Reader.create(bytes.subarray(prefix.length));

@@ -19,7 +19,10 @@ const words = new Map<string, Scalar>(
 const integer = /^([-+]?)(0x[\da-f]+|0b[01]+|0o?[0-7]+|[1-9]\d*)$/i;
 const decimal = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i;
 
-/** `no` is false, `0644` is octal, `1_000` and `08` are numbers. Times, `1:30` and numbers that are too large for Go stay text. */
+/**
+ * `no` is false, `0644` is octal, `1_000` and `08` are numbers.
+ * Times, `1:30` and numbers that are too large for Go stay text.
+ */
 export function plainScalar(text: string): Scalar {
   const word = words.get(text);
   if (word !== undefined) return word;

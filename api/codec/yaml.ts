@@ -1,6 +1,7 @@
 /**
- * The reader of all YAML that Kubernetes defines: requests, manifests, kubeconfigs and configuration files. It gives the JSON values
- * that sigs.k8s.io/yaml gives. The package `yaml` reads the syntax, and yaml-scalar.ts says what unquoted values mean.
+ * The reader of all YAML that Kubernetes defines: requests, manifests, kubeconfigs and configuration files. It gives
+ * the JSON values that sigs.k8s.io/yaml gives. The package `yaml` reads the syntax, and yaml-scalar.ts says what
+ * unquoted values mean.
  */
 import { Composer, Lexer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, stringify } from 'yaml';
 import { largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
@@ -24,7 +25,10 @@ export interface ParsedYaml {
 
 const refusal = (text: string, cause?: unknown): JsonSyntaxError => new JsonSyntaxError(`yaml: ${text}`, { cause });
 
-/** go-yaml accepts any indentation inside quotes and brackets, and manifests rely on it. The package has no option for that. */
+/**
+ * go-yaml accepts any indentation inside quotes and brackets, and manifests rely on it.
+ * The package has no option for that.
+ */
 function lenientLexer(): Lexer {
   const lexer = new Lexer();
   type Step = () => Generator<string, unknown>;
@@ -156,7 +160,10 @@ function converted({ errors: [error], contents }: Document.Parsed, lineOf: (offs
   return { value: converter.value(contents, 0), duplicates: converter.duplicates };
 }
 
-/** Tries the faster JSON reader, because most clients send JSON as YAML. Returns undefined if the text is not JSON, or needs YAML's error texts. */
+/**
+ * Tries the faster JSON reader, because most clients send JSON as YAML.
+ * Returns undefined if the text is not JSON, or needs YAML's error texts.
+ */
 function asJson(text: string): ParsedYaml | undefined {
   if (!/^\s*\{/.test(text)) return undefined;
   try {
@@ -199,7 +206,10 @@ export function parseYaml(text: string): ParsedYaml {
 export const parseYamlDocuments = (text: string, firstLine = 1, tokensMax = Infinity): ParsedYaml[] =>
   [...documentsOf(text, tokensMax, firstLine)].filter(({ value }) => value !== null);
 
-/** Reads a configuration file; null if it is empty. Also refuses what would be ignored: a second document, and duplicate keys. */
+/**
+ * Reads a configuration file; null if it is empty.
+ * Also refuses what would be ignored: a second document, and duplicate keys.
+ */
 export function readYamlFile(text: string): unknown {
   const [first, ...others] = parseYamlDocuments(text, 1, bodyTokensMax);
   if (others.length > 0) throw refusal(`the file has ${others.length + 1} documents, and only one is allowed`);

@@ -2,7 +2,10 @@ import type { TableRowCondition } from '../types/meta-v1.ts';
 
 export type Cell = string | number | boolean | null;
 
-/** The description of a column: its text, or the type and field of the API that has it (`['core.v1.PodSpec', 'nodeName']`). */
+/**
+ * The description of a column: its text, or the type and field of the API that has it (`['core.v1.PodSpec',
+ * 'nodeName']`).
+ */
 export type ColumnText = string | readonly [type: string, field: string];
 
 /** The cells that `kubectl get` shows for a kind. The type table has the names and types of the columns. */

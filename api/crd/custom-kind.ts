@@ -109,7 +109,9 @@ export class CustomKind {
     return { object, warnings: validation === 'Warn' ? strictErrors : [] };
   }
 
-  /** Returns the stored form: apiVersion and kind first, and metadata in Go's form. The rest is shared with `object`. */
+  /**
+   * Returns the stored form: apiVersion and kind first, and metadata in Go's form. The rest is shared with `object`.
+   */
   normalized(object: JsonObject): JsonObject {
     const { kind, apiVersion, metadata, ...rest } = object;
     return { apiVersion, kind, metadata: decodeMetadata(metadata).metadata, ...rest };

@@ -137,7 +137,9 @@ export function withNames(
   return withCondition(status, waiting, now);
 }
 
-/** Returns the status with the condition Established; undefined if it has not changed, or if the names are not accepted. */
+/**
+ * Returns the status with the condition Established; undefined if it has not changed, or if the names are not accepted.
+ */
 export function withEstablished(
   definition: CustomResourceDefinition,
   now: string,

@@ -121,7 +121,8 @@ function holds(item: unknown, { path, operator, value }: Filter): boolean {
   if (operator === '==') return found === value;
   if (operator === '!=') return found !== value;
   if (typeof found !== typeof value || (typeof found !== 'number' && typeof found !== 'string')) return false;
-  const [left, right] = [found, value as typeof found];
+  const left = found;
+  const right = value as typeof found;
   if (operator === '<') return left < right;
   if (operator === '>') return left > right;
   return operator === '<=' ? left <= right : left >= right;

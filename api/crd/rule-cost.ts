@@ -22,7 +22,10 @@ const budgetError = (path: string, what: string, factor: number): FieldError => 
   return forbidden(path, `${what} exceeds budget by factor of ${times} ${advice}`);
 };
 
-/** Returns the highest number of values that each schema can have in one object; undefined if only the request's size limits it. */
+/**
+ * Returns the highest number of values that each schema can have in one object; undefined if only the request's size
+ * limits it.
+ */
 function cardinalities(root: SchemaProps): Map<SchemaProps, number | undefined> {
   const found = new Map<SchemaProps, number | undefined>();
   const visit = (schema: SchemaProps, times: number | undefined): void => {

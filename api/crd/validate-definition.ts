@@ -107,7 +107,10 @@ function validateScope(scope: string): FieldError[] {
   return scopes.includes(scope) ? [] : [notSupported('spec.scope', scope, scopes)];
 }
 
-/** True if a field is equal in all versions. Kubernetes' internal form then moves it out of the versions, and errors name that place. */
+/**
+ * True if a field is equal in all versions.
+ * Kubernetes' internal form then moves it out of the versions, and errors name that place.
+ */
 const isShared = (versions: readonly Version[], of: (version: Version) => unknown): boolean =>
   versions.every((version) => deepEqual(of(version) ?? null, of(versions[0] as Version) ?? null));
 

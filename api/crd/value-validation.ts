@@ -1,6 +1,6 @@
 /**
- * Validates values by OpenAPI schemas, with the errors of kube-openapi's validator. We need our own validator, because errors
- * in unchanged parts are ignored (ratcheting), so each step needs the old value too.
+ * Validates values by OpenAPI schemas, with the errors of kube-openapi's validator. We need our own validator, because
+ * errors in unchanged parts are ignored (ratcheting), so each step needs the old value too.
  */
 import { isObject } from '../meta/clone.ts';
 import { printedValue } from './json-path.ts';

@@ -2,7 +2,8 @@ const pattern = /^v(\d+)(?:(alpha|beta)(\d+))?$/;
 
 /** Sorts GA before beta before alpha, and newer versions first. Other names come last, in alphabetical order. */
 export function compareVersions(a: string, b: string): number {
-  const [left, right] = [pattern.exec(a), pattern.exec(b)];
+  const left = pattern.exec(a);
+  const right = pattern.exec(b);
   if (left === null && right === null) return a < b ? -1 : a > b ? 1 : 0;
   if (left === null) return 1;
   if (right === null) return -1;

@@ -8,8 +8,8 @@ const dayMs = 24 * hourMs;
 const yearsMax = 5;
 
 /**
- * Returns the first time after `afterMs` at which the schedule is due; undefined if it never is. Like robfig/cron, it follows real time: a local
- * hour that a clock change skips is lost, and a repeated one counts twice.
+ * Returns the first time after `afterMs` at which the schedule is due; undefined if it never is. Like robfig/cron, it
+ * follows real time: a local hour that a clock change skips is lost, and a repeated one counts twice.
  */
 export function nextTimeMs(schedule: CronSchedule, afterMs: number, processZone: string): number | undefined {
   if (schedule.everyMs !== undefined) return afterMs - (afterMs % 1000) + schedule.everyMs;
@@ -39,6 +39,7 @@ function untilCandidateMs(schedule: CronSchedule, local: Date): number {
 }
 
 function dayMatches({ days, weekdays, needsBothDays }: CronSchedule, local: Date): boolean {
-  const [day, weekday] = [days.has(local.getUTCDate()), weekdays.has(local.getUTCDay())];
+  const day = days.has(local.getUTCDate());
+  const weekday = weekdays.has(local.getUTCDay());
   return needsBothDays ? day && weekday : day || weekday;
 }

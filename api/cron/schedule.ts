@@ -1,4 +1,7 @@
-/** Parses cron expressions: `minute hour day-of-month month day-of-week`, `@daily`, `@every 1h30m`. Errors have robfig/cron's texts. */
+/**
+ * Parses cron expressions: `minute hour day-of-month month day-of-week`, `@daily`, `@every 1h30m`.
+ * Errors have robfig/cron's texts.
+ */
 import { goDurationMs } from '../../base/time/go-duration.ts';
 
 /** A parsed schedule in the zone's local time. */

@@ -1,4 +1,7 @@
-/** Counters that the devices of a pool share, such as the memory of a GPU that is divided. Their names are `card/memory`. */
+/**
+ * Counters that the devices of a pool share, such as the memory of a GPU that is divided.
+ * Their names are `card/memory`.
+ */
 import { parseQuantity, type Quantity } from '../meta/quantity.ts';
 import type { CounterSet, Device } from '../types/resource-v1.ts';
 

@@ -1,4 +1,7 @@
-/** While a feature is off, the server drops its fields and refuses its values. Updates may keep those that an object already has. */
+/**
+ * While a feature is off, the server drops its fields and refuses its values.
+ * Updates may keep those that an object already has.
+ */
 import { isObject } from '../meta/clone.ts';
 import { invalid, notSupported, type FieldError } from '../meta/field-error.ts';
 import type { KubeObject } from '../meta/kube-object.ts';

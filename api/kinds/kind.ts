@@ -38,7 +38,10 @@ export interface KindRules<T> {
   /** the store deletes objects after this time */
   readonly ttlSeconds?: number;
 
-  /** Errors of a new object. It is decoded and defaulted, and has its name and namespace. Default: those of its metadata. */
+  /**
+   * Errors of a new object. It is decoded and defaulted, and has its name and namespace.
+   * Default: those of its metadata.
+   */
   readonly validate?: (object: T) => FieldError[];
   /** Errors of a new version. It has the old resourceVersion, uid and creationTimestamp if its sender left them out. */
   readonly validateUpdate?: (object: T, old: T) => FieldError[];
@@ -85,7 +88,9 @@ export interface KindRules<T> {
   readonly subresourceActions?: Readonly<Record<string, SubresourceAction>>;
   /** the part of the server that reserves addresses and ports for the objects */
   readonly allocator?: AllocatorName;
-  /** Paths of two places that may hold one object. Rules tell that from two equal ones, which a copy through JSON loses. */
+  /**
+   * Paths of two places that may hold one object. Rules tell that from two equal ones, which a copy through JSON loses.
+   */
   readonly sharedParts?: readonly [taker: readonly string[], owner: readonly string[]];
   /** for a version that the store does not keep, or not always: how to convert it */
   readonly conversion?: Conversion;

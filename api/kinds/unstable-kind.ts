@@ -5,7 +5,10 @@ import { resourceFor } from '../schema/resources.ts';
 import { apiVersionOf, type GroupVersionKind } from '../schema/schema.ts';
 import type { Kind, KindRules } from './kind.ts';
 
-/** Converts objects of an unstable version that have another form than the stable ones. Neither function changes its argument. */
+/**
+ * Converts objects of an unstable version that have another form than the stable ones.
+ * Neither function changes its argument.
+ */
 export interface UnstableForm<Stable = KubeObject, Unstable = KubeObject> {
   readonly toStable: (object: Unstable) => Stable;
   readonly toUnstable: (object: Stable) => Unstable;
@@ -31,7 +34,9 @@ function replaceFields(object: KubeObject, next: KubeObject): void {
   Object.assign(object, next);
 }
 
-/** The rules of the stable kind for objects of the unstable version. Selectors read fields that are the same in both. */
+/**
+ * The rules of the stable kind for objects of the unstable version. Selectors read fields that are the same in both.
+ */
 function convertedRules(stable: Kind, { toStable, toUnstable, partDefaults }: UnstableForm): KindRules<KubeObject> {
   const { validate, validateUpdate, validateStatusUpdate, warnings, columns } = stable;
   const { prepareForCreate, prepareForUpdate, prepareForStatusUpdate } = stable;

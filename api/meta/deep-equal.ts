@@ -29,8 +29,8 @@ function equalBut(isAbsent: (value: unknown) => boolean, a: unknown, b: unknown)
 export const semanticEqual = (a: unknown, b: unknown): boolean => equalBut(isEmpty, a, b);
 
 /**
- * Compares specs like Kubernetes' semantic equality: a missing field equals an empty list, but not an empty object. For example,
- * `podSelector: {}` selects all pods, and no `podSelector` none.
+ * Compares specs like Kubernetes' semantic equality: a missing field equals an empty list, but not an empty object.
+ * For example, `podSelector: {}` selects all pods, and no `podSelector` none.
  */
 export const specEqual = (a: unknown, b: unknown): boolean => equalBut(isEmptyList, a, b);
 
@@ -43,6 +43,7 @@ export function deepEqual(a: unknown, b: unknown): boolean {
   }
   const keys = Object.keys(a);
   if (keys.length !== Object.keys(b).length) return false;
-  const [left, right] = [a as Record<string, unknown>, b as Record<string, unknown>];
+  const left = a as Record<string, unknown>;
+  const right = b as Record<string, unknown>;
   return keys.every((key) => Object.hasOwn(right, key) && deepEqual(left[key], right[key]));
 }

@@ -1,4 +1,7 @@
-/** Parses and matches field selectors (`spec.nodeName=a,status.phase!=Failed`), and defines the selectable fields of each kind. */
+/**
+ * Parses and matches field selectors (`spec.nodeName=a,status.phase!=Failed`), and defines the selectable fields of
+ * each kind.
+ */
 import { SelectorError } from './labels.ts';
 import { largeIntegerOf } from './large-integer.ts';
 
@@ -92,7 +95,10 @@ export function fieldRequirements(selector: string): FieldRequirement[] {
     });
 }
 
-/** Returns the only value that a selector allows for a field. Authorization uses it, so it must match the list's own parser. */
+/**
+ * Returns the only value that a selector allows for a field.
+ * Authorization uses it, so it must match the list's own parser.
+ */
 export function pinnedValue(selector: string, field: string): string | undefined {
   try {
     return fieldRequirements(selector).find((each) => each.equals && each.field === field)?.value;

@@ -89,7 +89,8 @@ export function validateCanonicalCidr(text: string, path: string): FieldError[] 
 
 /** True if `outer` contains `inner` and is larger; undefined if one of them is invalid. */
 export function isStrictSubnet(inner: string, outer: string): boolean | undefined {
-  const [small, large] = [parseCidr(inner), parseCidr(outer)];
+  const small = parseCidr(inner);
+  const large = parseCidr(outer);
   if (small === undefined || large === undefined) return undefined;
   if (small.ip.length !== large.ip.length || large.bits >= small.bits) return false;
   return masked(small.ip, large.bits).join() === masked(large.ip, large.bits).join();

@@ -45,7 +45,8 @@ function matchesOne(r: Requirement, labels: Labels | undefined): boolean {
       return !present || !r.values.includes(value as string);
     case 'gt':
     case 'lt': {
-      const [left, right] = [int64(value), int64(r.values[0])];
+      const left = int64(value);
+      const right = int64(r.values[0]);
       if (left === undefined || right === undefined) return false;
       return r.operator === 'gt' ? left > right : left < right;
     }
@@ -245,7 +246,9 @@ const objectOperators: Record<string, SelectorOperator> = {
   DoesNotExist: '!',
 };
 
-/** Converts a LabelSelector. Undefined matches nothing, `{}` everything. Throws SelectorError for an unknown operator. */
+/**
+ * Converts a LabelSelector. Undefined matches nothing, `{}` everything. Throws SelectorError for an unknown operator.
+ */
 export function matcherOfSelector(selector: LabelSelector | null | undefined): LabelMatcher {
   if (!selector) return nothing;
   const set = selector.matchLabels ?? {};

@@ -1,6 +1,6 @@
 /**
- * Checks names, label keys and label values. Each check returns Kubernetes' error messages, or an empty list if the text
- * is valid.
+ * Checks names, label keys and label values.
+ * Each check returns Kubernetes' error messages, or an empty list if the text is valid.
  */
 const dns1123Label = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const underscoredLabel = '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?';

@@ -170,7 +170,8 @@ export function validateObjectMetaUpdate(
   oldMeta: ObjectMeta | undefined,
   path = 'metadata',
 ): FieldError[] {
-  const [of, old] = [meta ?? {}, oldMeta ?? {}];
+  const of = meta ?? {};
+  const old = oldMeta ?? {};
   const errors: FieldError[] = [];
   if (old.deletionTimestamp) {
     const extra = addedFinalizers(of, old);

@@ -25,8 +25,9 @@ export function* pemBlocks(text: string): Generator<PemBlock> {
 }
 
 /**
- * Returns the base64 of the first block; undefined if that is not a certificate request, or has headers. All code that reads requests uses
- * this function, and other signers also take the first block. So the signed request is always the checked one.
+ * Returns the base64 of the first block; undefined if that is not a certificate request, or has headers. All code that
+ * reads requests uses this function, and other signers also take the first block. So the signed request is always the
+ * checked one.
  */
 export function certificateRequestIn(pem: string): string | undefined {
   const [first] = pemBlocks(pem);

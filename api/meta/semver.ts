@@ -36,7 +36,8 @@ export const semverOf = (text = ''): Semver | undefined => {
 const compareNumbers = (a: bigint, b: bigint): number => (a < b ? -1 : a > b ? 1 : 0);
 
 const comparePart = (a: string, b: string): number => {
-  const [left, right] = [/^\d+$/.test(a), /^\d+$/.test(b)];
+  const left = /^\d+$/.test(a);
+  const right = /^\d+$/.test(b);
   if (left && right) return compareNumbers(BigInt(a), BigInt(b));
   if (left !== right) return left ? -1 : 1;
   return a < b ? -1 : a > b ? 1 : 0;
@@ -48,7 +49,8 @@ export const compareSemver = (a: Semver, b: Semver): number => {
     const order = compareNumbers(a.numbers[index]!, b.numbers[index]!);
     if (order !== 0) return order;
   }
-  const [left, right] = [a.prerelease, b.prerelease];
+  const left = a.prerelease;
+  const right = b.prerelease;
   if (left.length === 0 || right.length === 0) return Math.sign(right.length - left.length);
   for (let index = 0; index < Math.min(left.length, right.length); index++) {
     const order = comparePart(left[index]!, right[index]!);

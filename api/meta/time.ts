@@ -1,6 +1,6 @@
 /**
- * Times of the API: `2026-01-02T03:04:05Z` (Time, whole seconds) and `2026-01-02T03:04:05.000006Z` (MicroTime), always UTC.
- * It computes them from the calendar, without Date.
+ * Times of the API: `2026-01-02T03:04:05Z` (Time, whole seconds) and `2026-01-02T03:04:05.000006Z` (MicroTime), always
+ * UTC. It computes them from the calendar, without Date.
  */
 export interface Instant {
   /** seconds since 1970-01-01T00:00:00Z */
@@ -60,7 +60,8 @@ const pieces: [layout: string, pattern: RegExp][] = [
   ['05', /^\d{2}/],
 ];
 
-const [timeLength, microTimeLength] = ['2026-01-02T03:04:05Z'.length, '2026-01-02T03:04:05.000006Z'.length];
+const timeLength = '2026-01-02T03:04:05Z'.length;
+const microTimeLength = '2026-01-02T03:04:05.000006Z'.length;
 const zero = 0x30;
 
 /** Returns NaN unless there are only digits. */
@@ -74,12 +75,17 @@ function numberAt(text: string, from: number, to: number): number {
   return number;
 }
 
-/** True for times that `formatTime` (or `formatMicroTime`) would write alike. Nearly all are, and this is much faster than to parse them. */
+/**
+ * True for times that `formatTime` (or `formatMicroTime`) would write alike.
+ * Nearly all are, and this is much faster than to parse them.
+ */
 export function isNormalTime(text: string, isMicro = false): boolean {
   if (text.length !== (isMicro ? microTimeLength : timeLength) || !text.endsWith('Z')) return false;
   if (text[4] !== '-' || text[7] !== '-' || text[10] !== 'T' || text[13] !== ':' || text[16] !== ':') return false;
   if (isMicro && (text[19] !== '.' || Number.isNaN(numberAt(text, 20, 26)))) return false;
-  const [year, month, day] = [numberAt(text, 0, 4), numberAt(text, 5, 7), numberAt(text, 8, 10)];
+  const year = numberAt(text, 0, 4);
+  const month = numberAt(text, 5, 7);
+  const day = numberAt(text, 8, 10);
   if (!(year > 1 && month >= 1 && month <= 12 && day >= 1 && day <= daysIn(year, month))) return false;
   return numberAt(text, 11, 13) <= 23 && numberAt(text, 14, 16) <= 59 && numberAt(text, 17, 19) <= 59;
 }

@@ -18,8 +18,8 @@ const fromEnd = /\/-\d+(\/|$)/;
 const isInside = (path: string, outer: string): boolean => path !== outer && path.startsWith(`${outer}/`);
 
 /**
- * Converts indexes from the end of a list, which Kubernetes supports: `/spec/containers/-1` is the last item, and adding there appends. For a list
- * of three items: `/list/-1` → `/list/2`, or `/list/3` to add.
+ * Converts indexes from the end of a list, which Kubernetes supports: `/spec/containers/-1` is the last item, and
+ * adding there appends. For a list of three items: `/list/-1` → `/list/2`, or `/list/3` to add.
  */
 function countedFromStart(document: unknown, pointer: string, adds: boolean): string {
   if (!fromEnd.test(pointer)) return pointer;
@@ -41,7 +41,10 @@ function countedFromStart(document: unknown, pointer: string, adds: boolean): st
   return parts.join('/');
 }
 
-/** True if the pointer points to a missing member. Kubernetes' library treats it as null: it can be replaced, and a test for null passes. */
+/**
+ * True if the pointer points to a missing member.
+ * Kubernetes' library treats it as null: it can be replaced, and a test for null passes.
+ */
 function isAbsentMember(document: unknown, pointer: string): boolean {
   const end = pointer.lastIndexOf('/');
   if (end < 0) return false;

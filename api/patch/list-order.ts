@@ -14,8 +14,8 @@ function positions(list: readonly unknown[], mergeKey: string): Map<unknown, num
 }
 
 /**
- * Splits `merged` into the items in `order`, sorted like that, and the others, sorted like `live`. It then inserts the others
- * at their places in `live`, as far as possible.
+ * Splits `merged` into the items in `order`, sorted like that, and the others, sorted like `live`.
+ * It then inserts the others at their places in `live`, as far as possible.
  */
 export function orderMerged(
   merged: readonly unknown[],
@@ -35,7 +35,8 @@ export function orderMerged(
   for (const item of others) {
     // a new item of `order` has no old place to compare, so it comes first
     while (next < named.length) {
-      const [stood, place] = [placeIn(was, item), placeIn(was, named[next])];
+      const stood = placeIn(was, item);
+      const place = placeIn(was, named[next]);
       if (stood >= 0 && place >= 0 && stood < place) break;
       result.push(named[next++]);
     }
@@ -45,8 +46,8 @@ export function orderMerged(
 }
 
 /**
- * True if all `items` appear in `order` in the same sequence. Items for which `skips` is true may be missing, but only while
- * `order` has items left. A real server also refuses one at the end.
+ * True if all `items` appear in `order` in the same sequence. Items for which `skips` is true may be missing, but only
+ * while `order` has items left. A real server also refuses one at the end.
  */
 export function orderLike(
   items: readonly unknown[],
@@ -54,7 +55,8 @@ export function orderLike(
   mergeKey: string,
   skips: (item: unknown) => boolean,
 ): boolean {
-  let [at, place] = [0, 0];
+  let at = 0;
+  let place = 0;
   while (at < items.length && place < order.length) {
     if (skips(items[at])) {
       at++;

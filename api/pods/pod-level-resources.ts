@@ -29,7 +29,8 @@ const larger = (a: Quantity, b: Quantity): Quantity => (compareQuantities(a, b) 
 export function aggregateResources(spec: PodSpec, kind: ResourceKind): ReadonlyMap<string, Quantity> {
   let running: Sums = new Map();
   for (const container of spec.containers ?? []) running = combined(running, listOf(container, kind), addQuantities);
-  let [sidecars, starting]: [Sums, Sums] = [new Map(), new Map()];
+  let sidecars: Sums = new Map();
+  let starting: Sums = new Map();
   for (const container of spec.initContainers ?? []) {
     const own = listOf(container, kind);
     const peak = combined(sidecars, own, addQuantities);
@@ -58,9 +59,9 @@ function defaultLimits(spec: PodSpec, requests: Record<string, string>, limits: 
 }
 
 /**
- * Completes pod-level resources if a pod has any: limits of huge pages from its containers, requests from those of the containers,
- * or else from the limits, and then other limits. Without `fixed`, as in Kubernetes 1.36, only limits cause defaults for
- * requests, and there are none for other limits.
+ * Completes pod-level resources if a pod has any: limits of huge pages from its containers, requests from those of the
+ * containers, or else from the limits, and then other limits. Without `fixed`, as in Kubernetes 1.36, only limits cause
+ * defaults for requests, and there are none for other limits.
  */
 export function defaultPodLevelResources(spec: PodSpec, fixed: boolean): void {
   const { resources } = spec;

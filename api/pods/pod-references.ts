@@ -114,7 +114,10 @@ export function referencedKind(pod: Pod): string {
   return '';
 }
 
-/** Returns how events refer to a container, such as `spec.initContainers{setup}`. Undefined if the pod has none of that name. */
+/**
+ * Returns how events refer to a container, such as `spec.initContainers{setup}`.
+ * Undefined if the pod has none of that name.
+ */
 export function containerFieldPath({ spec }: Pod, name: string | undefined): string | undefined {
   const lists = ['containers', 'initContainers', 'ephemeralContainers'] as const;
   const list = lists.find((each) => spec?.[each]?.some((container) => container.name === name));

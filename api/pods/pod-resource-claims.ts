@@ -11,7 +11,10 @@ export interface ClaimOfPod {
   readonly isOwn: boolean;
 }
 
-/** Returns the claim of an entry of `spec.resourceClaims`; `missing` until it is created from its template; `needless` if the pod does without one. */
+/**
+ * Returns the claim of an entry of `spec.resourceClaims`; `missing` until it is created from its template; `needless`
+ * if the pod does without one.
+ */
 export function claimOfEntry(pod: Pod, entry: PodResourceClaim): ClaimOfPod | 'missing' | 'needless' {
   if (entry.resourceClaimName !== undefined) return { name: entry.resourceClaimName, isOwn: false };
   const created = pod.status?.resourceClaimStatuses?.find(({ name }) => name === entry.name);

@@ -30,7 +30,10 @@ export type ContainerAmounts = (container: Container) => Amounts;
 
 const requestsOf: ContainerAmounts = (container) => amountsOf(container.resources?.requests);
 
-/** Computes the peak: init containers run one after another before the containers run together, and sidecars run together with everything after them. */
+/**
+ * Computes the peak: init containers run one after another before the containers run together, and sidecars run
+ * together with everything after them.
+ */
 function peakOf(pod: Pod, of: ContainerAmounts): Record<string, number> {
   let running: Record<string, number> = {};
   for (const container of pod.spec?.containers ?? []) running = sumOf(running, of(container));
@@ -58,8 +61,8 @@ type Requests = Readonly<Record<string, string>> | undefined;
 const differ = (a: Requests, b: Requests): boolean => a !== undefined && JSON.stringify(a) !== JSON.stringify(b ?? {});
 
 /**
- * Returns what a pod holds on its node: during a resize, the largest of what it asks for, was promised and has. A resize that the node cannot
- * fulfil does not count.
+ * Returns what a pod holds on its node: during a resize, the largest of what it asks for, was promised and has.
+ * A resize that the node cannot fulfil does not count.
  */
 export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Record<string, number> {
   const { spec, status } = pod;

@@ -1,4 +1,7 @@
-/** Kernel settings that pods may change by default, because they affect only one pod. Sorted by the release that added them. */
+/**
+ * Kernel settings that pods may change by default, because they affect only one pod.
+ * Sorted by the release that added them.
+ */
 const ipv4 = (names: string): string[] => names.split(' ').map((name) => `net.ipv4.${name}`);
 
 export const safeSysctls0: readonly string[] = [

@@ -76,14 +76,17 @@ function sumOver({ low, high, periodMs }: Course, fromMs: number, toMs: number):
 
 /** Returns what an annotation's text sets, and leaves out the rest. */
 function useIn({ cpu, memory, every }: Readonly<Record<string, string>>, nowMs: number): Partial<Use> {
-  const [cores, bytes] = [courseIn(cpu, every), courseIn(memory, every)];
+  const cores = courseIn(cpu, every);
+  const bytes = courseIn(memory, every);
   return {
     ...(cores !== undefined && { nanoCores: amountAt(cores, nowMs) * nano }),
     ...(bytes !== undefined && { bytes: amountAt(bytes, nowMs) }),
   };
 }
 
-/** Returns the counters of a container as its runtime knows it: without limits, and without the load of its workload. */
+/**
+ * Returns the counters of a container as its runtime knows it: without limits, and without the load of its workload.
+ */
 export function simulatedCounters(
   annotations: Readonly<Record<string, string>>,
   container: string,
@@ -113,7 +116,10 @@ function limited({ resources }: Container, { nanoCores, bytes }: Use): Use {
   };
 }
 
-/** Returns what a running container uses now. `share` is the pod's part of its workload's load, which the first container bears. */
+/**
+ * Returns what a running container uses now. `share` is the pod's part of its workload's load, which the first
+ * container bears.
+ */
 export function simulatedUse(pod: Pod, container: Container, nowMs: number, share: Partial<Use> = {}): Use {
   const own = useIn(simulationOf(pod.metadata?.annotations ?? {}, container.name), nowMs);
   const borne = container === pod.spec?.containers[0] ? share : {};

@@ -3,7 +3,8 @@ import type { Taint, Toleration } from '../types/core-v1.ts';
 const int64 = /^[+-]?[0-9]{1,19}$/;
 
 function comparesTo(toleration: Toleration, taint: Taint): boolean {
-  const [wanted, found] = [toleration.value ?? '', taint.value ?? ''];
+  const wanted = toleration.value ?? '';
+  const found = taint.value ?? '';
   switch (toleration.operator || 'Equal') {
     case 'Exists':
       return true;

@@ -17,6 +17,7 @@ export interface UsageSelection {
 export function usageSelection(query: URLSearchParams): UsageSelection | undefined {
   const range = query.get('range') ?? 'hour';
   if (!Object.hasOwn(usageRanges, range)) return undefined;
-  const [namespace, podPrefix] = [query.get('namespace') ?? undefined, query.get('podPrefix') ?? undefined];
+  const namespace = query.get('namespace') ?? undefined;
+  const podPrefix = query.get('podPrefix') ?? undefined;
   return { range: range as UsageRange, namespace, podPrefix };
 }

@@ -44,7 +44,8 @@ const isExtendedName = (name: string): boolean =>
 function computeUsage(requests: QuantityList, limits: QuantityList): Map<string, Quantity> {
   const usage = new Map<string, Quantity>([['pods', one]]);
   for (const name of byRequestAndLimit) {
-    const [request, limit] = [requests.get(name), limits.get(name)];
+    const request = requests.get(name);
+    const limit = limits.get(name);
     if (request !== undefined) usage.set(name, request).set(requestsPrefix + name, request);
     if (limit !== undefined) usage.set(`limits.${name}`, limit);
   }
@@ -55,7 +56,10 @@ function computeUsage(requests: QuantityList, limits: QuantityList): Map<string,
   return usage;
 }
 
-/** False for finished pods, and for those whose grace period is over, so that a lost node does not block a namespace's quota. */
+/**
+ * False for finished pods, and for those whose grace period is over, so that a lost node does not block a namespace's
+ * quota.
+ */
 function isAlive({ metadata, status }: Pod, nowMs: number): boolean {
   if (status?.phase === 'Failed' || status?.phase === 'Succeeded') return false;
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata ?? {};

@@ -3,7 +3,10 @@ export const servedMinors = [36, 37] as const;
 export type ServedMinor = (typeof servedMinors)[number];
 export const newestMinor = 37;
 
-/** The features of Kubernetes that the API server can switch, each with the minor version since which it is on by default. */
+/**
+ * The features of Kubernetes that the API server can switch, each with the minor version since which it is on by
+ * default.
+ */
 const since = {
   AllowUnsafeMalformedObjectDeletion: 37,
   ClusterTrustBundle: 37,

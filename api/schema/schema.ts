@@ -192,7 +192,10 @@ export interface GroupVersionKind {
   readonly kind: string;
 }
 
-/** The full group for its first label, for example `rbac` → `rbac.authorization.k8s.io`. Other groups with the same label have no types here. */
+/**
+ * The full group for its first label, for example `rbac` → `rbac.authorization.k8s.io`.
+ * Other groups with the same label have no types here.
+ */
 const groupOfLabel = new Map(resourceFacts.map(({ group }) => [group.split('.')[0], group]));
 
 /** `apps`, `v1`, `Deployment` → `io.k8s.api.apps.v1.Deployment`; undefined for an unknown type. */

@@ -1,6 +1,6 @@
 /**
- * Beta and alpha versions, which a server serves only on request (`--runtime-config`). Their types are those of the main version,
- * unless the type table has others.
+ * Beta and alpha versions, which a server serves only on request (`--runtime-config`).
+ * Their types are those of the main version, unless the type table has others.
  */
 export interface UnstableVersion {
   readonly group: string;

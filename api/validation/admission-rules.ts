@@ -53,7 +53,8 @@ const validateResources = (path: string, resources: readonly string[]): FieldErr
       plain = resource !== '*';
       continue;
     }
-    const [name, sub] = [resource.slice(0, slash), resource.slice(slash + 1)];
+    const name = resource.slice(0, slash);
+    const sub = resource.slice(slash + 1);
     if (allOf.has(name)) errors.push(invalid(at, resource, `if '${name}/*' is present, must not specify ${resource}`));
     if (everywhere.has(sub))
       errors.push(invalid(at, resource, `if '*/${sub}' is present, must not specify ${resource}`));

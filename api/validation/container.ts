@@ -112,7 +112,8 @@ function validatePropagation(mount: VolumeMount, container: Container, list: str
 
 function validateDevices(container: Container, context: PodContext, path: string): FieldError[] {
   const mounts = container.volumeMounts ?? [];
-  const [paths, names] = [new Set<string>(), new Set<string>()];
+  const paths = new Set<string>();
+  const names = new Set<string>();
   return each(container.volumeDevices, `${path}.volumeDevices`, (device: VolumeDevice, at) => {
     const { name, devicePath } = device;
     const volume = context.volumes.get(name);

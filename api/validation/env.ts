@@ -78,7 +78,8 @@ function validateSource(variable: EnvVar, path: string): FieldError[] {
   }
   if (from.fileKeyRef) {
     sources++;
-    const [ref, at] = [from.fileKeyRef, `${path}.fileKeyRef`];
+    const ref = from.fileKeyRef;
+    const at = `${path}.fileKeyRef`;
     errors.push(...(ref.key ? named(`${at}.key`, ref.key, isEnvVarName(ref.key)) : [required(`${at}.key`)]));
     errors.push(...(ref.volumeName ? dnsLabel(`${at}.volumeName`, ref.volumeName) : [required(`${at}.volumeName`)]));
     errors.push(...(ref.path ? noBacksteps(`${at}.path`, ref.path) : [required(`${at}.path`)]));

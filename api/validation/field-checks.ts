@@ -61,7 +61,8 @@ const httpPathRegex = new RegExp(`^${httpPath}$`);
 export function domainPrefixedPath(path: string, value: string | undefined): FieldError[] {
   if (!value) return [required(path)];
   const slash = value.indexOf('/');
-  const [host, rest] = [value.slice(0, slash), value.slice(slash + 1)];
+  const host = value.slice(0, slash);
+  const rest = value.slice(slash + 1);
   if (slash <= 0 || rest === '') {
     return [invalid(path, value, 'must be a domain-prefixed path (such as "acme.io/foo")')];
   }

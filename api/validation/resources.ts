@@ -21,7 +21,8 @@ export function validateResources(
   path: string,
   podLevel = false,
 ): FieldError[] {
-  const [limits, requests] = [resources?.limits ?? {}, resources?.requests ?? {}];
+  const limits = resources?.limits ?? {};
+  const requests = resources?.requests ?? {};
   const checkName = (name: string, at: string): FieldError[] => {
     if (!podLevel) return validateContainerResourceName(name, at);
     const fine = name === 'cpu' || name === 'memory' || isHugePages(name);

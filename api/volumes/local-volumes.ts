@@ -7,7 +7,8 @@
  *     volumes.kuorum.dev/pvc-<uid>: remove              the provisioner asks the node to delete a folder
  *     volumes.kuorum.dev/pvc-<uid>: removed             the node has deleted it
  *
- * Nodes that share a disk have the same value of the label `kuorum.dev/shared-volumes` and the same folder, so each of them has all its volumes.
+ * Nodes that share a disk have the same value of the label `kuorum.dev/shared-volumes` and the same folder, so each of
+ * them has all its volumes.
  */
 export const localProvisioner = 'kuorum.dev/local-path';
 export const volumesFolderAnnotation = 'kuorum.dev/volumes-folder';

@@ -2,7 +2,10 @@
 import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, Volume, VolumeProjection } from '../types/core-v1.ts';
 
-/** The limit of warnings about pairs, of which there can be millions. A reply does not send more (apiserver/transport/http-reply.ts). */
+/**
+ * The limit of warnings about pairs, of which there can be millions.
+ * A reply does not send more (apiserver/transport/http-reply.ts).
+ */
 export const pairWarningsMax = 256;
 
 interface Place {

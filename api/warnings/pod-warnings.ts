@@ -45,10 +45,8 @@ function placementWarnings(spec: PodSpec, at: string): string[] {
     if (why !== undefined) warnings.push(`${at}.nodeSelector[${key}]: ${why}`);
   }
   const affinity = spec.affinity?.nodeAffinity;
-  const [needed, wished] = [
-    'requiredDuringSchedulingIgnoredDuringExecution',
-    'preferredDuringSchedulingIgnoredDuringExecution',
-  ] as const;
+  const needed = 'requiredDuringSchedulingIgnoredDuringExecution';
+  const wished = 'preferredDuringSchedulingIgnoredDuringExecution';
   const nodes = `${at}.affinity.nodeAffinity`;
   for (const [i, term] of (affinity?.[needed]?.nodeSelectorTerms ?? []).entries()) {
     warnings.push(...nodeSelectorTermWarnings(term, `${nodes}.${needed}.nodeSelectorTerms[${i}]`, false));
@@ -137,8 +135,10 @@ function containerWarnings(
 }
 
 function portPairWarning(port: ContainerPort, other: ContainerPort): string | undefined {
-  const [ip, otherIp] = [port.hostIP ?? '', other.hostIP ?? ''];
-  const [host, otherHost] = [port.hostPort ?? 0, other.hostPort ?? 0];
+  const ip = port.hostIP ?? '';
+  const otherIp = other.hostIP ?? '';
+  const host = port.hostPort ?? 0;
+  const otherHost = other.hostPort ?? 0;
   if (ip === otherIp && host === otherHost) return 'duplicate';
   if (host === 0 || otherHost === 0) return 'overlapping';
   return host === otherHost && (ip === '') !== (otherIp === '') ? 'dangerously ambiguous' : undefined;
@@ -149,7 +149,8 @@ type PlacedPort = readonly [port: ContainerPort, at: string];
 /** Returns the index entries of a port, and those of possible conflicts, so that we need not compare every pair. */
 function portSlots({ containerPort, protocol = '', hostPort = 0, hostIP = '' }: ContainerPort) {
   const all = `${containerPort}/${protocol}`;
-  const [unbound, host] = [`${all} 0`, `${all} ${hostPort}`];
+  const unbound = `${all} 0`;
+  const host = `${all} ${hostPort}`;
   const noted = [all, host, `${host} ${hostIP}`];
   if (hostPort === 0) return { noted, clashing: [all] };
   return { noted, clashing: hostIP === '' ? [unbound, host] : [unbound, `${host} `, `${host} ${hostIP}`] };
@@ -190,10 +191,8 @@ function portWarnings(visited: Visited): string[] {
 }
 
 function affinityWarnings(affinity: PodAffinity | undefined, path: string): string[] {
-  const [needed, wished] = [
-    'requiredDuringSchedulingIgnoredDuringExecution',
-    'preferredDuringSchedulingIgnoredDuringExecution',
-  ] as const;
+  const needed = 'requiredDuringSchedulingIgnoredDuringExecution';
+  const wished = 'preferredDuringSchedulingIgnoredDuringExecution';
   return [
     ...(affinity?.[needed] ?? []).flatMap(({ labelSelector }, i) =>
       labelSelector ? [] : [`${path}.${needed}[${i}].labelSelector: ${emptySelector}`],

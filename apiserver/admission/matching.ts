@@ -52,8 +52,8 @@ const equivalentsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>
   (entry.siblings?.() ?? entries).filter((other) => other !== entry && other.storage === entry.storage);
 
 /**
- * Returns the resource version in which the policy sees the request: its own or, with the policy Equivalent, another one.
- * Returns undefined if no rule matches.
+ * Returns the resource version in which the policy sees the request: its own or, with the policy Equivalent, another
+ * one. Returns undefined if no rule matches.
  */
 export const matchRules = (
   rules: readonly NamedRuleWithOperations[],
@@ -125,7 +125,9 @@ export const matchResources = async (
 /** Admission does not apply to its own configuration, so that administrators can always repair it. */
 export const isExempt = ({ entry }: AdmissionRequest): boolean => entry.info.group === 'admissionregistration.k8s.io';
 
-/** Converts an object to another version, through the stored one. Throws a StatusError if a conversion webhook fails. */
+/**
+ * Converts an object to another version, through the stored one. Throws a StatusError if a conversion webhook fails.
+ */
 export const inVersion = async (object: KubeObject, from: ResourceEntry, to: ResourceEntry): Promise<KubeObject> => {
   // a Scale is the same for all versions
   if (from === to || object.apiVersion !== apiVersionOf(from.info)) return object;

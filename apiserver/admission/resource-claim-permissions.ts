@@ -75,7 +75,8 @@ async function denialOf(
 async function statusErrors(authorizer: Authorizer, request: AdmissionRequest): Promise<FieldError[]> {
   const { user, verb = 'update', namespace, subresource, entry } = request;
   if (user === undefined || subresource !== 'status') return [];
-  const [now, before] = [statusOf(request.object), statusOf(request.old)];
+  const now = statusOf(request.object);
+  const before = statusOf(request.old);
   const { version } = entry.info;
   const errors: FieldError[] = [];
   if (!semanticEqual(now.allocation, before.allocation) || !semanticEqual(now.reservedFor, before.reservedFor)) {

@@ -27,7 +27,9 @@ const resourceOf = ({ info }: ResourceEntry): Record<string, string> => ({
   resource: info.resource,
 });
 
-/** Returns the fields of an AdmissionRequest without uid and objects. `shown` is the resource version for the receiver. */
+/**
+ * Returns the fields of an AdmissionRequest without uid and objects. `shown` is the resource version for the receiver.
+ */
 export const reviewRequest = (request: AdmissionRequest, shown: ResourceEntry): Record<string, unknown> => {
   const { entry, subresource, operation, user, dryRun, name } = request;
   const namespace = namespaceOf(request);

@@ -141,7 +141,8 @@ async function publish(store: EtcdClient, port: number, ready: boolean): Promise
 }
 
 void t.test('an extension API server behind the API server', async (t) => {
-  const [ca, proxyCa] = [await TestCa.make('CN=extension CA'), await TestCa.make('CN=front proxy CA')];
+  const ca = await TestCa.make('CN=extension CA');
+  const proxyCa = await TestCa.make('CN=front proxy CA');
   const extension = await startExtension(ca, proxyCa);
   t.teardown(() => extension.close());
   const etcd = new MemoryEtcd();

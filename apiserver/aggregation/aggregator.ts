@@ -118,7 +118,8 @@ export class Aggregator {
     const { clock, log, local, services, endpointChanges } = this.#options;
     const { signal } = this.#ended;
     const changes = (): string => `${services.changes}/${endpointChanges()}`;
-    let [seen, checkedMs] = ['', -Infinity];
+    let seen = '';
+    let checkedMs = -Infinity;
     const isOld = (): boolean => clock.monotonicMs() - checkedMs >= recheckMs;
     while (!signal.aborted) {
       const now = changes();

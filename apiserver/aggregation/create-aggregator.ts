@@ -25,7 +25,8 @@ export interface AggregationParts {
 export function createAggregator(parts: AggregationParts): Aggregator {
   const { storages, objects, egress, catalog, local, identity, log } = parts;
   const { prefix, store } = storages.of(apiService);
-  const [ofServices, ofSlices] = [storages.of(service).store.cache, storages.of(endpointSlice).store.cache];
+  const ofServices = storages.of(service).store.cache;
+  const ofSlices = storages.of(endpointSlice).store.cache;
   return new Aggregator({
     services: {
       get changes() {

@@ -8,7 +8,8 @@ export const managedLabel = 'kube-aggregator.kubernetes.io/automanaged';
 
 /** the group without an APIService object */
 const without = 'apiregistration.k8s.io';
-const [definedGroupPriority, definedVersionPriority] = [1_000, 100];
+const definedGroupPriority = 1_000;
+const definedVersionPriority = 100;
 
 function versionPriority(group: string, version: string): number {
   if (!builtInGroups.has(group)) return definedVersionPriority;

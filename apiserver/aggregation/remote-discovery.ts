@@ -7,8 +7,8 @@ import type { RemoteService } from './remote-services.ts';
 const parentOf = ({ name }: APIResource): string => name.split('/', 1)[0] ?? '';
 
 /**
- * Returns resources that the list implies. Adapters for metrics name only `pods/requests`, and never `pods`. An empty list becomes a resource
- * without a name, which keeps the group and version in discovery.
+ * Returns resources that the list implies. Adapters for metrics name only `pods/requests`, and never `pods`.
+ * An empty list becomes a resource without a name, which keeps the group and version in discovery.
  */
 function implied(all: readonly APIResource[]): APIResource[] {
   if (all.length === 0) return [{ name: '', singularName: '', namespaced: false, kind: '', verbs: [] }];

@@ -80,7 +80,8 @@ export class FileSink implements AuditSink {
 
   #removeOld(): void {
     const { path, backupsMax, ageMsMax } = this.#options;
-    const [extension, folder] = [extname(path), dirname(path)];
+    const extension = extname(path);
+    const folder = dirname(path);
     const begin = `${basename(path, extension)}-`;
     const stamped = /^(\d{4}-\d\d-\d\dT)(\d\d)-(\d\d)-(\d\d\.\d{3})/;
     const old = readdirSync(folder)

@@ -13,7 +13,10 @@ const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
 
 export type AllowsAnonymous = (path: string) => boolean;
 
-/** Without settings, anonymous requests can read only health and version, and with bootstrap tokens the public facts for new nodes. */
+/**
+ * Without settings, anonymous requests can read only health and version, and with bootstrap tokens the public facts for
+ * new nodes.
+ */
 export function anonymousPolicy(settings: AnonymousSettings | undefined, bootstrapTokens = false): AllowsAnonymous {
   const roots = bootstrapTokens ? [...openRoots, clusterInfoPath] : openRoots;
   if (settings === undefined) return (path) => roots.some((root) => path === root || path.startsWith(`${root}/`));

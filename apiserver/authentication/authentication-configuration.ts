@@ -1,4 +1,7 @@
-/** Reads an AuthenticationConfiguration (apiserver.config.k8s.io): issuers of JSON Web Tokens, and rules for anonymous requests. */
+/**
+ * Reads an AuthenticationConfiguration (apiserver.config.k8s.io): issuers of JSON Web Tokens, and rules for anonymous
+ * requests.
+ */
 import { fieldsOf, listOf, textOf } from '../../api/meta/configuration-fields.ts';
 import type { AnonymousSettings } from './anonymous.ts';
 import { CelExpression } from './cel-conditions.ts';
@@ -113,10 +116,8 @@ function jwtOf(value: unknown, path: string, taken: Set<string>): JwtSettings {
   const username = mappingOf(mappings['username'], `${at}.username`, true);
   if (username === undefined) throw new Error(`${at}.username: Required value: claim or expression is required`);
   const discovery = textOf(discoveryURL);
-  const [groups, uid] = [
-    mappingOf(mappings['groups'], `${at}.groups`, true),
-    mappingOf(mappings['uid'], `${at}.uid`, false),
-  ];
+  const groups = mappingOf(mappings['groups'], `${at}.groups`, true);
+  const uid = mappingOf(mappings['uid'], `${at}.uid`, false);
   return {
     issuer: own,
     ...(discovery !== '' && { discoveryUrl: issuerUrl(discovery, `${path}.issuer.discoveryURL`, new Set([own])) }),

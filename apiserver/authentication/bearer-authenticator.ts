@@ -6,7 +6,10 @@ import type { RequestContext } from '../request/request-context.ts';
 import type { User } from '../../api/meta/user.ts';
 import { webSocketToken } from './web-socket-token.ts';
 
-/** A kind of bearer token. It returns undefined if the token is not a valid one of this kind; then the next kind decides. */
+/**
+ * A kind of bearer token.
+ * It returns undefined if the token is not a valid one of this kind; then the next kind decides.
+ */
 export interface TokenAuthenticator {
   authenticateToken(token: string, audiences?: readonly string[]): Promise<User | undefined> | User | undefined;
   /** the same for tokens with audiences; without it, tokens are valid for all `wanted` audiences */

@@ -18,7 +18,10 @@ function textOf(secret: KubeObject, key: string): string {
 const same = (a: string, b: string): boolean =>
   a.length === b.length && timingSafeEqual(Buffer.from(a), Buffer.from(b));
 
-/** Returns the token's sorted groups; undefined if one is not allowed for bootstrap tokens, which makes the token invalid. */
+/**
+ * Returns the token's sorted groups; undefined if one is not allowed for bootstrap tokens, which makes the token
+ * invalid.
+ */
 function groupsOf(secret: KubeObject): string[] | undefined {
   const extra = textOf(secret, 'auth-extra-groups');
   const groups = extra === '' ? [] : extra.split(',');
@@ -26,7 +29,10 @@ function groupsOf(secret: KubeObject): string[] | undefined {
   return [...new Set([defaultGroup, ...groups])].sort();
 }
 
-/** Checks bootstrap tokens (`abcdef.0123456789abcdef`), with which new nodes request a certificate. Each is a Secret in kube-system. */
+/**
+ * Checks bootstrap tokens (`abcdef.0123456789abcdef`), with which new nodes request a certificate.
+ * Each is a Secret in kube-system.
+ */
 export class BootstrapTokenAuthenticator implements TokenAuthenticator {
   readonly #store: ObjectStore;
   readonly #nowMs: () => number;

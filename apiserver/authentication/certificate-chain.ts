@@ -14,8 +14,9 @@ const signedBy = (certificate: X509Certificate, issuer: X509Certificate): boolea
   certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 
 /**
- * True if one of `authorities` has signed the client's certificate, directly or through certificates that the client has sent. TLS
- * only checks *all* authorities of the port together. We verify each signature, because the client chooses the certificates that it sends.
+ * True if one of `authorities` has signed the client's certificate, directly or through certificates that the client
+ * has sent. TLS only checks *all* authorities of the port together. We verify each signature, because the client
+ * chooses the certificates that it sends.
  */
 export function chainsTo(certificate: DetailedPeerCertificate, authorities: readonly X509Certificate[]): boolean {
   let current: DetailedPeerCertificate | undefined = certificate;

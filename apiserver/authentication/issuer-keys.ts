@@ -55,7 +55,9 @@ export class IssuerKeys {
     );
   }
 
-  /** Returns the claims of a token that one of these keys has signed. Rejects with the reason if the token is invalid. */
+  /**
+   * Returns the claims of a token that one of these keys has signed. Rejects with the reason if the token is invalid.
+   */
   async verify(token: string, options: JWTVerifyOptions): Promise<JWTPayload> {
     const keys = await this.#known();
     this.#refresh(keys);

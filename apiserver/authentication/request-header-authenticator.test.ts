@@ -30,7 +30,8 @@ async function presented(
 const nowMs = (): number => systemClock.nowMs();
 
 void t.test('RequestHeaderAuthenticator', async (t) => {
-  const [front, clients] = [await TestCa.make('CN=front'), await TestCa.make('CN=clients')];
+  const front = await TestCa.make('CN=front');
+  const clients = await TestCa.make('CN=clients');
   const server = await front.issue('CN=server');
   const authorities = [front.cert, clients.cert];
   const proxy = await presented(server, authorities, await front.issue('CN=front-proxy'));

@@ -6,7 +6,10 @@ import type { ObjectStore } from '../objects/object-store.ts';
 import type { User } from '../../api/meta/user.ts';
 import { markTokenUsed } from './legacy-token-tracking.ts';
 
-/** Objects that are being deleted count as gone after this time, because their programs may still need the token to stop. */
+/**
+ * Objects that are being deleted count as gone after this time, because their programs may still need the token to
+ * stop.
+ */
 export const leewayMs = 60_000;
 
 interface NamedReference {
@@ -70,11 +73,14 @@ const textClaim = (claims: Record<string, unknown>, name: string): string => {
 
 function sameToken(stored: unknown, token: string): boolean {
   if (typeof stored !== 'string') return false;
-  const [a, b] = [Buffer.from(stored, 'base64'), Buffer.from(token)];
+  const a = Buffer.from(stored, 'base64');
+  const b = Buffer.from(token);
   return a.length === b.length && timingSafeEqual(a, b);
 }
 
-/** Checks a token without an expiry. It is valid while its Secret contains exactly this token, and its account exists. */
+/**
+ * Checks a token without an expiry. It is valid while its Secret contains exactly this token, and its account exists.
+ */
 export async function legacyAccount(
   claims: Record<string, unknown>,
   token: string,

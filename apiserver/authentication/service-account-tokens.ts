@@ -56,10 +56,15 @@ const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';
 const defaultSeconds = 3600;
 const minimumSeconds = 600;
 const maximumSeconds = 2 ** 32;
-/** the lifetime that admission requests for pods: an hour plus seven seconds, to distinguish it from an hour that a user requests */
+/**
+ * the lifetime that admission requests for pods: an hour plus seven seconds, to distinguish it from an hour that a user
+ * requests
+ */
 const podTokenSeconds = 3607;
 const extendedSeconds = 365 * 24 * 3600;
-/** The size of the cache of valid tokens, because checking a signature takes longer than the rest of a small request. */
+/**
+ * The size of the cache of valid tokens, because checking a signature takes longer than the rest of a small request.
+ */
 const rememberedTokensMax = 4_096;
 const keysMaxAgeSeconds = 3600;
 

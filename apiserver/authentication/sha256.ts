@@ -1,6 +1,9 @@
 import * as crypto from 'node:crypto';
 
-/** Uses Node.js' single call if it exists (from 20.12 on), because each request with a token needs a hash, and it takes only a third of the time. */
+/**
+ * Uses Node.js' single call if it exists (from 20.12 on), because each request with a token needs a hash, and it takes
+ * only a third of the time.
+ */
 const hash = (crypto as Partial<typeof crypto>).hash;
 
 export const sha256 = (text: string): string =>

@@ -19,7 +19,8 @@ void t.test('a token review returns only the token’s own audiences', async (t)
     const { json } = await admin.request('POST', `${accounts}/sa/token`, { body: { spec: { audiences } } });
     return (json['status'] as { token: string }).token;
   };
-  const [own, others] = [await tokenFor(), await tokenFor('vault', 'x')];
+  const own = await tokenFor();
+  const others = await tokenFor('vault', 'x');
   const cases: [name: string, token: string, asked: string[], told: string[] | undefined][] = [
     ['nobody asked about', own, [], ['api']],
     ['for this server only', own, ['vault'], undefined],

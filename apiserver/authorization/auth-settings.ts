@@ -14,7 +14,10 @@ export interface AuthSettings {
   readonly clientCa?: string;
   /** a front proxy that authenticates users; without it, no proxy may do that */
   readonly requestHeader?: RequestHeaderSettings;
-  /** the connection to kubelets, for logs and similar requests; default: no certificate, and the address in the node's status */
+  /**
+   * the connection to kubelets, for logs and similar requests; default: no certificate, and the address in the node's
+   * status
+   */
   readonly kubeletClient?: KubeletClientSettings;
   /** default: anonymous requests can read only health and version */
   readonly anonymous?: AnonymousSettings;

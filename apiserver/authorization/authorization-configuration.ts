@@ -92,11 +92,13 @@ export function readAuthorizationConfiguration(
   }
   const all = listOf(authorizers);
   if (all.length === 0) throw new Error('authorizers: Required value: at least one authorization mode must be defined');
-  const [names, types] = [new Set<string>(), new Set<string>()];
+  const names = new Set<string>();
+  const types = new Set<string>();
   return all.map((each, i) => {
     const path = `authorizers[${i}]`;
     const { type: typeField, name: nameField, webhook } = fieldsOf(each);
-    const [type, name] = [textOf(typeField), textOf(nameField)];
+    const type = textOf(typeField);
+    const name = textOf(nameField);
     if (type === '') throw new Error(`${path}.type: Required value`);
     if (name === '') throw new Error(`${path}.name: Required value`);
     if (names.has(name)) throw new Error(`${path}.name: Duplicate value: "${name}"`);

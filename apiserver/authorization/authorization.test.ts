@@ -243,7 +243,8 @@ void t.test('seeding completes older defaults, and keeps additions', async (t) =
     await store.update(rbac, resource, edit(structuredClone(found)));
   };
   const own = { apiGroups: ['example.com'], resources: ['widgets'], verbs: ['get'] };
-  const [kept, left] = ['system:kube-scheduler', 'system:node-problem-detector'];
+  const kept = 'system:kube-scheduler';
+  const left = 'system:node-problem-detector';
   const before = (await store.get(rbac, 'clusterroles', '', kept))?.['rules'] as object[];
   await change('clusterroles', kept, (role) => ({ ...role, rules: [own, ...before.slice(2)] }));
   await change('clusterrolebindings', kept, (binding) => ({ ...binding, subjects: [] }));

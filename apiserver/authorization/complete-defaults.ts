@@ -1,4 +1,7 @@
-/** Adds missing rules to default roles of an earlier version: https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation. Pure. */
+/**
+ * Adds missing rules to default roles of an earlier version:
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation. Pure.
+ */
 import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { missingRights } from './rule-cover.ts';
@@ -9,8 +12,8 @@ const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
 const subjectKey = ({ kind, namespace = '', name }: Subject): string => `${kind}/${namespace}/${name}`;
 
 /**
- * Adds missing rules to a stored default role, or missing subjects to a binding. Additions by users stay. Returns undefined if
- * nothing is missing, or if automatic updates are off. Aggregated roles get their rules from others.
+ * Adds missing rules to a stored default role, or missing subjects to a binding. Additions by users stay. Returns
+ * undefined if nothing is missing, or if automatic updates are off. Aggregated roles get their rules from others.
  */
 export function completedDefault(stored: KubeObject, wanted: KubeObject): KubeObject | undefined {
   if (stored.metadata?.annotations?.[autoupdate] !== 'true' || stored['aggregationRule'] !== undefined)

@@ -42,8 +42,8 @@ function lasting({ metadata, ...rest }: KubeObject): object {
 }
 
 /**
- * True if a write changes only owners and finalizers. Labels matter, because an aggregated role can select a role by its
- * labels and so get its rules.
+ * True if a write changes only owners and finalizers.
+ * Labels matter, because an aggregated role can select a role by its labels and so get its rules.
  */
 const isOnlyCollected = (object: KubeObject, previous: KubeObject | undefined): boolean =>
   previous !== undefined && semanticEqual(lasting(object), lasting(previous));

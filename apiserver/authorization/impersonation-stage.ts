@@ -68,9 +68,14 @@ async function allowedWay(
 
 const rememberedUsersMax = 10_000;
 
-/** Handles `kubectl --as=…`: the request runs as another user, if the real one may impersonate each part of that identity. */
+/**
+ * Handles `kubectl --as=…`: the request runs as another user, if the real one may impersonate each part of that
+ * identity.
+ */
 export function impersonationStage(authorizer: Authorizer, hasConstrained = true): Stage {
-  /** Like Kubernetes, we try the narrower rights first, except for users whose last impersonation needed the full one. */
+  /**
+   * Like Kubernetes, we try the narrower rights first, except for users whose last impersonation needed the full one.
+   */
   const fullFirst = new Set<string>();
   return async (ctx, next) => {
     const wanted = wantedUser(ctx);

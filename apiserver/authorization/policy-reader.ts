@@ -82,8 +82,8 @@ class StoredPolicy implements PolicyReader {
 }
 
 /**
- * Reads the policy from the store. Until the default policy is completely written, it applies anyway. Otherwise no component could
- * start a new cluster. After that, only the store counts.
+ * Reads the policy from the store. Until the default policy is completely written, it applies anyway.
+ * Otherwise no component could start a new cluster. After that, only the store counts.
  */
 export class StoredPolicySource implements PolicySource {
   readonly #store: ObjectStore;

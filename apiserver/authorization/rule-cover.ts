@@ -53,7 +53,9 @@ const asRule = (right: Right): PolicyRule =>
 const missingMax = 16;
 const lookedMax = 10_000;
 
-/** Returns one value for each set of held rules that contain it, because values in the same rules have the same result. */
+/**
+ * Returns one value for each set of held rules that contain it, because values in the same rules have the same result.
+ */
 function unlike(values: readonly string[], held: readonly PolicyRule[], knows: Knows): string[] {
   const found = new Map<string, string>();
   for (const value of new Set(values)) {
@@ -65,8 +67,8 @@ function unlike(values: readonly string[], held: readonly PolicyRule[], knows: K
 type Knows = (rule: PolicyRule, value: string) => boolean;
 
 /**
- * Reduces a rule to representative values. A rule with a thousand verbs, groups and resources has a billion permissions, and checking each
- * would block the server.
+ * Reduces a rule to representative values. A rule with a thousand verbs, groups and resources has a billion
+ * permissions, and checking each would block the server.
  */
 const condensed = (rule: PolicyRule, held: readonly PolicyRule[]): PolicyRule => ({
   verbs: unlike(rule.verbs, held, (own, verb) => holds(own.verbs, verb)),

@@ -14,7 +14,10 @@ const info = (verb: string, name: string): RequestInfo => ({
   name,
 });
 
-/** True if the user may approve, sign or attest for this signer, or for its whole domain. Never throws: errors mean false. */
+/**
+ * True if the user may approve, sign or attest for this signer, or for its whole domain.
+ * Never throws: errors mean false.
+ */
 export async function maySign(
   authorizer: Authorizer,
   user: User,

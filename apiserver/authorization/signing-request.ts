@@ -7,7 +7,9 @@ export interface SigningRequestSubject {
   readonly organizations: readonly string[];
 }
 
-/** Reads the subject of a certificate request. `encoded` is a CertificateSigningRequest's `spec.request`: PEM in base64. */
+/**
+ * Reads the subject of a certificate request. `encoded` is a CertificateSigningRequest's `spec.request`: PEM in base64.
+ */
 export async function parseSigningRequest(
   encoded: string,
 ): Promise<SigningRequestSubject | { readonly problem: string }> {

@@ -6,7 +6,10 @@ import { EtcdError, type EtcdClient, type GuardedWriteResult } from '../storage/
 const historyMs = 5 * 60_000;
 /** The history takes memory in our store, so it shrinks in small steps. */
 const periodMs = 30_000;
-/** Its value is the revision of the last compaction. kube-apiserver uses the same key, so both can take turns on one store. */
+/**
+ * Its value is the revision of the last compaction. kube-apiserver uses the same key, so both can take turns on one
+ * store.
+ */
 const markKey = 'compact_rev_key';
 /** No key has this mod revision, because the first write gets revision 2. */
 const impossibleRevision = 1;

@@ -27,7 +27,8 @@ void t.test('servers behind one address share an endpoint, until the last one le
   await alone.stop();
 
   const shared = { advertiseAddress: '10.95.0.1', advertisePort: 6443 };
-  const [first, second] = [await start(shared), await start(shared)];
+  const first = await start(shared);
+  const second = await start(shared);
   await eventually('one endpoint', async () => (await subsetsOf(second)) === '10.95.0.1:6443');
   const service = await second.admin.request('GET', '/api/v1/namespaces/default/services/kubernetes');
   t.match(service.json['spec'], { ports: [{ port: 443, targetPort: 6443 }] });

@@ -19,8 +19,8 @@ import {
 const leaseSeconds = 15;
 const periodMs = 5_000;
 /**
- * Each renewal is a write, which wakes all members of the store. So all servers write at the same instants, and after a failure they
- * wait for the next one.
+ * Each renewal is a write, which wakes all members of the store.
+ * So all servers write at the same instants, and after a failure they wait for the next one.
  */
 const renewEveryMs = 10_000;
 /** Returns the number of the round. A timer that fires a little early counts for the next round. */

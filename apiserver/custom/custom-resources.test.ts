@@ -364,7 +364,8 @@ void t.test('answers of custom resources', async (t) => {
   });
 
   await t.test('integers above 2^53 keep their digits', async (t) => {
-    const [id, least] = ['9007199254740993', '-9223372036854775807'];
+    const id = '9007199254740993';
+    const least = '-9223372036854775807';
     t.strictSame(numbers(await apply('large', `  id: ${id}\n  any: [${least}]`)), [id, least]);
     const patch = (body: string) => admin.request('PATCH', `${path}/large`, { ...merge, body });
     t.strictSame(numbers(await patch('{"spec":{"text":"a"}}')), [id, least]);

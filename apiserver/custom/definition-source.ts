@@ -37,7 +37,9 @@ function inOrder(discovered: readonly ResourceInfo[]): ResourceInfo[] {
   );
 }
 
-/** Provides the custom resources of all definitions in the watch cache. It processes each version of a definition once. */
+/**
+ * Provides the custom resources of all definitions in the watch cache. It processes each version of a definition once.
+ */
 export class DefinitionSource implements CustomSource {
   readonly #options: DefinitionSourceOptions;
   #made = new Map<CachedObject, CustomEntries>();

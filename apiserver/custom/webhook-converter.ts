@@ -90,7 +90,10 @@ function objectsOf(response: ReviewResponse, uid: string | undefined): unknown[]
   return response.convertedObjects ?? [];
 }
 
-/** Returns the converted object with the original metadata, except labels and annotations. Throws if the result is invalid. */
+/**
+ * Returns the converted object with the original metadata, except labels and annotations.
+ * Throws if the result is invalid.
+ */
 function checked(original: KubeObject, converted: unknown, apiVersion: string): KubeObject {
   if (!isObject(converted)) throw new Error('invalid type, expected an object');
   const object: KubeObject = converted;
@@ -108,7 +111,8 @@ function checked(original: KubeObject, converted: unknown, apiVersion: string): 
     ['namespace', 'namespace'],
     ['uid', 'UID'],
   ] as const) {
-    const [expected, found] = [before[field] ?? '', metadata[field] ?? ''];
+    const expected = before[field] ?? '';
+    const found = metadata[field] ?? '';
     if (expected !== found) throw new Error(`must have the same ${shown}: ${expected} != ${found}`);
   }
   const { labels, annotations } = metadata;

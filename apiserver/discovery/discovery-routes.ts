@@ -24,7 +24,10 @@ const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
 
 type Format = 'plain' | AggregatedVersion;
 
-/** Returns the first format of the Accept header that we can write, or undefined. We never write protobuf here, so JSON takes its place. */
+/**
+ * Returns the first format of the Accept header that we can write, or undefined.
+ * We never write protobuf here, so JSON takes its place.
+ */
 export function negotiate(accept: string | undefined, hasAggregated: boolean): Format | undefined {
   for (const range of parseAccept(accept)) {
     if (!takes(range, 'application/json')) continue;

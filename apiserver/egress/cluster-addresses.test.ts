@@ -75,7 +75,8 @@ void t.test('ClusterAddresses follows pods and nodes', (t) => {
 void t.test('container ids distinguish simulated and real pods on one node', (t) => {
   const addresses = cluster();
   const ids = (containerID: string): object => ({ containerStatuses: [{ name: 'c', containerID }] });
-  const [simulated, real] = [ids('kuorum-embedded://12ab'), ids('containerd://12ab')];
+  const simulated = ids('kuorum-embedded://12ab');
+  const real = ids('containerd://12ab');
   t.ok(addresses.isSimulated(pod('a', 'gone', '10.0.0.1', {}, simulated)));
   t.notOk(addresses.isSimulated(pod('a', 'gone', '10.0.0.1', {}, real)));
   addresses.setPod(pod('a', 'real', '10.244.2.7', {}, simulated));

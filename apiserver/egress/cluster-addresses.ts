@@ -112,7 +112,10 @@ export class ClusterAddresses {
     return this.#podReality(pod) === 'simulated';
   }
 
-  /** Returns the reason why we must not connect to the address; undefined if we may. `isOwn` tells if it is an address of this machine. */
+  /**
+   * Returns the reason why we must not connect to the address; undefined if we may. `isOwn` tells if it is an address
+   * of this machine.
+   */
   refusalAt(address: string, isOwn: (address: string) => boolean): string | undefined {
     const ip = parseIp(address);
     if (ip === undefined) return undefined;

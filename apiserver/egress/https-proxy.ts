@@ -4,7 +4,10 @@ import type { ConnectProxy } from './egress-selector.ts';
 import { unbracketed } from './egress.ts';
 import type { TunnelTarget } from './tunnel.ts';
 
-/** Returns the proxy that `HTTPS_PROXY` names for a server; undefined for a direct connection. Throws if we cannot use it. */
+/**
+ * Returns the proxy that `HTTPS_PROXY` names for a server; undefined for a direct connection.
+ * Throws if we cannot use it.
+ */
 export function httpsProxy(target: TunnelTarget, environment: NodeJS.ProcessEnv): ConnectProxy | undefined {
   const host = isIPv6(target.host) ? `[${target.host}]` : target.host;
   const url = environmentProxy(new URL(`https://${host}:${target.port}`), environment);

@@ -29,7 +29,8 @@ export function openTunnel(
   target: TunnelTarget,
   timeoutMs: number = timeoutMsDefault,
 ): Promise<Socket> {
-  const [authority, name] = [hostPort(target), nameOf(proxy)];
+  const authority = hostPort(target);
+  const name = nameOf(proxy);
   const send = 'tls' in proxy ? httpsRequest : httpRequest;
   const headers = { host: authority, ...('authorization' in proxy && { 'proxy-authorization': proxy.authorization }) };
   return new Promise((resolve, reject) => {

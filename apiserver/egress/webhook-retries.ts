@@ -3,7 +3,10 @@ import { systemRandom } from '../../base/random.ts';
 import { WebhookCallFailure } from './webhook-failure.ts';
 
 /** as in kube-apiserver: 500 ms, then 1.5 times longer each time, and up to a fifth more at random */
-const [firstDelayMs, factor, jitter, attemptsMax] = [500, 1.5, 0.2, 5];
+const firstDelayMs = 500;
+const factor = 1.5;
+const jitter = 0.2;
+const attemptsMax = 5;
 
 /** Errors of connections that broke. */
 const brokenConnection: ReadonlySet<unknown> = new Set(['ECONNRESET', 'EPIPE']);
@@ -22,8 +25,8 @@ function isTemporary(error: unknown): boolean {
 }
 
 /**
- * Repeats a call a few times while its errors may be temporary, as kube-apiserver does for webhooks that log users in or authorize them.
- * Rejects with the last error.
+ * Repeats a call a few times while its errors may be temporary, as kube-apiserver does for webhooks that log users in
+ * or authorize them. Rejects with the last error.
  */
 export async function withBackoff<T>(call: () => Promise<T>, delayMs = firstDelayMs): Promise<T> {
   let wait = delayMs;

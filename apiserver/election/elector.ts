@@ -28,8 +28,8 @@ const byLease = (candidates: readonly Candidate[]): Map<string, Candidate[]> =>
   grouped(candidates, ({ metadata, spec }) => `${metadata?.namespace}/${spec.leaseName}`);
 
 /**
- * Elects the leaders of programs that take part in coordinated leader election. Every API server does so: a write fails if
- * another server has already written.
+ * Elects the leaders of programs that take part in coordinated leader election.
+ * Every API server does so: a write fails if another server has already written.
  */
 export function startElector({ storages, objects, clock, log }: ElectorOptions): () => void {
   const leases = storages.of(leaseKind).store.cache;

@@ -44,7 +44,8 @@ function compare(a: Candidate, b: Candidate): number {
     semverOf(spec.emulationVersion) ?? zero,
     semverOf(spec.binaryVersion) ?? zero,
   ];
-  const [[emulatedA, binaryA], [emulatedB, binaryB]] = [versions(a), versions(b)];
+  const [emulatedA, binaryA] = versions(a);
+  const [emulatedB, binaryB] = versions(b);
   return (
     compareSemver(emulatedA, emulatedB) ||
     compareSemver(binaryA, binaryB) ||
@@ -83,8 +84,8 @@ function specFor(lease: Lease | undefined, strategy: string, best: string | unde
 }
 
 /**
- * Plans the next step for a Lease and its candidates. First all candidates get a ping, unless they have just renewed. Then the
- * best of those that answered becomes the leader.
+ * Plans the next step for a Lease and its candidates. First all candidates get a ping, unless they have just renewed.
+ * Then the best of those that answered becomes the leader.
  */
 export function planElection(lease: Lease | undefined, all: readonly Candidate[], nowMs: number): ElectionStep {
   const candidates = all.filter((candidate) => !isGone(candidate, nowMs));

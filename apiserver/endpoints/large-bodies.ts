@@ -9,7 +9,8 @@ import type { Form } from './negotiation.ts';
 import type { ResourceRequest } from './resource-request.ts';
 
 /**
- * `read` returns the object in the body. `make` returns the object that results from the body, with defaults and managers.
+ * `read` returns the object in the body. `make` returns the object that results from the body, with defaults and
+ * managers.
  */
 export interface BodyStep extends StepResource {
   readonly step: 'read' | 'make';

@@ -67,7 +67,8 @@ export function writeOptions(ctx: BodyContext, kind: string): WriteOptions {
 /** Returns the options of a write for webhooks and policies. */
 export function operationOptions({ query }: Pick<BodyContext, 'query'>): KubeObject {
   const dryRun = query.getAll('dryRun').filter((value) => value !== '');
-  const [manager, validation] = [query.get('fieldManager'), query.get('fieldValidation')];
+  const manager = query.get('fieldManager');
+  const validation = query.get('fieldValidation');
   return {
     ...(dryRun.length > 0 && { dryRun }),
     ...(manager && { fieldManager: manager }),

@@ -53,7 +53,8 @@ export function allocateSeats(levels: readonly SeatDemand[]): number[] {
       Math.min(max, Math.max(min, fraction * Math.max(demand, min, nominal / 100))),
     );
   const sumAt = (fraction: number): number => at(fraction).reduce((sum, seats) => sum + seats, 0);
-  let [low, high] = [0, 1];
+  let low = 0;
+  let high = 1;
   while (sumAt(high) < total && high < 1e6) high *= 2;
   for (let step = 0; step < bisectionSteps; step++) {
     const middle = (low + high) / 2;

@@ -127,7 +127,8 @@ const ask = (of: PriorityLevel, flow: string, waitMsMax = 10_000, seats = 1) =>
 void t.test('PriorityLevel', async (t) => {
   await t.test('uses all seats, and queues further requests', async (t) => {
     const own = level(2);
-    const [a, b] = [own.tryStart(1), own.tryStart(1)];
+    const a = own.tryStart(1);
+    const b = own.tryStart(1);
     t.ok(a && b);
     t.equal(own.tryStart(1), undefined, 'all seats are taken');
     let started = false;
@@ -257,7 +258,10 @@ void t.test('inFlightStage counts reads and writes separately', async (t) => {
   const stage = inFlightStage(1, 1);
   const ctx = (verb: string, groups: string[] = []) =>
     fakeContext({ user: { name: 'jane', groups }, info: { resource: 'pods', verb } });
-  const [second, change, admin, watch] = [ctx('get'), ctx('create'), ctx('get', ['system:masters']), ctx('watch')];
+  const second = ctx('get');
+  const change = ctx('create');
+  const admin = ctx('get', ['system:masters']);
+  const watch = ctx('watch');
   await stage(ctx('get'), async () => {
     await stage(second, () => Promise.resolve());
     await stage(change, async () => change.reply.send(201, '', ''));

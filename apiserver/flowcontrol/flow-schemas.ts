@@ -59,7 +59,10 @@ export const inOrder = (schemas: readonly FlowSchema[]): FlowSchema[] =>
 export const schemaFor = (ordered: readonly FlowSchema[], user: User, info: RequestInfo): FlowSchema | undefined =>
   ordered.find(({ spec }) => spec?.rules?.some((rule) => matchesRule(rule, user, info)));
 
-/** Returns the distinguisher of a request. Requests with the same schema and distinguisher form a flow, and all flows are treated equally. */
+/**
+ * Returns the distinguisher of a request.
+ * Requests with the same schema and distinguisher form a flow, and all flows are treated equally.
+ */
 export function distinguisherOf({ spec }: FlowSchema, user: User, info: RequestInfo): string {
   const method = spec?.distinguisherMethod?.type;
   if (method === 'ByUser') return user.name;

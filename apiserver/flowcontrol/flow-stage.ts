@@ -66,7 +66,8 @@ const readVerbs: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head'])
 
 /** Limits concurrent requests without priority and fairness, separately for reads and changes; 0 for no limit. */
 export function inFlightStage(readsMax: number, changesMax: number): Stage {
-  let [reads, changes] = [0, 0];
+  let reads = 0;
+  let changes = 0;
   return async (ctx, next) => {
     if (isLongRunning(ctx.info)) {
       await next();

@@ -18,8 +18,8 @@ export const delayNames = ['nodejs_eventloop_delay_seconds', 'nodejs_eventloop_o
 interface Lateness {
   readonly lateMs: number;
   /**
-   * The event loop's own work causes at most this much of the lateness. Other threads and processes cause the rest. Undefined if the last
-   * measurement is too old to tell.
+   * The event loop's own work causes at most this much of the lateness. Other threads and processes cause the rest.
+   * Undefined if the last measurement is too old to tell.
    */
   readonly ownMs: number | undefined;
 }
@@ -52,10 +52,14 @@ function watchLateness(record: (lateness: Lateness) => void): void {
   });
 }
 
-/** Measures how late periodic work begins. The result returns the metrics: gauges since its last call, and histograms since the start. */
+/**
+ * Measures how late periodic work begins.
+ * The result returns the metrics: gauges since its last call, and histograms since the start.
+ */
 export function eventLoopMetrics(): () => string {
   const lateness = createHistogram();
-  const [delays, ownDelays] = [new DurationHistogram(delayBounds), new DurationHistogram(delayBounds)];
+  const delays = new DurationHistogram(delayBounds);
+  const ownDelays = new DurationHistogram(delayBounds);
   let lastMs = 0;
   watchLateness(({ lateMs, ownMs }) => {
     lastMs = lateMs;

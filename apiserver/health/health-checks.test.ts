@@ -4,7 +4,8 @@ import type { Storages } from '../objects/storages.ts';
 import { healthChecks } from './health-checks.ts';
 
 void t.test('the store’s check reads from a quorum again if the member has lost its leader', async (t) => {
-  let [reads, leader] = [0, '7'];
+  let reads = 0;
+  let leader = '7';
   const client = {
     status: () => Promise.resolve({ version: '3.6.0', leader, dbSizeBytes: 0 }),
     range: () => {

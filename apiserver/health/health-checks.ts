@@ -7,8 +7,8 @@ import type { Storages } from '../objects/storages.ts';
 const proofLastsMs = 30_000;
 
 /**
- * Checks the store by a read from a quorum. One read counts for a while if the store's member has a leader. Without a quorum, the member
- * loses its leader within an election timeout.
+ * Checks the store by a read from a quorum. One read counts for a while if the store's member has a leader.
+ * Without a quorum, the member loses its leader within an election timeout.
  */
 function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
   let provenAtMs = -Infinity;

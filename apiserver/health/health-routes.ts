@@ -1,4 +1,7 @@
-/** Answers /livez, /readyz, /healthz, /metrics/slis and the path of each single check, in the words of k8s.io/apiserver's healthz. */
+/**
+ * Answers /livez, /readyz, /healthz, /metrics/slis and the path of each single check, in the words of
+ * k8s.io/apiserver's healthz.
+ */
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { goQuote } from '../../api/meta/go-text.ts';
@@ -54,7 +57,10 @@ async function failureOf(options: HealthOptions, check: HealthCheck): Promise<Er
   }
 }
 
-/** Counts the results of checks. Logs why one fails, and again only if the reason changes: probes come several times a second. */
+/**
+ * Counts the results of checks.
+ * Logs why one fails, and again only if the reason changes: probes come several times a second.
+ */
 class Results {
   readonly #startSeconds = systemClock.nowMs() / 1000 - process.uptime();
   readonly #last = new Series<number>();

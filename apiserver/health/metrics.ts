@@ -12,7 +12,9 @@ import { isLongRunning } from '../request/long-running.ts';
 export interface MetricsOptions {
   /** how many objects of each resource the store holds, as far as the watch caches know */
   readonly objectCounts?: () => Iterable<readonly [resource: string, count: number]>;
-  /** true if the server serves the resource now. Labels of other names would let clients fill the memory with series. */
+  /**
+   * true if the server serves the resource now. Labels of other names would let clients fill the memory with series.
+   */
   readonly serves: (name: ResourceName) => boolean;
 }
 

@@ -21,7 +21,9 @@ function fromLinux(): (() => number) | undefined {
   }
 }
 
-/** Returns a function that reads the main thread's CPU time in milliseconds. Undefined if the system does not count it. */
+/**
+ * Returns a function that reads the main thread's CPU time in milliseconds. Undefined if the system does not count it.
+ */
 export function mainThreadCpu(): (() => number) | undefined {
   const times = process as ThreadTimes;
   if (times.threadCpuUsage === undefined) return fromLinux();

@@ -87,7 +87,10 @@ export class KubeletConnections {
     }
   }
 
-  /** For servers that are no kubelets. As in kube-apiserver, their certificates are not checked, because no authority is known. */
+  /**
+   * For servers that are no kubelets.
+   * As in kube-apiserver, their certificates are not checked, because no authority is known.
+   */
   #outside(): HttpAgent {
     const timeout = this.#settings.timeoutMs ?? timeoutMsDefault;
     const connect = { timeout, rejectUnauthorized: false };

@@ -11,7 +11,10 @@ export interface AdmissionRequest {
   readonly subresource: string;
   readonly namespace: string;
   readonly name: string;
-  /** undefined on DELETE. For some subresources, this is the sent Eviction, Binding or TokenRequest, and for connections their options */
+  /**
+   * undefined on DELETE.
+   * For some subresources, this is the sent Eviction, Binding or TokenRequest, and for connections their options
+   */
   readonly object: KubeObject | undefined;
   readonly old: KubeObject | undefined;
   readonly user: User | undefined;

@@ -27,7 +27,8 @@ function siblingIn(entry: ResourceEntry, apiVersion: string): ResourceEntry | un
 function converted(entry: ResourceEntry, object: KubeObject, apiVersion: string): KubeObject {
   if (object.apiVersion === apiVersion) return object;
   if (entry.custom) return { ...object, apiVersion };
-  const [from, to] = [siblingIn(entry, object.apiVersion ?? ''), siblingIn(entry, apiVersion)];
+  const from = siblingIn(entry, object.apiVersion ?? '');
+  const to = siblingIn(entry, apiVersion);
   if (from === undefined || to === undefined) throw new Error(`${object.apiVersion} has no form in ${apiVersion}`);
   const whole = normal(object, gvkOf(from));
   const stored = from.conversion === undefined ? whole : from.conversion.toStored(whole);
@@ -47,7 +48,10 @@ function zeroOf(entry: ResourceEntry): KubeObject {
     : { apiVersion: apiVersionOf(entry.info), kind };
 }
 
-/** Returns the schemas of a custom resource by version. Managers keep their fields also in versions that are no longer served. */
+/**
+ * Returns the schemas of a custom resource by version.
+ * Managers keep their fields also in versions that are no longer served.
+ */
 function customSchemas({ spec }: CustomResourceDefinition): Map<string, TypedSchema> {
   return new Map(
     spec.versions.map(({ name, schema }) => [

@@ -9,7 +9,8 @@ export const keyOfPlace = ({ entry, storage, namespace, name }: ObjectPlace): st
   keyOf(entry, storage.prefix, namespace, name);
 
 /**
- * Returns the latest stored version of an object, or with `resourceVersion` any version that is not older. Throws NotFound.
+ * Returns the latest stored version of an object, or with `resourceVersion` any version that is not older.
+ * Throws NotFound.
  */
 export async function getObject(place: ObjectPlace, resourceVersion?: number): Promise<CachedObject> {
   const found = await read(place, resourceVersion);

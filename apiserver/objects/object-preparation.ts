@@ -131,7 +131,10 @@ function withoutMetadata(object: KubeObject): KubeObject {
   return rest;
 }
 
-/** Increases the generation if the wanted state changes. `object` must be in its normal form, in which `{}` is never the same as an absent field. */
+/**
+ * Increases the generation if the wanted state changes. `object` must be in its normal form, in which `{}` is never the
+ * same as an absent field.
+ */
 export function bumpGeneration(
   entry: ResourceEntry,
   object: KubeObject,
@@ -169,7 +172,9 @@ export function checkName(
   }
 }
 
-/** True for no version or "0". kubeadm writes "0" to replace the Service of the cluster's nameserver unconditionally. */
+/**
+ * True for no version or "0". kubeadm writes "0" to replace the Service of the cluster's nameserver unconditionally.
+ */
 export const isAnyVersion = (resourceVersion = ''): boolean => Number(resourceVersion) === 0;
 
 /** Checks that the client's version and uid, if any, are the current ones (optimistic concurrency). */

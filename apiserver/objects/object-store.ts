@@ -1,7 +1,10 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 
-/** Reads and writes for the server itself, without authentication and admission: for RBAC, bootstrap objects and reviews. */
+/**
+ * Reads and writes for the server itself, without authentication and admission: for RBAC, bootstrap objects and
+ * reviews.
+ */
 export interface ObjectStore {
   /** lists from the watch cache when it is filled. Never change the objects, because they are shared */
   list(group: string, resource: string, namespace?: string): Promise<readonly KubeObject[]>;

@@ -2,8 +2,8 @@ import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 
 /**
- * If policies or webhooks have changed an object, mutating admission runs once more. Policies and webhooks run again only if
- * they request it (`IfNeeded`) and have not seen the change.
+ * If policies or webhooks have changed an object, mutating admission runs once more.
+ * Policies and webhooks run again only if they request it (`IfNeeded`) and have not seen the change.
  */
 export class Reinvocation {
   #again = false;

@@ -23,8 +23,8 @@ interface CustomStorage {
 }
 
 /**
- * The storage of every resource. All versions of a built-in resource share one watch cache. Each version of a custom resource has its
- * own, as long as its definition stays the same.
+ * The storage of every resource. All versions of a built-in resource share one watch cache.
+ * Each version of a custom resource has its own, as long as its definition stays the same.
  */
 export class Storages {
   readonly #byPath = new Map<string, Storage>();
@@ -61,7 +61,9 @@ export class Storages {
     return storage;
   }
 
-  /** Returns the storage of a custom resource. If the definition changes, the objects change too, so old watches end. */
+  /**
+   * Returns the storage of a custom resource. If the definition changes, the objects change too, so old watches end.
+   */
   #customOf(entry: ResourceEntry, identity: string, codec: ObjectCodec): Storage {
     const key = `${entry.storage}@${entry.info.version}`;
     const known = this.#custom.get(key);

@@ -5,7 +5,9 @@ import { startTestServer } from '../testing/test-server.ts';
 
 const metadata = { uid: 'aa-1', creationTimestamp: '2026-01-02T03:04:05Z' };
 
-/** By key in the store: the object there, and the path of its present version with fields that must be in the answer. */
+/**
+ * By key in the store: the object there, and the path of its present version with fields that must be in the answer.
+ */
 const left = {
   'clustertrustbundles/roots': {
     stored: { apiVersion: 'certificates.k8s.io/v1beta1', kind: 'ClusterTrustBundle', spec: { trustBundle: 'x' } },

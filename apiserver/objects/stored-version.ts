@@ -24,7 +24,10 @@ export function presented(entry: ResourceEntry, stored: CachedObject): CachedObj
   return known;
 }
 
-/** Converts an object from a version that we do not write. Other API servers, and older releases of them, leave those in a store. */
+/**
+ * Converts an object from a version that we do not write.
+ * Other API servers, and older releases of them, leave those in a store.
+ */
 function asWritten(entry: ResourceEntry, object: KubeObject): KubeObject {
   const { kind = entry.info.kind, apiVersion = '' } = object;
   const written = kindOf({ ...parseGroupVersion(apiVersion), kind });

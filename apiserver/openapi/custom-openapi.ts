@@ -34,8 +34,8 @@ function head(ref: Ref, dialect: Dialect): Record<string, Schema> {
 }
 
 /**
- * Reduces a schema to OpenAPI v2, and to the part that kubectl understands (apiextensions-apiserver, ToStructuralOpenAPIV2).
- * It drops other constraints, so that kubectl refuses no valid object.
+ * Reduces a schema to OpenAPI v2, and to the part that kubectl understands (apiextensions-apiserver,
+ * ToStructuralOpenAPIV2). It drops other constraints, so that kubectl refuses no valid object.
  */
 function withoutV3(schema: SchemaProps): SchemaProps {
   const { anyOf: _, oneOf: __, allOf: ___, not: ____, default: _____, nullable, ...rest } = schema;

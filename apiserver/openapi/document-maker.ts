@@ -1,4 +1,6 @@
-/** Creates OpenAPI documents on a separate thread. It caches the schemas of custom resources by the hash of their JSON. */
+/**
+ * Creates OpenAPI documents on a separate thread. It caches the schemas of custom resources by the hash of their JSON.
+ */
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import { exactJson } from '../../api/meta/large-integer.ts';
 import { documentV2, documentV3 } from './documents.ts';

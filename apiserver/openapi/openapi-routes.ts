@@ -90,7 +90,10 @@ async function sendIndex(options: OpenApiOptions, ctx: RequestContext): Promise<
   ctx.reply.json(200, { paths: { ...(Object.fromEntries(paths) as object), ...options.elsewhere?.() } });
 }
 
-/** Sends a group version. Clients may cache it forever if the URL has the current hash; with an old hash, they get a redirect. */
+/**
+ * Sends a group version.
+ * Clients may cache it forever if the URL has the current hash; with an old hash, they get a redirect.
+ */
 async function sendDocument(options: OpenApiOptions, cache: DocumentCache, ctx: RequestContext): Promise<void> {
   negotiate(ctx, [json]);
   await options.catchUp?.();

@@ -233,7 +233,10 @@ function pathItem(path: string, kind: string): PathItem {
   return { parameters };
 }
 
-/** Returns all paths of a resource, for example `/api/v1/pods`, `/api/v1/namespaces/{namespace}/pods` and …/{name}/status. */
+/**
+ * Returns all paths of a resource, for example `/api/v1/pods`, `/api/v1/namespaces/{namespace}/pods` and
+ * …/{name}/status.
+ */
 export function resourcePaths(resource: ResourceInfo, schemas: SchemaBuilder): Record<string, PathItem> {
   const { group, version, kind, typeName, namespaced } = resource;
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;

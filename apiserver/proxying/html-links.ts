@@ -1,8 +1,11 @@
-/** Rewrites links in HTML pages for a proxy. It takes linear time, because pages come from pods, which may be hostile. */
+/**
+ * Rewrites links in HTML pages for a proxy. It takes linear time, because pages come from pods, which may be hostile.
+ */
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 
-const [unzip, zip] = [promisify(gunzip), promisify(gzip)];
+const unzip = promisify(gunzip);
+const zip = promisify(gzip);
 /** larger pages pass unchanged */
 export const pageBytesMax = 4 * 1024 * 1024;
 

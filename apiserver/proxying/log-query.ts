@@ -29,8 +29,10 @@ function timeOf(query: URLSearchParams): string | undefined {
 
 /** Throws 400 for unreadable values, and 422 for invalid ones. */
 export function logQueryOf(query: URLSearchParams, podName: string): LogQuery {
-  const [tailLines, limitBytes] = [wholeNumber(query, 'tailLines'), wholeNumber(query, 'limitBytes')];
-  const [sinceSeconds, sinceTime] = [wholeNumber(query, 'sinceSeconds'), timeOf(query)];
+  const tailLines = wholeNumber(query, 'tailLines');
+  const limitBytes = wholeNumber(query, 'limitBytes');
+  const sinceSeconds = wholeNumber(query, 'sinceSeconds');
+  const sinceTime = timeOf(query);
   const errors: FieldError[] = [];
   if (tailLines !== undefined && tailLines < 0) {
     errors.push(invalid('tailLines', tailLines, 'must be greater than or equal to 0'));

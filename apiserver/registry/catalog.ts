@@ -25,8 +25,8 @@ export interface CustomSource {
 const keyOf = (group: string, version: string, resource: string): string => `${group}/${version}/${resource}`;
 
 /**
- * The resources that this server serves now: the built-in ones, and those of definitions. It is rebuilt after a definition
- * changes, so it is never older than the cache of definitions.
+ * The resources that this server serves now: the built-in ones, and those of definitions.
+ * It is rebuilt after a definition changes, so it is never older than the cache of definitions.
  */
 export class ResourceCatalog {
   readonly #source: CustomSource;

@@ -84,8 +84,8 @@ function segmentsOf(path: string): string[] {
 }
 
 /**
- * `/api/v1/namespaces/default/pods/web/status` → get, '', v1, pods, default, web, status. Throws URIError on a path that
- * is not percent-encoded properly.
+ * `/api/v1/namespaces/default/pods/web/status` → get, '', v1, pods, default, web, status.
+ * Throws URIError on a path that is not percent-encoded properly.
  */
 export function parseRequestInfo(method: string, path: string, query: URLSearchParams): RequestInfo {
   const decoded = path.includes('%') ? decodeURIComponent(path) : path;

@@ -3,8 +3,8 @@ const textLengthMax = 256;
 const totalLengthMax = 4 * 1024;
 
 /**
- * Converts any text to a valid header value for Node: one line, with a character per byte. For an invalid value, Node would throw
- * an error after the answer was already decided.
+ * Converts any text to a valid header value for Node: one line, with a character per byte.
+ * For an invalid value, Node would throw an error after the answer was already decided.
  */
 export const headerText = (text: string): string =>
   /^[\x20-\x7e]*$/.test(text) ? text : Buffer.from(text.replaceAll(/\p{Cc}+/gu, ' '), 'utf8').toString('latin1');
@@ -14,7 +14,9 @@ function header(text: string): string {
   return `299 - "${line.replaceAll('\\', '\\\\').replaceAll('"', '\\"')}"`;
 }
 
-/** Returns the values of `Warning` headers (RFC 7234), limited because clients and proxies accept only short headers. */
+/**
+ * Returns the values of `Warning` headers (RFC 7234), limited because clients and proxies accept only short headers.
+ */
 export function warningHeaders(texts: Iterable<string>): string[] {
   const runes = [...texts].map((text) => Array.from(text));
   const total = runes.reduce((sum, { length }) => sum + length, 0);

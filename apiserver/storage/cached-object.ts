@@ -40,8 +40,8 @@ export class CachedObject {
   }
 
   /**
-   * Decodes a stored value. The resourceVersion is not in the JSON, because it is the mod revision. A real kube-apiserver on
-   * the same store writes protobuf. Throws UnreadableError if that fails.
+   * Decodes a stored value. The resourceVersion is not in the JSON, because it is the mod revision.
+   * A real kube-apiserver on the same store writes protobuf. Throws UnreadableError if that fails.
    */
   static decode(kv: KeyValue): CachedObject {
     const { key, value } = kv;
@@ -97,7 +97,10 @@ export class CachedObject {
     return (this.#object ??= this.#packed?.deref() ?? parseObject(this.json));
   }
 
-  /** Frees what nobody needs soon, and can be made again. A version whose JSON we have keeps only that, which takes a fifth of the memory. */
+  /**
+   * Frees what nobody needs soon, and can be made again.
+   * A version whose JSON we have keeps only that, which takes a fifth of the memory.
+   */
   pack(): void {
     this.#frames = undefined;
     if (this.#object === undefined || this.#bareJson === undefined) return;

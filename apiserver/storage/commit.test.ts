@@ -88,7 +88,10 @@ void t.test('commit reports an unknown outcome', async (t) => {
   t.equal((error as EtcdError).kind, 'unknown-outcome');
 });
 
-/** The ConfigMaps of an API server whose first write gets no answer. `lose` gets that write, and may execute it at any time. */
+/**
+ * The ConfigMaps of an API server whose first write gets no answer. `lose` gets that write, and may execute it at any
+ * time.
+ */
 async function storeLosing(t: Test, etcd: MemoryEtcd, lose: (write: () => Promise<unknown>) => Promise<void>) {
   const client = etcd.client();
   let writes = 0;

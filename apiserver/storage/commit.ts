@@ -46,8 +46,8 @@ const historyStepsMax = 16;
 
 /**
  * Executes a commit exactly once. After a lost answer, it sends the same guarded write again. Either that succeeds, or
- * its guard fails, and the key's history shows if the first one had succeeded. A creation's guard can hold twice, so it first ends
- * the earlier write, and looks if that had succeeded.
+ * its guard fails, and the key's history shows if the first one had succeeded.
+ * A creation's guard can hold twice, so it first ends the earlier write, and looks if that had succeeded.
  */
 export async function commit(client: EtcdClient, change: Commit, creation?: Creation): Promise<CommitResult> {
   const { key, expected, value, lease, rangeGuard } = change;

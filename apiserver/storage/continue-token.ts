@@ -1,6 +1,9 @@
 import { newBadRequest } from '../../api/meta/status.ts';
 
-/** The start and version of a list's next page. `revision` -1 means the latest one, even if that is inconsistent with earlier pages. */
+/**
+ * The start and version of a list's next page. `revision` -1 means the latest one, even if that is inconsistent with
+ * earlier pages.
+ */
 export interface ContinueToken {
   readonly revision: number;
   /** the first key, relative to the list's prefix, for example `default/web\0` */

@@ -1,8 +1,9 @@
 import type { EtcdClient, Guard, KeyValue } from './etcd-client.ts';
 
 /**
- * Ends creations that are still on their way to the store. Their guard "the key does not exist" holds again after a deletion, so one
- * that a slow member passes on late would bring the object back. Each creation therefore also requires the revision of the fence's key.
+ * Ends creations that are still on their way to the store. Their guard "the key does not exist" holds again after a
+ * deletion, so one that a slow member passes on late would bring the object back. Each creation therefore also requires
+ * the revision of the fence's key.
  */
 export class CreateFence {
   readonly #client: EtcdClient;

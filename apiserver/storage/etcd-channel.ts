@@ -84,7 +84,8 @@ export class EtcdChannel {
     let cancel = (): void => {};
     try {
       const answer = this.unary(statusMethod, statusRequest.encode({}), pingTimeoutMsMax);
-      // A member in this process answers at once. A timer would wake an idle process once more, even if it was cancelled.
+      // A member in this process answers at once.
+      // A timer would wake an idle process once more, even if it was cancelled.
       const turn = new Promise<undefined>((resolve) => systemClock.soon(() => resolve(undefined)));
       let bytes = await Promise.race([answer, turn]);
       // on a slow link, the answer waits behind other data

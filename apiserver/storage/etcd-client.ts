@@ -1,6 +1,6 @@
 /**
- * The API server's interface to an etcd v3 store. `grpc-etcd-client.ts` connects to real members; `memory-etcd.ts` is a store
- * in memory for tests; `etcd-client.conformance.ts` tests both.
+ * The API server's interface to an etcd v3 store. `grpc-etcd-client.ts` connects to real members; `memory-etcd.ts` is a
+ * store in memory for tests; `etcd-client.conformance.ts` tests both.
  *
  * Keys are strings (UTF-8 on the wire). Revisions are numbers: they stay far below 2^53. Lease ids are decimal strings.
  */
@@ -58,7 +58,9 @@ export type Operation =
   | { readonly put: { readonly key: string; readonly value: Uint8Array; readonly lease?: string } }
   | { readonly delete: { readonly key: string } };
 
-/** If all guards hold, all operations happen at one revision. Otherwise nothing happens, and `current` shows the reason. */
+/**
+ * If all guards hold, all operations happen at one revision. Otherwise nothing happens, and `current` shows the reason.
+ */
 export interface GuardedWrite {
   readonly guards: readonly Guard[];
   /** has no entry in `current` */

@@ -5,8 +5,8 @@ import type { EtcdTransport } from './etcd-transport.ts';
 
 const pingPeriodMs = 1_000;
 /**
- * The number of pings without a leader before we leave a member. A member queues requests until there is a leader, which usually happens soon.
- * Leaving helps only if just this member has none.
+ * The number of pings without a leader before we leave a member. A member queues requests until there is a leader,
+ * which usually happens soon. Leaving helps only if just this member has none.
  */
 const leaderlessPingsMax = 2;
 /** the number of successful pings to our own member before we disconnect from the others */

@@ -6,8 +6,8 @@ const modIsLess = { result: 2, target: 2 };
 /** etcd's default of --max-txn-ops */
 const operationsMax = 128;
 /**
- * The width of nested transactions. etcd adds up the widths along each path, so 64 guards and two nested levels fit into its limit.
- * With 64 operations at the top, that makes 65,536: more than a request has room for.
+ * The width of nested transactions. etcd adds up the widths along each path, so 64 guards and two nested levels fit
+ * into its limit. With 64 operations at the top, that makes 65,536: more than a request has room for.
  */
 const nestedWidth = 32;
 const topWidth = 64;

@@ -26,8 +26,8 @@ const unpackedEvents = 500;
 /**
  * The latest events, oldest first, at most `capacity` of them and at most `bytesMax` of objects.
  *
- * Example with capacity 3 and start at revision 10: after the events 12, 15, 16, 20 it has 15, 16, 20. `since(12)` is [15, 16, 20];
- * `since(11)` is undefined, because event 12 is gone.
+ * Example with capacity 3 and start at revision 10: after the events 12, 15, 16, 20 it has 15, 16, 20. `since(12)` is
+ * [15, 16, 20]; `since(11)` is undefined, because event 12 is gone.
  */
 export class EventRing {
   readonly capacity: number;

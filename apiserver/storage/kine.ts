@@ -7,7 +7,9 @@ export const kineRefusal =
 export const isKineError = (error: unknown): boolean =>
   error instanceof Error && /unsupported operations in txn request|not implemented by kine/.test(error.message);
 
-/** kine calls itself etcd, so we send a transaction without writes that it refuses. False if the store does not answer. */
+/**
+ * kine calls itself etcd, so we send a transaction without writes that it refuses. False if the store does not answer.
+ */
 export async function isKine(transport: Pick<EtcdTransport, 'unary'>, timeoutMs: number): Promise<boolean> {
   const probe = encodeWrite({ guards: [{ key: '/registry/health', modRevision: 0 }], operations: [] });
   return transport.unary('/etcdserverpb.KV/Txn', probe, timeoutMs).then(() => false, isKineError);

@@ -23,9 +23,9 @@ function questionOf(key: string, cached: Question['cached']): Question {
 const comparisonsMax = 100;
 
 /**
- * Confirms the latest versions of single objects with a quorum, without transferring them: the store compares their revisions with
- * those of the cache, in one transaction for many callers. Callers that arrive during a transaction wait for the
- * next, because the running one may already have its answer.
+ * Confirms the latest versions of single objects with a quorum, without transferring them: the store compares their
+ * revisions with those of the cache, in one transaction for many callers. Callers that arrive during a transaction wait
+ * for the next, because the running one may already have its answer.
  */
 export class LatestVersions {
   readonly #client: EtcdClient;

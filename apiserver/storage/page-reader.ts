@@ -6,7 +6,9 @@ const keysMax = 2_000;
 const wantedBytes = 8 * 1024 * 1024;
 const growth = 8;
 
-/** Reads pages of about 8 MB. etcd limits a page only by its number of keys, so each page sets the number for the next. */
+/**
+ * Reads pages of about 8 MB. etcd limits a page only by its number of keys, so each page sets the number for the next.
+ */
 export class PageReader {
   readonly #client: EtcdClient;
   #keys = firstKeys;

@@ -8,8 +8,8 @@ const busyBytes = 16 * 1024;
 const sentBytesPerMs = 125;
 
 /**
- * Makes calls with a single answer over a network. Their time limit does not count the transfer: on a slow link, a large
- * page takes long, and so do the calls that wait behind it.
+ * Makes calls with a single answer over a network. Their time limit does not count the transfer: on a slow link, a
+ * large page takes long, and so do the calls that wait behind it.
  */
 export class PatientCalls {
   readonly #transport: EtcdTransport;

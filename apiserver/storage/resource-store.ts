@@ -73,8 +73,8 @@ export class ResourceStore {
   }
 
   /**
-   * Deletes an object that cannot be decrypted or decoded, whatever else it may hold up. Returns false if there is none. Throws
-   * `ifReadable` if somebody can still read it.
+   * Deletes an object that cannot be decrypted or decoded, whatever else it may hold up.
+   * Returns false if there is none. Throws `ifReadable` if somebody can still read it.
    */
   async deleteUnreadable(key: string, checksOnly: boolean, ifReadable: () => Error): Promise<boolean> {
     for (;;) {
@@ -148,9 +148,9 @@ export class ResourceStore {
   }
 
   /**
-   * Reads the object, calls `change`, and writes if there was no other write in between; otherwise it starts again. It first uses the cached
-   * version. If `change` throws with that one, it tries again with the latest version before the error counts. The
-   * object keeps its lease unless it gets another one.
+   * Reads the object, calls `change`, and writes if there was no other write in between; otherwise it starts again. It
+   * first uses the cached version. If `change` throws with that one, it tries again with the latest version before the
+   * error counts. The object keeps its lease unless it gets another one.
    */
   async update(
     key: string,
@@ -237,7 +237,8 @@ export class ResourceStore {
   ): Promise<CachedObject> {
     const place = { key, modRevision, lease };
     if (this.#codec === undefined) return CachedObject.written(place, object, value);
-    // Readers see defaults, and only the fields that the stored version has. If a conversion fails now, the write still counts.
+    // Readers see defaults, and only the fields that the stored version has.
+    // If a conversion fails now, the write still counts.
     return this.#decode({ ...place, value } as KeyValue).catch(() => CachedObject.written(place, object));
   }
 

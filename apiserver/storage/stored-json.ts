@@ -34,8 +34,9 @@ function typeOfStart(start: string): StoredJson['type'] | undefined {
 }
 
 /**
- * Encodes an object for the store: its JSON without the resourceVersion, followed by the mark of this write. The first fields have a fixed
- * order, so that clients' JSON can be made from it by inserting the resourceVersion, and by leaving out managedFields.
+ * Encodes an object for the store: its JSON without the resourceVersion, followed by the mark of this write. The first
+ * fields have a fixed order, so that clients' JSON can be made from it by inserting the resourceVersion, and by leaving
+ * out managedFields.
  *
  *     {"kind":"Pod","apiVersion":"v1","metadata":{"managedFields":[…],"name":"a",…},…}␊␉␠␠␉…
  */
@@ -61,7 +62,10 @@ export function withoutManagedFields(bareJson: string): string {
 
 const startOf = (revision: number): string => `{"metadata":{"resourceVersion":"${revision}",`;
 
-/** Makes clients' JSON from a stored value. Returns undefined if it is in another form, for example from an older release or kube-apiserver. */
+/**
+ * Makes clients' JSON from a stored value.
+ * Returns undefined if it is in another form, for example from an older release or kube-apiserver.
+ */
 export function readStored(value: Uint8Array, revision: number): StoredJson | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   const restAt = bytes.subarray(0, startBytesMax).indexOf(metadataStart, 0, 'latin1') + metadataStart.length;

@@ -1,7 +1,9 @@
 import zlib from 'node:zlib';
 import { systemRandom, type Random } from '../../base/random.ts';
 
-const [lineFeed, space, tab] = [0x0a, 0x20, 0x09];
+const lineFeed = 0x0a;
+const space = 0x20;
+const tab = 0x09;
 const bits = 32;
 const encoder = new TextEncoder();
 const placeholder = `\n${' '.repeat(2 * bits)}`;
@@ -27,8 +29,9 @@ function readBits(value: Uint8Array, at: number): number | undefined {
 const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<typeof zlib>).crc32?.(json);
 
 /**
- * Encodes JSON for the store. After it come spaces and tabs, which JSON ignores: 32 random bits, which show us if a stored value comes from
- * this write or from another one with the same content, and the checksum of the JSON, which shows if somebody has changed it since.
+ * Encodes JSON for the store. After it come spaces and tabs, which JSON ignores: 32 random bits, which show us if a
+ * stored value comes from this write or from another one with the same content, and the checksum of the JSON, which
+ * shows if somebody has changed it since.
  *
  *     {"kind":"ConfigMap",…}\n␉␠␠␉…
  */
@@ -40,7 +43,9 @@ export function withMark(json: string, random: Random = systemRandom): Uint8Arra
   return value;
 }
 
-/** Returns the length of the JSON before the mark. Undefined without one, or if the JSON is not the one that we wrote. */
+/**
+ * Returns the length of the JSON before the mark. Undefined without one, or if the JSON is not the one that we wrote.
+ */
 export function markedJsonBytes(value: Uint8Array): number | undefined {
   const end = value.length - markBytes;
   if (end < 0 || value[end] !== lineFeed || readBits(value, end + 1) === undefined) return undefined;

@@ -14,7 +14,10 @@ function headersOf({ headers, rawHeaders = [] }: RequestContext): Record<string,
   return { ...kept, ...(protocols !== undefined && { 'sec-websocket-protocol': [protocols] }) };
 }
 
-/** Hands a client's upgrade request unchanged to another server, and then joins both connections, whatever their protocol. */
+/**
+ * Hands a client's upgrade request unchanged to another server, and then joins both connections, whatever their
+ * protocol.
+ */
 export async function passUpgrade(
   ctx: RequestContext,
   egress: Egress,

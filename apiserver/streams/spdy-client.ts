@@ -1,6 +1,6 @@
 /**
- * The client's side of SPDY/3.1, as far as kubelets and runtimes use it: streams that this side opens, data, ends. Their
- * servers (moby/spdystream) keep no flow control windows, so neither does this.
+ * The client's side of SPDY/3.1, as far as kubelets and runtimes use it: streams that this side opens, data, ends.
+ * Their servers (moby/spdystream) keep no flow control windows, so neither does this.
  *
  *     SYN_STREAM 1 {streamtype: stdin} →      DATA 1 "ls\n" →      DATA 1 FIN →
  *     ← SYN_REPLY 1                           ← DATA 3 "bin etc\n"             ← DATA 3 FIN

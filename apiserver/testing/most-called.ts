@@ -9,8 +9,8 @@ export interface Called {
 }
 
 /**
- * Returns the function that this thread calls most often during `work`. Work on an object calls some function for each field, so
- * this shows which thread does it, on any machine.
+ * Returns the function that this thread calls most often during `work`.
+ * Work on an object calls some function for each field, so this shows which thread does it, on any machine.
  */
 export async function mostCalled(work: () => Promise<unknown>): Promise<Called> {
   const session = new Session();

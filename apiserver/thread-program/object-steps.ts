@@ -99,7 +99,10 @@ async function checked(
   return { object: complete, isUnchanged: live !== undefined && isUnchanged(complete, live) };
 }
 
-/** Runs a step. A refusal becomes an answer, with the warnings before it. Any other exception is a bug, and is thrown on. */
+/**
+ * Runs a step. A refusal becomes an answer, with the warnings before it.
+ * Any other exception is a bug, and is thrown on.
+ */
 export async function runStep(entry: ResourceEntry, input: BodyStep | ObjectStep): Promise<StepOutput> {
   const warnings: string[] = [];
   const warn: Warn = (text) => warnings.push(text);

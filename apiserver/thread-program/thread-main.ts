@@ -1,4 +1,7 @@
-/** The program of the API server's threads. It runs steps one after another, and answers each with its output or exception. */
+/**
+ * The program of the API server's threads.
+ * It runs steps one after another, and answers each with its output or exception.
+ */
 import { parentPort } from 'node:worker_threads';
 import { parseObject } from '../../api/codec/body.ts';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';

@@ -31,7 +31,9 @@ export class ThreadEnded extends Error {
   override name = 'ThreadEnded';
 }
 
-/** Starts with the first call, and handles calls one by one, in order. The limit on requests in flight bounds the queue. */
+/**
+ * Starts with the first call, and handles calls one by one, in order. The limit on requests in flight bounds the queue.
+ */
 export class ComputeThread<Input, Output> {
   readonly #options: ComputeThreadOptions;
   readonly #calls = new Map<number, Call<Output>>();

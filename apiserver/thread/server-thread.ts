@@ -1,6 +1,8 @@
 import { ComputeThread } from './compute-thread.ts';
 
-/** Returns a thread that runs thread-main.ts, from the bundle if this server runs from it, otherwise from the source. */
+/**
+ * Returns a thread that runs thread-main.ts, from the bundle if this server runs from it, otherwise from the source.
+ */
 export const serverThread = <Input, Output>(): ComputeThread<Input, Output> =>
   new ComputeThread({
     bundle: 'apiserver-thread.cjs',

@@ -47,8 +47,9 @@ export interface Http1Options {
 }
 
 /**
- * The port with its HTTP/1.1 requests. fastify listens, reads bodies up to the limit and closes idle connections. It has only one
- * route, because HTTP/2 requests bypass it, and both must pass the same stages, even those for /healthz and /metrics.
+ * The port with its HTTP/1.1 requests. fastify listens, reads bodies up to the limit and closes idle connections. It
+ * has only one route, because HTTP/2 requests bypass it, and both must pass the same stages, even those for /healthz
+ * and /metrics.
  */
 export class Http1Requests {
   readonly #app: FastifyInstance;

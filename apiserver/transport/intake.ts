@@ -50,7 +50,10 @@ export interface IntakeOptions {
   readonly refuse: (ctx: RequestContext, error: unknown) => void;
 }
 
-/** Converts HTTP/1.1 and HTTP/2 requests into a common context for the following stages, and decides which bodies to read. */
+/**
+ * Converts HTTP/1.1 and HTTP/2 requests into a common context for the following stages, and decides which bodies to
+ * read.
+ */
 export class Intake {
   readonly #options: IntakeOptions;
   /** how long a client may read nothing of a waiting answer */
@@ -79,7 +82,10 @@ export class Intake {
     return headers.authorization === undefined && this.#certificateOf(socket).clientCertificate === undefined;
   }
 
-  /** True if the server may read the body. It checks credentials before a large body, because headers can contain anything. */
+  /**
+   * True if the server may read the body.
+   * It checks credentials before a large body, because headers can contain anything.
+   */
   mayHaveBody(arrival: Arrival): true | Promise<boolean> {
     const { knows } = this.#options;
     const { bodyBytes = Infinity, socket, headers, method } = arrival;

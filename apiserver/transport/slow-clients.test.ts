@@ -1,4 +1,6 @@
-/** Slow clients, and clients without credentials that send a lot, hold connections and memory for a limited time only. */
+/**
+ * Slow clients, and clients without credentials that send a lot, hold connections and memory for a limited time only.
+ */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import t from 'tap';

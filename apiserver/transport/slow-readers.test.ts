@@ -1,4 +1,6 @@
-/** Clients that do not read their responses hold memory for a limited time: HTTP/1.1 and HTTP/2, answers and streams. */
+/**
+ * Clients that do not read their responses hold memory for a limited time: HTTP/1.1 and HTTP/2, answers and streams.
+ */
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTls, type TLSSocket } from 'node:tls';

@@ -14,8 +14,8 @@ const looksPerLimit = 4;
 const periodMsMax = 5_000;
 
 /**
- * Answers occupy memory until clients have read them, so this disconnects clients that read nothing for too long. One periodic
- * check of all answers is cheaper than a timer for each.
+ * Answers occupy memory until clients have read them, so this disconnects clients that read nothing for too long.
+ * One periodic check of all answers is cheaper than a timer for each.
  */
 export class SlowReaders {
   readonly #answers = new Set<OpenAnswer>();

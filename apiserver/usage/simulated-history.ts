@@ -54,8 +54,8 @@ function sumOf(all: readonly Series[], field: 'cpuCores' | 'memoryBytes', length
 }
 
 /**
- * Tells what the containers of simulated nodes used in the last hour or day, as kubelets do for real ones. Their use follows from annotations
- * and the time, so it is computed when somebody asks, and costs nothing otherwise.
+ * Tells what the containers of simulated nodes used in the last hour or day, as kubelets do for real ones.
+ * Their use follows from annotations and the time, so it is computed when somebody asks, and costs nothing otherwise.
  */
 export class SimulatedHistory {
   readonly #store: ConstructorParameters<typeof WorkloadLoads>[0];

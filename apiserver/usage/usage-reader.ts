@@ -33,7 +33,10 @@ const isSimulatedPod = (pod: Pod): boolean =>
 const isSimulatedNode = ({ status }: Node): boolean =>
   isOfSimulatedRuntime(status?.nodeInfo?.containerRuntimeVersion ?? '');
 
-/** Tells what pods and nodes use now. Kubelets measure real containers; the use of simulated ones follows from annotations. */
+/**
+ * Tells what pods and nodes use now.
+ * Kubelets measure real containers; the use of simulated ones follows from annotations.
+ */
 export class UsageReader {
   readonly #options: UsageReaderOptions;
 

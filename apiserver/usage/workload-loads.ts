@@ -41,7 +41,8 @@ const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> =>
 });
 
 /**
- * Shares the load that users give to a workload between its ready pods, as a load balancer does. Use it for one request:
+ * Shares the load that users give to a workload between its ready pods, as a load balancer does.
+ * Use it for one request:
  *
  *     Deployment web (kuorum.dev/load: cpu=2)  →  ReplicaSet  →  4 ready pods, each with half a CPU
  */
@@ -68,7 +69,10 @@ export class WorkloadLoads {
     return share;
   }
 
-  /** Returns the pod's share in the past, as far as it follows from the pods that are ready now. Undefined if the workload has no load. */
+  /**
+   * Returns the pod's share in the past, as far as it follows from the pods that are ready now.
+   * Undefined if the workload has no load.
+   */
   async historyOf(pod: Pod): Promise<Share | undefined> {
     const namespace = pod.metadata?.namespace ?? '';
     const load = await this.#loadOf(pod as KubeObject, namespace, ownersMax);

@@ -1,7 +1,9 @@
 import type { SecureContext } from 'node:tls';
 import { trustingContext } from './trusted-certificates.ts';
 
-/** The PEM texts of a client: the authority for the server's certificate, and optionally its own certificate and key. */
+/**
+ * The PEM texts of a client: the authority for the server's certificate, and optionally its own certificate and key.
+ */
 export interface ClientPem {
   readonly ca?: string;
   readonly cert?: string;

@@ -22,7 +22,10 @@ function makeTables(): Uint32Array {
 
 const table = makeTables();
 
-/** Returns the checksum of `bytes` from `start` to `end`, continued from `seed`: crc32c(b, crc32c(a)) is the checksum of a followed by b. */
+/**
+ * Returns the checksum of `bytes` from `start` to `end`, continued from `seed`: crc32c(b, crc32c(a)) is the checksum of
+ * a followed by b.
+ */
 export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {
   let crc = ~seed;
   let i = start;

@@ -64,7 +64,10 @@ async function isSignedBy(token: string, { key, id, algorithm }: VerifyingKey): 
   }
 }
 
-/** Returns the claims of a token that one of the keys has signed; undefined for any other text. The caller checks the times. */
+/**
+ * Returns the claims of a token that one of the keys has signed; undefined for any other text.
+ * The caller checks the times.
+ */
 export async function verifiedClaims(token: string, keys: readonly VerifyingKey[]): Promise<JWTPayload | undefined> {
   const claims = unverifiedClaims(token);
   if (claims === undefined) return undefined;

@@ -1,11 +1,16 @@
-/** Verifies certificates like Go: a chain may end at any trusted certificate, even if another authority has signed that. */
+/**
+ * Verifies certificates like Go: a chain may end at any trusted certificate, even if another authority has signed that.
+ */
 import { createSecureContext } from 'node:tls';
 import type { SecureContext, SecureContextOptions, Server } from 'node:tls';
 
 /** A TLS option for clients' connections and contexts. */
 export const allowPartialTrustChain = true;
 
-/** Creates a context for a client, or for a server name. Without `ca` it trusts the system's authorities, which are all roots. */
+/**
+ * Creates a context for a client, or for a server name.
+ * Without `ca` it trusts the system's authorities, which are all roots.
+ */
 export const trustingContext = (options: SecureContextOptions): SecureContext =>
   createSecureContext(options.ca === undefined ? options : { ...options, allowPartialTrustChain });
 

@@ -5,7 +5,10 @@ import { UserError } from '../user-error.ts';
 export const mebibyte = 1024 * 1024;
 const partBytes = 64 * 1024;
 
-/** Reads a file that a user has named, as `yamlText` decodes it. Counts while it reads, because a pipe or device has no size. */
+/**
+ * Reads a file that a user has named, as `yamlText` decodes it.
+ * Counts while it reads, because a pipe or device has no size.
+ */
 export function readText(path: string, bytesMax: number): string {
   const file = openSync(path, 'r');
   try {

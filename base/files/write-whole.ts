@@ -1,6 +1,6 @@
 /**
- * Writes keys, certificates and state files. Readers see the old content or the new one, never a part, also after a crash or a
- * power failure: the content goes to a temporary file, which is synced and then renamed.
+ * Writes keys, certificates and state files. Readers see the old content or the new one, never a part, also after a
+ * crash or a power failure: the content goes to a temporary file, which is synced and then renamed.
  */
 import { randomInt } from 'node:crypto';
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,8 +13,8 @@ export interface WholeOptions {
   /** by default, only the owner can read the file */
   readonly mode?: number;
   /**
-   * False skips the syncs, so a power failure can leave the file empty. Use it only for files of temporary clusters, and for files
-   * that describe running processes.
+   * False skips the syncs, so a power failure can leave the file empty.
+   * Use it only for files of temporary clusters, and for files that describe running processes.
    */
   readonly isDurable?: boolean;
 }

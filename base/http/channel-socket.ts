@@ -5,7 +5,9 @@ export const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, cl
 
 const digitZero = 48;
 
-/** The channels of `channel.k8s.io` on a WebSocket. In `base64.channel.k8s.io` messages are text: a digit, then base64. */
+/**
+ * The channels of `channel.k8s.io` on a WebSocket. In `base64.channel.k8s.io` messages are text: a digit, then base64.
+ */
 export class ChannelSocket {
   readonly #socket: WebSocket;
   readonly #isText: boolean;

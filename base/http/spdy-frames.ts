@@ -47,8 +47,8 @@ function storedBlock(bytes: Buffer): Buffer {
 }
 
 /**
- * Returns headers as a stored block of zlib, and an empty one that flushes it. That is legal and needs no dictionary. The first block of a
- * connection opens the zlib stream.
+ * Returns headers as a stored block of zlib, and an empty one that flushes it. That is legal and needs no dictionary.
+ * The first block of a connection opens the zlib stream.
  */
 export function headerBlock(headers: Readonly<Record<string, string>>, isFirst: boolean): Buffer {
   const entries = Object.entries(headers);

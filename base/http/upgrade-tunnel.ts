@@ -83,7 +83,9 @@ export function upgradeHead({ rawHeaders }: IncomingMessage): string {
   return `HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`;
 }
 
-/** Passes bytes in both directions, at the pace of the slower side, until one side ends. Resolves when both are closed. */
+/**
+ * Passes bytes in both directions, at the pace of the slower side, until one side ends. Resolves when both are closed.
+ */
 export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
   const closed = [a, b].map(
     (stream) =>
@@ -103,7 +105,9 @@ export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
   await Promise.all(closed);
 }
 
-/** Headers that are only for one connection. `connection` and `upgrade` are not here, because the upgrade needs them. */
+/**
+ * Headers that are only for one connection. `connection` and `upgrade` are not here, because the upgrade needs them.
+ */
 const notHandedOn: ReadonlySet<string> = new Set([
   'host',
   'authorization',

@@ -14,8 +14,8 @@ const server = new WebSocketServer({
   autoPong: false,
 });
 /**
- * The chosen subprotocols. We choose them before `ws` does, because it refuses names with a slash, and kubectl's protocol for
- * port-forward has one.
+ * The chosen subprotocols. We choose them before `ws` does, because it refuses names with a slash, and kubectl's
+ * protocol for port-forward has one.
  */
 const chosenProtocols = new WeakMap<IncomingMessage, string>();
 server.on('headers', (headers, request) => {

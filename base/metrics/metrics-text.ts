@@ -1,4 +1,7 @@
-/** Writes metrics in Prometheus' text format, for all components: https://prometheus.io/docs/instrumenting/exposition_formats/ */
+/**
+ * Writes metrics in Prometheus' text format, for all components:
+ * https://prometheus.io/docs/instrumenting/exposition_formats/
+ */
 import type { Histogram } from './duration-histogram.ts';
 
 export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
@@ -49,7 +52,10 @@ export const histograms = (
 ): string =>
   head(name, 'histogram', help) + series.map(([labels, values]) => histogramLines(name, labels, values)).join('');
 
-/** Labels can name objects that come and go, such as webhooks. Above this number, the series with the oldest update goes. */
+/**
+ * Labels can name objects that come and go, such as webhooks.
+ * Above this number, the series with the oldest update goes.
+ */
 const seriesMax = 500;
 
 /** The series of one metric, by their labels. The caller always gives them in the same order. */

@@ -12,7 +12,8 @@ export const targetText = ({ host, port }: Target): string => `${isIPv6(host) ? 
 /** Reads `10.244.1.5:80` or `[fd00::5]:80`. Undefined for other texts. */
 export function parseTarget(text: string): Target | undefined {
   const [, bracketed, plain, digits] = /^(?:\[([^\]]+)\]|([^:[\]/]+)):(\d{1,5})$/.exec(text) ?? [];
-  const [host, port] = [bracketed ?? plain, Number(digits)];
+  const host = bracketed ?? plain;
+  const port = Number(digits);
   if (host === undefined || port < 1 || port > 65_535 || (bracketed !== undefined && !isIPv6(host))) return undefined;
   return { host, port };
 }

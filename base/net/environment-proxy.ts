@@ -26,8 +26,8 @@ function isExempt(host: string, port: string, entry: string): boolean {
 }
 
 /**
- * Returns the URL of the proxy for `target` that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` or their lower-case forms name, by the rules
- * of Go's programs. Loopback addresses have none. Throws if the variable holds no URL of a proxy.
+ * Returns the URL of the proxy for `target` that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` or their lower-case forms
+ * name, by the rules of Go's programs. Loopback addresses have none. Throws if the variable holds no URL of a proxy.
  */
 export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
   const nameOf = (upper: string): string => (environment[upper] ? upper : upper.toLowerCase());

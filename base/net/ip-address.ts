@@ -26,7 +26,8 @@ function parseV6(text: string): number[] | undefined {
     }
     return bytes;
   };
-  const [head, tail] = [groups(halves[0]), groups(halves[1])];
+  const head = groups(halves[0]);
+  const tail = groups(halves[1]);
   if (head === undefined || tail === undefined) return undefined;
   const gap = 16 - head.length - tail.length;
   if (halves.length === 1 ? gap !== 0 : gap < 2) return undefined;
@@ -40,7 +41,8 @@ export const parseIp = (text: string): IpAddress | undefined => (text.includes('
 export function formatIp(ip: IpAddress): string {
   if (ip.length === 4) return ip.join('.');
   const groups = Array.from({ length: 8 }, (_, i) => ((ip[2 * i] as number) << 8) | (ip[2 * i + 1] as number));
-  let [start, length] = [-1, 1];
+  let start = -1;
+  let length = 1;
   for (let i = 0; i < 8; i++) {
     let run = 0;
     while (i + run < 8 && groups[i + run] === 0) run++;

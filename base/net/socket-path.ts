@@ -8,8 +8,8 @@ export const socketPathBytesMax = process.platform === 'darwin' ? 103 : 107;
 const isShort = (path: string): boolean => Buffer.byteLength(path) <= socketPathBytesMax;
 
 /**
- * Returns the path or, if it is too long for a socket, a short one for temporary files that is always the same. Without this, the kernel gets
- * only the beginning of the path, which other sockets may share.
+ * Returns the path or, if it is too long for a socket, a short one for temporary files that is always the same.
+ * Without this, the kernel gets only the beginning of the path, which other sockets may share.
  */
 export function socketPathFor(path: string): string {
   if (isShort(path)) return path;

@@ -1,6 +1,6 @@
 /**
- * Unix sockets at paths of any length. The kernel's limit is 107 bytes (macOS 103), and a cluster's folder can be longer. Then Linux
- * can reach the socket through a descriptor of its folder.
+ * Unix sockets at paths of any length. The kernel's limit is 107 bytes (macOS 103), and a cluster's folder can be
+ * longer. Then Linux can reach the socket through a descriptor of its folder.
  *
  *     /a/very/long/folder/front.sock  →  /proc/self/fd/21/front.sock
  */
@@ -37,8 +37,8 @@ export function connectUnix(path: string, options: Omit<IpcNetConnectOpts, 'path
 }
 
 /**
- * Lets `server` listen at `path`, only for this user. It atomically replaces the socket of a killed process, so clients find
- * either the old or the new one. Resolves with a function that removes the socket.
+ * Lets `server` listen at `path`, only for this user. It atomically replaces the socket of a killed process, so clients
+ * find either the old or the new one. Resolves with a function that removes the socket.
  */
 export async function listenUnix(server: Server, path: string): Promise<() => void> {
   const fresh = `${path}.${process.pid}`;

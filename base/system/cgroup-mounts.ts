@@ -23,15 +23,15 @@ export function cgroupMountsIn(text: string): CgroupMounts {
 }
 
 /**
- * The child of a delegated cgroup that holds the processes of nodes. Version 2 limits only cgroups whose parents have no processes of their
- * own, so containers get siblings of it.
+ * The child of a delegated cgroup that holds the processes of nodes.
+ * Version 2 limits only cgroups whose parents have no processes of their own, so containers get siblings of it.
  */
 export const agentsCgroup = 'kuorum-agents';
 
 /**
- * A shell that enters `agentsCgroup` below its present cgroup, lets the siblings have limits, and becomes the command in its arguments. For
- * `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. Since version 258, systemd replaces `$$` and `${NAME}`
- * in it, so it has neither.
+ * A shell that enters `agentsCgroup` below its present cgroup, lets the siblings have limits, and becomes the command
+ * in its arguments. For `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. Since version
+ * 258, systemd replaces `$$` and `${NAME}` in it, so it has neither.
  */
 export const enterAgentsCgroup = `
 own=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
@@ -56,7 +56,10 @@ async function delegatedIn(folder: string): Promise<string[]> {
   return names('cgroup.subtree_control');
 }
 
-/** True for a cgroup with processes, such as the top one of a container. Only the machine's top one, which has no type, can have limits below it then. */
+/**
+ * True for a cgroup with processes, such as the top one of a container.
+ * Only the machine's top one, which has no type, can have limits below it then.
+ */
 const isOccupied = (folder: string): Promise<boolean> =>
   Promise.all(['cgroup.type', 'cgroup.procs'].map((file) => readFile(join(folder, file), 'utf8'))).then(
     ([, processes]) => processes !== '',
@@ -89,8 +92,9 @@ export async function cgroupPlace({ controllers, unified }: CgroupMounts, ownPat
 export const ownCgroupIn = (text: string): string => /^0::(.*)$/m.exec(text)?.[1] ?? '/';
 
 /**
- * Moves this process into `agentsCgroup` if it is alone in a cgroup that it may write to, as the main process of a unit with `Delegate=yes` is.
- * A system unit of an ordinary user cannot ask systemd for a scope, so its containers get their cgroups inside the unit.
+ * Moves this process into `agentsCgroup` if it is alone in a cgroup that it may write to, as the main process of a unit
+ * with `Delegate=yes` is. A system unit of an ordinary user cannot ask systemd for a scope, so its containers get their
+ * cgroups inside the unit.
  */
 export async function enterDelegatedCgroup(root = '/sys/fs/cgroup', ownFile = '/proc/self/cgroup'): Promise<void> {
   try {

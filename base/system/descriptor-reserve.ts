@@ -1,13 +1,17 @@
 /**
- * Keeps clients from using up a process's file descriptors, which its store and its own connections need, too. The system always
- * gives out the lowest free number. So if a process refuses clients above some number, the numbers above it stay for other uses.
+ * Keeps clients from using up a process's file descriptors, which its store and its own connections need, too. The
+ * system always gives out the lowest free number. So if a process refuses clients above some number, the numbers above
+ * it stay for other uses.
  */
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { Server, Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { systemClock } from '../clock.ts';
 
-/** The descriptors that each kind of client leaves free. The store's clients may use more, so that an operator can reach it. */
+/**
+ * The descriptors that each kind of client leaves free.
+ * The store's clients may use more, so that an operator can reach it.
+ */
 const reserves = { api: 256, store: 128 } as const;
 /** Below this limit, the reserves shrink in proportion. */
 const limitOfFullReserve = 512;

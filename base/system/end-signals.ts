@@ -1,6 +1,9 @@
 export const endSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Returns a signal that Ctrl-C, `kill` or a closed terminal aborts. They no longer end the process, so the caller can clean up. */
+/**
+ * Returns a signal that Ctrl-C, `kill` or a closed terminal aborts.
+ * They no longer end the process, so the caller can clean up.
+ */
 export function abortOnEndSignals(reasonOf = (name: string): Error => new Error(name)): AbortSignal {
   const abort = new AbortController();
   for (const name of endSignals) process.on(name, () => abort.abort(reasonOf(name)));

@@ -6,8 +6,8 @@ import { endSignals } from './end-signals.ts';
 const cleanUpMs = 15_000;
 
 /**
- * Waits until its input closes, which the kernel does when the command ends in any way. Then it ends each process that has the
- * variable `$1`: by SIGTERM, and after 3 s by SIGKILL. A line of input releases it.
+ * Waits until its input closes, which the kernel does when the command ends in any way. Then it ends each process that
+ * has the variable `$1`: by SIGTERM, and after 3 s by SIGKILL. A line of input releases it.
  */
 const guardScript = `
 read -r _ && exit
@@ -30,8 +30,9 @@ export interface Guard {
 }
 
 /**
- * Makes all processes that this one starts from now on, and theirs, end with it, even after SIGKILL. If this process still runs
- * `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and should end sooner.
+ * Makes all processes that this one starts from now on, and theirs, end with it, even after SIGKILL. If this process
+ * still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and should end
+ * sooner.
  */
 export function endTogether(exitCode: number): Guard {
   const variable = `KUORUM_RUN_${randomBytes(8).toString('hex')}`;

@@ -26,7 +26,10 @@ const installers: readonly Installer[] = [
   { sign: '/etc/NIXOS', command: 'nix-env -iA', names: upstream, prefix: 'nixos.', isForUsers: true },
 ];
 
-/** Returns the command for this machine, such as `sudo dnf install crun iproute`. `packages` are Debian's names, with spaces between them. */
+/**
+ * Returns the command for this machine, such as `sudo dnf install crun iproute`. `packages` are Debian's names, with
+ * spaces between them.
+ */
 export function installCommand(
   packages: string,
   exists: (path: string) => boolean = existsSync,

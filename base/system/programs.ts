@@ -27,8 +27,13 @@ export const isInstalled = (name: string): boolean => programPaths(name).length 
 /** crun comes first, because it needs a fifth of runc's time and memory. */
 export const ociRuntimePaths = (): string[] => ['crun', 'runc'].flatMap(programPaths);
 
-/** Since util-linux 2.39, mount(8) uses fsconfig(2), which takes only 256 bytes for all layers of an overlay. mount(2) takes a page. */
+/**
+ * Since util-linux 2.39, mount(8) uses fsconfig(2), which takes only 256 bytes for all layers of an overlay. mount(2)
+ * takes a page.
+ */
 export const mountEnvironment = { LIBMOUNT_FORCE_MOUNT2: 'always' } as const;
 
-/** A shell command that runs the rules on its input. Node.js gives programs a socket as input, which nft 1.0.9 refuses. */
+/**
+ * A shell command that runs the rules on its input. Node.js gives programs a socket as input, which nft 1.0.9 refuses.
+ */
 export const nftFromInput = 'cat | nft -f -';

@@ -5,7 +5,9 @@ import type { Random } from '../random.ts';
 const hourMs = 3_600_000;
 const jumpsMs = [90_000, 3 * hourMs, 400 * 24 * hourMs].flatMap((ms) => [ms, -ms]);
 
-/** For tests: real timers, with a wall clock that can be set, and with time that passes on request as in the library. */
+/**
+ * For tests: real timers, with a wall clock that can be set, and with time that passes on request as in the library.
+ */
 export function jumpingClock() {
   let setByMs = 0;
   let advancedMs = 0;

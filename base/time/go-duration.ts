@@ -27,7 +27,8 @@ export function goDurationMs(text: string): number | undefined {
 export function goDurationText(ms: number): string {
   const whole = Math.round(ms);
   if (whole < 1000) return whole === 0 ? '0s' : `${whole}ms`;
-  const [hours, minutes] = [Math.floor(whole / 3_600_000), Math.floor(whole / 60_000) % 60];
+  const hours = Math.floor(whole / 3_600_000);
+  const minutes = Math.floor(whole / 60_000) % 60;
   const seconds = `${(whole % 60_000) / 1000}s`;
   return hours > 0 ? `${hours}h${minutes}m${seconds}` : minutes > 0 ? `${minutes}m${seconds}` : seconds;
 }

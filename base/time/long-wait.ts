@@ -1,4 +1,7 @@
-/** Lets a command say what it waits for. The code that waits names the reason, and only the command decides where that is printed. */
+/**
+ * Lets a command say what it waits for.
+ * The code that waits names the reason, and only the command decides where that is printed.
+ */
 import { systemClock } from '../clock.ts';
 import type { Clock } from '../clock.ts';
 

@@ -31,8 +31,8 @@ export class Slices {
 }
 
 /**
- * Starts one piece of work per turn of the event loop. Otherwise, many writes that arrive together would all run before any other client
- * gets an answer, which takes long in code that is not compiled yet.
+ * Starts one piece of work per turn of the event loop. Otherwise, many writes that arrive together would all run before
+ * any other client gets an answer, which takes long in code that is not compiled yet.
  */
 export class OneATurn {
   readonly #clock: Pick<Clock, 'soon'>;
@@ -51,8 +51,8 @@ export class OneATurn {
 const heavyWork = new OneATurn();
 
 /**
- * Resolves in a turn of the event loop that other heavy work does not share. Await it before each piece of work on a large object, such as
- * parsing 1 MB of JSON: together, several pieces would delay heartbeats and answers.
+ * Resolves in a turn of the event loop that other heavy work does not share. Await it before each piece of work on a
+ * large object, such as parsing 1 MB of JSON: together, several pieces would delay heartbeats and answers.
  */
 export const ownTurn = (): Promise<void> => heavyWork.next();
 

@@ -1,7 +1,10 @@
 import { elapsedMs, jumpBetween, wallOffsetMs } from '../clock.ts';
 import type { Clock } from '../clock.ts';
 
-/** Returns a stored time (ms since 1970) as the wall clock would show it today. `id` names its object, such as the uid of a pod. */
+/**
+ * Returns a stored time (ms since 1970) as the wall clock would show it today. `id` names its object, such as the uid
+ * of a pod.
+ */
 export type CorrectTime = (id: string, storedMs: number) => number;
 
 export const asStored: CorrectTime = (_, storedMs) => storedMs;
@@ -13,8 +16,8 @@ interface Sighting {
 }
 
 /**
- * Lets durations that begin at a stored time run on the monotonic clock. The wall clock gives the age of a time only when we first see
- * it, and a time in the future is taken for now. When the clock is set later, the time moves with it:
+ * Lets durations that begin at a stored time run on the monotonic clock. The wall clock gives the age of a time only
+ * when we first see it, and a time in the future is taken for now. When the clock is set later, the time moves with it:
  *
  *     wall clock    12:00:10   12:00:20   set back   09:00:30
  *     stored        12:00:00   12:00:00              12:00:00

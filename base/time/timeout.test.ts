@@ -29,7 +29,8 @@ void t.test('after a stall, input that has arrived goes before timers and period
 
 void t.test('a timeout does not count stalled steps, up to a limit', async (t) => {
   const endOf = (lateMsOf: (step: number) => number) => {
-    let [nowMs, endMs] = [0, 0];
+    let nowMs = 0;
+    let endMs = 0;
     let next = { delayMs: 0, action: () => {} };
     const after = (delayMs: number, action: () => void) => {
       next = { delayMs, action };

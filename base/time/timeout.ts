@@ -8,13 +8,15 @@ const steps = 5;
 const stallMs = 100;
 
 /**
- * Runs `action` when this process has been able to work for `timeoutMs`, and returns a function that cancels it. An exchange of several
- * steps, such as connect, handshake and request, cannot advance while the process stalls, and the peer is not to blame for that. The
- * time passes in five steps. Up to five stalled steps do not count, so a process that always lags still sees its timeouts.
+ * Runs `action` when this process has been able to work for `timeoutMs`, and returns a function that cancels it. An
+ * exchange of several steps, such as connect, handshake and request, cannot advance while the process stalls, and the
+ * peer is not to blame for that. The time passes in five steps. Up to five stalled steps do not count, so a process
+ * that always lags still sees its timeouts.
  */
 export function startTimeout(timeoutMs: number, action: () => void, clock: Timers = systemClock): () => void {
   const stepMs = timeoutMs / steps;
-  let [left, repeats] = [steps, steps];
+  let left = steps;
+  let repeats = steps;
   let cancel: () => void;
   const step = (): void => {
     const dueMs = clock.monotonicMs() + stepMs;

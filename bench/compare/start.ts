@@ -1,4 +1,7 @@
-/** `npm run bench -- [NAME] [FLAGS]` runs a benchmark, by default that of the store. The top of each file lists its flags. */
+/**
+ * `npm run bench -- [NAME] [FLAGS]` runs a benchmark, by default that of the store.
+ * The top of each file lists its flags.
+ */
 import { fileURLToPath } from 'node:url';
 
 const benchmarks: Readonly<Record<string, string>> = {

@@ -13,7 +13,8 @@ void t.test('percentiles are right within 1 %', (t) => {
 });
 
 void t.test('the generator keeps the wanted number of calls in flight', async (t) => {
-  let [inFlight, most] = [0, 0];
+  let inFlight = 0;
+  let most = 0;
   const call = numbered(async () => {
     most = Math.max(most, ++inFlight);
     await sleep(1);

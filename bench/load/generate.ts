@@ -43,7 +43,10 @@ const silenceSecondsMax = 60;
 const tickMsMin = 0.25;
 const drainMsMax = 1000;
 
-/** Timers of Node.js fire up to a millisecond late, which would double the latency of a get. A thread can sleep more precisely. */
+/**
+ * Timers of Node.js fire up to a millisecond late, which would double the latency of a get.
+ * A thread can sleep more precisely.
+ */
 const tickerProgram = `
 const { parentPort, workerData: periodMs } = require('node:worker_threads');
 const never = new Int32Array(new SharedArrayBuffer(4));
@@ -70,7 +73,10 @@ async function untilDrained(inFlight: () => number): Promise<void> {
   while (inFlight() > 0 && systemClock.monotonicMs() < deadlineMs) await sleep(10);
 }
 
-/** Makes calls until a limit is reached, and waits for their answers. Rejects with the first failure, or when the signal aborts. */
+/**
+ * Makes calls until a limit is reached, and waits for their answers.
+ * Rejects with the first failure, or when the signal aborts.
+ */
 export async function generate(call: Call, pace: Pace, limits: Limits): Promise<Generated> {
   const { durationMs, signal, onEnd } = limits;
   const periodMs = 'perSecond' in pace ? 1000 / pace.perSecond : undefined;
@@ -80,7 +86,10 @@ export async function generate(call: Call, pace: Pace, limits: Limits): Promise<
   let total = Math.min(limits.callsMax ?? Infinity, periodMs === undefined ? Infinity : durationMs / periodMs);
   const latencies = new Latencies();
   const busyBefore = performance.eventLoopUtilization();
-  let [started, ended, calls, silentSeconds] = [0, 0, 0, 0];
+  let started = 0;
+  let ended = 0;
+  let calls = 0;
+  let silentSeconds = 0;
   let stopWatching = (): void => {};
   const finished = new Promise<number>((resolve, reject) => {
     const fail = (error: unknown): void => {

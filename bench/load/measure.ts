@@ -16,7 +16,10 @@ export interface Workload<Subject> {
   readonly rate?: number;
   /** the most calls of one phase, for calls that leave something behind */
   readonly callsMax?: number;
-  /** true if it measures the first `callsMax` calls after a start, without a warm-up. It makes all of them, however long they take */
+  /**
+   * true if it measures the first `callsMax` calls after a start, without a warm-up.
+   * It makes all of them, however long they take
+   */
   readonly isCold?: true;
   /** the watch events of one call. Rates and CPU times are then those of events */
   readonly eventsPerCall?: number;
@@ -127,8 +130,9 @@ interface Contender<Subject> {
 }
 
 /**
- * Warms the subjects up, measures their highest rates with the CPU time, and then their latencies at one fixed rate that all of them
- * sustain. They take turns in each round, so that a change of the machine's load hits all alike. A subject gets no call after its first error.
+ * Warms the subjects up, measures their highest rates with the CPU time, and then their latencies at one fixed rate
+ * that all of them sustain. They take turns in each round, so that a change of the machine's load hits all alike. A
+ * subject gets no call after its first error.
  */
 export async function measure<Subject extends Measurable>(
   workload: Workload<Subject>,

@@ -38,7 +38,10 @@ export function residentBytes(pid: number): number {
   return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024;
 }
 
-/** Returns a process' share of memory. A page that n processes share counts as one nth, so the sum is their total memory. */
+/**
+ * Returns a process' share of memory.
+ * A page that n processes share counts as one nth, so the sum is their total memory.
+ */
 export function shareBytes(pid: number): number {
   const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
   return Number(/^Pss:\s+(\d+) kB/m.exec(rollup)?.[1] ?? 0) * 1024;

@@ -18,7 +18,10 @@ const style = `
 svg{font:12px system-ui,sans-serif;fill:var(--ink);display:block}svg .dim{fill:var(--dim)}h3{margin-bottom:.3rem}
 .kuorum{fill:#3b82f6}.etcd{fill:#d97706}.kill{stroke:var(--bad)}.spread{stroke:var(--ink)}th+th,td+td{text-align:right}`;
 
-const [width, left, barWidthMax, rowHeight] = [900, 290, 360, 18];
+const width = 900;
+const left = 290;
+const barWidthMax = 360;
+const rowHeight = 18;
 
 const svg = (label: string, height: number, parts: readonly string[]): string =>
   `<div class="picture"><svg role="img" aria-label="${escapeText(label)}" width="${width}" height="${height}">${parts.join('')}</svg></div>`;
@@ -31,7 +34,10 @@ const charts: readonly (readonly [title: string, figure: Figure])[] = [
   ['CPU time of a call in microseconds: less is better', 'cpuUs'],
 ];
 
-/** Draws a bar for each measurement, and a line over its spread. With several sides, each workload has a scale of its own. */
+/**
+ * Draws a bar for each measurement, and a line over its spread.
+ * With several sides, each workload has a scale of its own.
+ */
 function barChart(all: readonly Measurement[], [title, figure]: (typeof charts)[number]): string {
   const hasSides = grouped(all, sideName).size > 1;
   const shown = (hasSides && figure === 'p99Ms' ? atFixedRate(all) : all).filter((one) => one[figure] !== undefined);
@@ -63,7 +69,9 @@ function barChart(all: readonly Measurement[], [title, figure]: (typeof charts)[
 
 function failoverChart(failover: BenchResult['failovers'][number]): string {
   const { rates, bucketMs, killedAtMs } = failover;
-  const [from, top, base] = [70, 24, 144];
+  const from = 70;
+  const top = 24;
+  const base = 144;
   const x = (ms: number): number => Math.round(from + (ms / bucketMs / rates.length) * (width - from - 30));
   const most = Math.max(1, ...rates);
   const bars = rates.map((rate, i) => {

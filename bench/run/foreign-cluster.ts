@@ -43,7 +43,10 @@ async function missingRights(client: KubeClient, namespace: string, signal: Abor
   return missing;
 }
 
-/** Rejects if admission would keep the namespace, or a quota that a controller has put there is too small. Neither shows before it exists. */
+/**
+ * Rejects if admission would keep the namespace, or a quota that a controller has put there is too small.
+ * Neither shows before it exists.
+ */
 async function checkNamespace(client: KubeClient, namespace: string, rounds: number): Promise<void> {
   await client.request('DELETE', `${resourcePath(namespaces, '', namespace)}?dryRun=All`);
   const { items } = await client

@@ -50,7 +50,10 @@ async function roomOf(target: StoreTarget, url: string): Promise<Room> {
   return { usedBytes, quotaBytes: quotaBytes > 0 ? quotaBytes : Infinity };
 }
 
-/** Returns how many writes fit in each of `phases` phases, so that they take at most half of the free room. Throws if too few fit. */
+/**
+ * Returns how many writes fit in each of `phases` phases, so that they take at most half of the free room.
+ * Throws if too few fit.
+ */
 export function writesPerPhase({ usedBytes, quotaBytes }: Room, phases: number): number {
   const bytes = Math.min(writtenBytesMax, (quotaBytes - usedBytes) / 2);
   const writes = Math.floor((bytes / writeBytes - fixedWrites) / phases);
@@ -71,7 +74,10 @@ async function deleteKeys(target: StoreTarget): Promise<void> {
   throw new Error('keys keep arriving');
 }
 
-/** Tries each member's rights and room without writing. Returns a function that measures the store below a new prefix, and deletes the keys. */
+/**
+ * Tries each member's rights and room without writing.
+ * Returns a function that measures the store below a new prefix, and deletes the keys.
+ */
 export async function prepareForeignStore(
   run: BenchRun,
   { urls, access }: { readonly urls: readonly string[]; readonly access: StoreAccess },

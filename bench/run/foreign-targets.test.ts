@@ -15,7 +15,9 @@ import { writesPerPhase } from './foreign-store.ts';
 
 type Answer = readonly [code: number, body?: object, headers?: Record<string, string>];
 
-/** Starts an API server that allows everything, unless `answer` says otherwise. Requests read like `POST configmaps`. */
+/**
+ * Starts an API server that allows everything, unless `answer` says otherwise. Requests read like `POST configmaps`.
+ */
 async function startApi(t: Test, answer: (request: string, body: string) => Answer | undefined) {
   const requests: string[] = [];
   const respond = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -77,7 +77,10 @@ async function measureAll(run: BenchRun, options: BenchOptions): Promise<void> {
   if (clusterSizes.length > 0) await measureOwnClusters(run, clusterSizes, image, apiWorkloads);
 }
 
-/** Runs all measurements of `kuorum bench`, or those until the signal aborts. It leaves no process, folder, key or object behind. */
+/**
+ * Runs all measurements of `kuorum bench`, or those until the signal aborts.
+ * It leaves no process, folder, key or object behind.
+ */
 export async function runBench(options: BenchOptions): Promise<BenchResult> {
   const { command, durationMs, storeSizes, clusterSizes, etcd, store, cluster, signal } = options;
   const own =

@@ -42,7 +42,10 @@ interface Refusal {
   readonly message: string;
 }
 
-/** One connection to an API server. Unlike a KubeClient, it does not parse answers, and repeats a request only after a 429. */
+/**
+ * One connection to an API server.
+ * Unlike a KubeClient, it does not parse answers, and repeats a request only after a 429.
+ */
 export class ApiCaller {
   readonly #config: ClientConfig;
   readonly #server: ServerConnection;
@@ -58,7 +61,9 @@ export class ApiCaller {
     setMaxListeners(0, this.#closing.signal);
   }
 
-  /** Sends a GET, or with a body a POST, and reads the whole answer. Rejects with the server's message if it refuses. */
+  /**
+   * Sends a GET, or with a body a POST, and reads the whole answer. Rejects with the server's message if it refuses.
+   */
   async send(path: string, body?: string): Promise<void> {
     const throttle = this.#throttle;
     for (let pauses = 0; ; pauses++) {

@@ -71,7 +71,9 @@ export class StoreClient {
     return this;
   }
 
-  /** Sends an encoded request. It needs no promise and no timer, so that the generator costs much less than a server. */
+  /**
+   * Sends an encoded request. It needs no promise and no timer, so that the generator costs much less than a server.
+   */
   send(method: string, request: Uint8Array, answered: Answered): void {
     const connection = this.#connected();
     connection.send(connection.begin(this.#blockOf(method), new Answer(answered), Infinity), request, true);

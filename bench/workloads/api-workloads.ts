@@ -90,7 +90,8 @@ async function podStarts({ config, namespace, image }: ApiTarget): Promise<Sessi
   const follow = async (): Promise<void> => {
     for await (const event of resource.watch({ namespace, signal: closing.signal })) {
       if (event.type === 'ERROR') throw new Error(event.object.message);
-      const [name = '', obstacle] = [event.object.metadata?.name, obstacleOf(event.object)];
+      const name = event.object.metadata?.name ?? '';
+      const obstacle = obstacleOf(event.object);
       if (obstacle !== undefined) waiting.get(name)?.(new Error(`a pod does not start: ${obstacle}`));
       else if (event.object.status?.phase === 'Running') waiting.get(name)?.();
     }

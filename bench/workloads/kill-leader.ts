@@ -38,8 +38,8 @@ async function storedAt(client: StoreClient): Promise<Set<string>> {
 }
 
 /**
- * Puts new keys at a fixed rate through the followers, kills the leader, and then looks for each acknowledged key in each member.
- * `highestRate` is that of puts through the leader, in the slowest of the compared stores.
+ * Puts new keys at a fixed rate through the followers, kills the leader, and then looks for each acknowledged key in
+ * each member. `highestRate` is that of puts through the leader, in the slowest of the compared stores.
  */
 export async function killLeader(
   group: StoreProcesses,
@@ -51,7 +51,10 @@ export async function killLeader(
   const survivors = group.members.filter((member) => member !== leader);
   const acknowledged: string[] = [];
   const rates = Array.from({ length: durationMs / bucketMs }, () => 0);
-  let [beginMs, killedMs, resumedMs, failed] = [Infinity, Infinity, Infinity, 0];
+  let beginMs = Infinity;
+  let killedMs = Infinity;
+  let resumedMs = Infinity;
+  let failed = 0;
   let killed: Promise<void> | undefined;
   const call = numbered(async (number) => {
     const startedMs = systemClock.monotonicMs();

@@ -1,4 +1,7 @@
-/** The calls of the store's workloads. Each function prepares its keys, and returns a call that uses the connections in turn. */
+/**
+ * The calls of the store's workloads.
+ * Each function prepares its keys, and returns a call that uses the connections in turn.
+ */
 import type { RangeResponse, TxnResponse, WatchResponse } from '../../wire/proto/etcd-types.ts';
 import type { Call, Done } from '../load/generate.ts';
 import { methodOf } from '../targets/store-client.ts';
@@ -12,7 +15,8 @@ const keyCount = 1000;
 const rangeKeys = 100;
 /** etcd allows up to 128 operations in a transaction. */
 const putsPerTxn = 100;
-const [equal, modRevision] = [0, 2];
+const equal = 0;
+const modRevision = 2;
 const leaseSeconds = 3600;
 
 const keysOf = (prefix: string, count: number): Buffer[] =>
@@ -90,7 +94,9 @@ export const transactions: StoreCalls = async (clients, prefix) => {
   };
 };
 
-/** Spreads the watchers evenly over the keys. A call is a put, and it ends when each watcher of its key has the event. */
+/**
+ * Spreads the watchers evenly over the keys. A call is a put, and it ends when each watcher of its key has the event.
+ */
 export const watches =
   (watchers: number, watchedKeys: number): StoreCalls =>
   async (clients, prefix) => {

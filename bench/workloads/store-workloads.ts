@@ -60,7 +60,10 @@ export const furtherWorkloads: readonly StoreWorkload[] = [
   workload('lease grants', leaseGrants, { callsMax: 10_000, inFlight: 64 }),
 ];
 
-/** Lets V8 compile the generator, with a server in this process. Otherwise its own slow start would count as that of the first store. */
+/**
+ * Lets V8 compile the generator, with a server in this process.
+ * Otherwise its own slow start would count as that of the first store.
+ */
 export async function warmGenerator(): Promise<void> {
   const server = createServer().on('stream', (stream) => {
     stream.on('error', () => {}).resume();

@@ -56,7 +56,8 @@ export function checkReads({ reads, writes }: Pick<KubeHistory, 'reads' | 'write
     for (const text of readProblems(read, objects.get(read.object) ?? none)) found.push(violation('KubeRead', text));
   }
   const lists = reads.filter((read) => read.listed).sort((a, b) => a.endMs - b.endMs);
-  let [latest, at] = [0, 0];
+  let latest = 0;
+  let at = 0;
   for (const read of [...lists].sort((a, b) => a.startMs - b.startMs)) {
     for (; at < lists.length && lists[at]!.endMs < read.startMs; at++)
       latest = Math.max(latest, lists[at]!.resourceVersion);

@@ -12,7 +12,9 @@ import { openWatch } from '../load/watch-stream.ts';
 const convergeMs = 30_000;
 const readMs = 20_000;
 
-/** Waits until all members have applied the same revision, and returns its hashes, without members that do not answer. */
+/**
+ * Waits until all members have applied the same revision, and returns its hashes, without members that do not answer.
+ */
 export async function memberStates(cluster: LoadedCluster): Promise<{ states: MemberState[]; problems: string[] }> {
   const clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));
   const deadline = performance.now() + convergeMs;
@@ -74,7 +76,10 @@ function historyOf(client: StoreClient, from: number, until: number): Promise<Ev
 
 const byRevision = (events: readonly Event[]): Map<number, Event[]> => grouped(events, ({ kv }) => kv.modRevision);
 
-/** Checks that every member's own history of the load's keys equals the events that the watch on all keys got during the run. */
+/**
+ * Checks that every member's own history of the load's keys equals the events that the watch on all keys got during the
+ * run.
+ */
 export async function checkMemberHistories(
   cluster: LoadedCluster,
   truth: readonly RevisionRecord[],

@@ -13,13 +13,14 @@ const tablesIn = (listing: string): readonly string[] => [
 ];
 
 /**
- * Compares a node's rules after all faults with those that a new proxy writes, which knows nothing of the old ones. The new one writes
- * second tables, and then deletes the old ones. Returns a description of the problem, if there is one.
+ * Compares a node's rules after all faults with those that a new proxy writes, which knows nothing of the old ones. The
+ * new one writes second tables, and then deletes the old ones. Returns a description of the problem, if there is one.
  */
 async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Promise<string | undefined> {
   const network = cluster.shellOf(node);
   const before = await network.rules();
-  const [old, rules] = [tablesIn(before), listedRules(before)];
+  const old = tablesIn(before);
+  const rules = listedRules(before);
   if (old.length === 0) return `${node} has no rules for Services`;
   await cluster.killNode(node, true);
   await cluster.startNode(node);

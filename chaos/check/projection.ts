@@ -29,7 +29,8 @@ export class Projection {
 
   /** Converts a revision of the store to the history's revision with the same state. */
   revision(revision: number): number {
-    let [low, high] = [0, this.#touched.length];
+    let low = 0;
+    let high = this.#touched.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#touched[middle]! <= revision) low = middle + 1;

@@ -232,7 +232,9 @@ export class ChaosCluster {
     return undefined;
   }
 
-  /** Restarts the replicas that a fault has left half done. A fault point may be set although its answer did not come. */
+  /**
+   * Restarts the replicas that a fault has left half done. A fault point may be set although its answer did not come.
+   */
   async recover(names: readonly string[]): Promise<void> {
     for (const name of names.filter((each) => this.isExpectedDown(each))) {
       await this.kill(name);

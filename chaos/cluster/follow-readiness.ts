@@ -5,7 +5,10 @@ import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts'
 
 const ready = (count = 0, wanted = 1): string => `${count} of ${wanted} ready`;
 
-/** Calls `tell` for each workload, and whenever one of them or a node changes its readiness. The caller stops the result. */
+/**
+ * Calls `tell` for each workload, and whenever one of them or a node changes its readiness.
+ * The caller stops the result.
+ */
 export function followReadiness(client: KubeClient, tell: (text: string) => void): InformerFactory {
   const factory = new InformerFactory(client);
   const follow = <T extends KubeObject>(ref: ResourceRef<T>, stateOf: (object: T) => string): void => {

@@ -7,8 +7,8 @@ import { hasLoopDevices } from '../../node/kubelet/volumes/loop-device.ts';
 /** The image is sparse, so it takes only the space that a replica uses. */
 const imageBytes = 2 * 1024 ** 3;
 /**
- * EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: the file system stops at once, and writes neither data nor its journal.
- * Node.js has no ioctl.
+ * EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: the file system stops at once, and writes neither data nor its
+ * journal. Node.js has no ioctl.
  */
 const shutdown = 'open(my $d, "<", $ARGV[0]) or die $!; my $f = pack("L", 2); ioctl($d, 0x8004587d, $f) or die $!';
 /** The weakest promises of ext4: neither a rename nor a commit of the journal writes a file's data. */

@@ -28,7 +28,10 @@ export class NodeShell {
     return this.#first.pid !== undefined;
   }
 
-  /** Drops all packets between the node and the others. The API and the kubelet reach each other through the node's loopback, so that is cut, too. */
+  /**
+   * Drops all packets between the node and the others.
+   * The API and the kubelet reach each other through the node's loopback, so that is cut, too.
+   */
   async cut(): Promise<void> {
     const ports = `{ ${this.#apiPort}, ${kubeletPort} }`;
     await this.#drop(cutTable, ['iifname eth0', `iifname lo tcp dport ${ports}`], ['oifname eth0']);

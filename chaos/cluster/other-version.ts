@@ -23,7 +23,10 @@ async function unpackCommit(commit: string, folder: string): Promise<void> {
   symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
 }
 
-/** Returns the program file of another Kuorum: the folder of its package or checkout, or a commit, which it builds in `buildDir`. */
+/**
+ * Returns the program file of another Kuorum: the folder of its package or checkout, or a commit, which it builds in
+ * `buildDir`.
+ */
 export async function otherVersion(version: string, buildDir: string): Promise<string> {
   const folder = existsSync(version) ? resolve(version) : buildDir;
   try {

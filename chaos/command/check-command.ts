@@ -17,7 +17,8 @@ function allows(file: string, mode: number): boolean {
 
 function firstLineOf(file: string): string {
   if (!allows(file, constants.R_OK)) return '';
-  const [descriptor, bytes] = [openSync(file, 'r'), Buffer.alloc(firstLineBytesMax)];
+  const descriptor = openSync(file, 'r');
+  const bytes = Buffer.alloc(firstLineBytesMax);
   const count = readSync(descriptor, bytes);
   closeSync(descriptor);
   return bytes.toString('utf8', 0, count).split('\n')[0]!;

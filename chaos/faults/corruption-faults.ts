@@ -77,7 +77,10 @@ async function writePastSnapshots({ cluster, victims }: Strike): Promise<void> {
   client.close();
 }
 
-/** A member deletes a snapshot once it is in place. So this cuts it off until it needs one, and ends it before it loads that. */
+/**
+ * A member deletes a snapshot once it is in place.
+ * So this cuts it off until it needs one, and ends it before it loads that.
+ */
 async function endAmidSnapshot(strike: Strike, victim: string): Promise<void> {
   const { cluster } = strike;
   await arm(strike, victim, 'raftBeforeApplySnap', 'panic');
@@ -88,7 +91,10 @@ async function endAmidSnapshot(strike: Strike, victim: string): Promise<void> {
   if (!(await cluster.ended(victim, lagMs))) await cluster.kill(victim);
 }
 
-/** Stops a member and damages its newest file of a kind. If there is no such file yet, restarts the member and throws NotNowError. */
+/**
+ * Stops a member and damages its newest file of a kind.
+ * If there is no such file yet, restarts the member and throws NotNowError.
+ */
 async function damageStopped(
   strike: Strike,
   folder: 'wal' | 'snap',
@@ -118,7 +124,10 @@ interface Damage {
   readonly isNeeded: boolean;
 }
 
-/** Checks that the member refuses the file and names the offset. Then restores the file from a copy, as the error advises. */
+/**
+ * Checks that the member refuses the file and names the offset.
+ * Then restores the file from a copy, as the error advises.
+ */
 async function healDamaged({ cluster }: Strike, victim: string, file: string, { what, undo, isNeeded }: Damage) {
   cluster.start(victim);
   cluster.expectEnd(victim);

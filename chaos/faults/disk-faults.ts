@@ -71,7 +71,10 @@ export const fullDisk = refusing('ENOSPC', /no space left on device|ENOSPC/);
 
 const crashPoints = ['raftBeforeSave', 'raftAfterSave', 'walBeforeSync', 'walAfterSync', 'beforeCommit', 'afterCommit'];
 
-/** Kills the member at a moment that matters for durability: before or after a write or a sync of the log or the database. */
+/**
+ * Kills the member at a moment that matters for durability: before or after a write or a sync of the log or the
+ * database.
+ */
 export const crashAt: Inject = async (strike) => {
   const { cluster, planned } = strike;
   const victim = victimOf(strike);

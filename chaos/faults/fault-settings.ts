@@ -17,7 +17,9 @@ export interface FaultSettings extends Placed {
   readonly atMs?: number;
   readonly durationMs?: TimeRange;
   readonly weight: number;
-  /** true if it only accompanies the scenario's own faults. It never comes first, and a run with it alone is incomplete */
+  /**
+   * true if it only accompanies the scenario's own faults. It never comes first, and a run with it alone is incomplete
+   */
   readonly isExtra: boolean;
 }
 

@@ -10,7 +10,8 @@ import { cutPods, killPods, pausePods } from './pod-faults.ts';
 import { changeVersion, cutReplicaPower, jumpClock, kill, pause, replace, stop } from './process-faults.ts';
 
 /**
- * - `own-cluster`: chaos has started it, with proxies between the replicas and with fault points, and may damage its data
+ * - `own-cluster`: chaos has started it, with proxies between the replicas and with fault points, and may damage its
+ *   data
  * - `loop-disks`: the replicas' folders are on loop devices
  * - `other-version`: `--mix-with`
  * - `containers`: pods are not simulated

@@ -30,8 +30,8 @@ const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
   ]);
 
 /**
- * Lists the pods before a fault of a node. The result says which of them have moved since. With `waits`, it first waits until the node
- * counts as silent and its pods have moved, as far as they can.
+ * Lists the pods before a fault of a node. The result says which of them have moved since.
+ * With `waits`, it first waits until the node counts as silent and its pods have moved, as far as they can.
  */
 async function followPods(strike: Strike, waits: boolean): Promise<Injected['linger']> {
   const { client, cluster, signal } = strike;
@@ -54,7 +54,10 @@ async function followPods(strike: Strike, waits: boolean): Promise<Injected['lin
 
 type Change = (strike: Strike, node: string) => Promise<unknown>;
 
-/** Returns a fault that silences a node. Unless the scenario says how long, it lasts until the pods serve from another node. */
+/**
+ * Returns a fault that silences a node.
+ * Unless the scenario says how long, it lasts until the pods serve from another node.
+ */
 const silencing =
   (detail: string, begin: Change, end: Change): Inject =>
   async (strike) => {

@@ -13,21 +13,29 @@ import type { Inject } from './injector.ts';
 const connections = 10;
 const writersPerConnection = 1000;
 const kubeClients = 16;
-/** The clients of the flood give up early and try again at once, so the cluster also works for callers that have left. */
+/**
+ * The clients of the flood give up early and try again at once, so the cluster also works for callers that have left.
+ */
 const floodTimeoutMs = 2000;
 const value = new Uint8Array(100);
 const key = bytesOf('flood');
 
 const recoveryMs = 60_000;
 const probeWrites = 10;
-/** A replica has recovered when the probe takes at most this many times as long as before the flood, or less than `quickMs`. */
+/**
+ * A replica has recovered when the probe takes at most this many times as long as before the flood, or less than
+ * `quickMs`.
+ */
 const slowdownMax = 3;
 const quickMs = 1000;
 
 const put = (client: GrpcClient, timeoutMs: number): Promise<unknown> =>
   callEtcd(client, 'KV/Put', { key, value }, timeoutMs);
 
-/** With `--auth`, rights change all the time. A write that is refused for that reason has gone through the log like any other. */
+/**
+ * With `--auth`, rights change all the time.
+ * A write that is refused for that reason has gone through the log like any other.
+ */
 function ignoreAuthChange(error: unknown): void {
   if (!messageOf(error).includes('revision of auth store is old')) throw error;
 }

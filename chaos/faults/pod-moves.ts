@@ -38,7 +38,9 @@ export interface Moves {
   readonly text: string;
 }
 
-/** Compares all pods before the fault of a node with those now. `graceMs` is the time until the node counts as silent. */
+/**
+ * Compares all pods before the fault of a node with those now. `graceMs` is the time until the node counts as silent.
+ */
 export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[], graceMs: number): Moves {
   const isOnNode = (pod: Pod): boolean => mayLeave(pod, node);
   const staying = now.filter(isOnNode);

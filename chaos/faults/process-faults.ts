@@ -62,7 +62,9 @@ export const cutReplicaPower: Inject = async ({ cluster, victims, planned }) => 
   };
 };
 
-/** Replaces a member whose disk is lost. It had acknowledged entries on it, so it must not return as the same member. */
+/**
+ * Replaces a member whose disk is lost. It had acknowledged entries on it, so it must not return as the same member.
+ */
 export const replace: Inject = async (strike) => {
   const { cluster } = strike;
   const victim = victimOf(strike);

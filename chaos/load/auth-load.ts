@@ -34,8 +34,9 @@ export async function enableAuth({ layout }: LoadedCluster): Promise<void> {
 }
 
 /**
- * Grants a user access to a key, and revokes it again. After each acknowledged change, the user writes or reads the key with a token at
- * any replica, which must obey the change. Each round has its own key, so a call without an answer cannot disturb later rounds.
+ * Grants a user access to a key, and revokes it again. After each acknowledged change, the user writes or reads the key
+ * with a token at any replica, which must obey the change. Each round has its own key, so a call without an answer
+ * cannot disturb later rounds.
  */
 export class AuthLoadClient {
   readonly problems: string[] = [];

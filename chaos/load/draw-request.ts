@@ -42,7 +42,8 @@ function drawCompare(random: Random, memory: Memory, key: Key): Compare {
 }
 
 function drawTxn(random: Random, memory: Memory): TxnRequest {
-  const [a, b] = [keyOf(random), keyOf(random)];
+  const a = keyOf(random);
+  const b = keyOf(random);
   const put = { kind: 'put', key: a, value: newValue(memory), prevKv: random.below(3) === 0 } as const;
   const second = random.below(3);
   return {

@@ -76,8 +76,8 @@ function remember(memory: Memory, request: Request, response: Response): void {
 }
 
 /**
- * A client of the etcd API, which sends one call after another to its own replica, or to the next one if that does not answer.
- * The clients stay spread over the replicas. So if all are silent, the cluster is down.
+ * A client of the etcd API, which sends one call after another to its own replica, or to the next one if that does not
+ * answer. The clients stay spread over the replicas. So if all are silent, the cluster is down.
  */
 export class EtcdLoadClient {
   readonly #context: LoadContext;
@@ -113,7 +113,10 @@ export class EtcdLoadClient {
     this.#stopped = true;
   }
 
-  /** Chooses the client's own replica or the next one that did not fail recently. If all did, chooses the one that failed first. */
+  /**
+   * Chooses the client's own replica or the next one that did not fail recently.
+   * If all did, chooses the one that failed first.
+   */
   #choose(): number {
     const nowMs = this.#context.activity.nowMs();
     const order = this.#clients.map((_, i) => (this.#home + i) % this.#clients.length);

@@ -2,14 +2,16 @@ import type * as Http from 'node:http';
 import type * as Net from 'node:net';
 
 /**
- * The program of the clients in pods: it keeps connections to a Service open and sends a request on each twice a second. Port 8080 answers
- * with the milliseconds that the slowest connection has waited. A container runs only the text of this function, so the function may only use its
- * parameters.
+ * The program of the clients in pods: it keeps connections to a Service open and sends a request on each twice a
+ * second. Port 8080 answers with the milliseconds that the slowest connection has waited. A container runs only the
+ * text of this function, so the function may only use its parameters.
  */
 export function holdConnections(load: (name: string) => unknown, host: string): void {
-  const [net, http] = [load('node:net') as typeof Net, load('node:http') as typeof Http];
+  const net = load('node:net') as typeof Net;
+  const http = load('node:http') as typeof Http;
   const connections = 12;
-  const [pauseMs, againMs] = [500, 100];
+  const pauseMs = 500;
+  const againMs = 100;
   const now = (): number => performance.now();
   /** when each connection began to wait; Infinity while it has no request */
   const waitsFrom: number[] = [];

@@ -1,4 +1,7 @@
-/** The observations of Kubernetes API clients, which write ConfigMaps. Each write requires the version on which it is based. */
+/**
+ * The observations of Kubernetes API clients, which write ConfigMaps.
+ * Each write requires the version on which it is based.
+ */
 
 /**
  * An object has one writer, which numbers its writes 1, 2, 3, ... and puts the number into the object.

@@ -9,9 +9,9 @@ const reopenAfterMs = 50;
 const silentMsMax = 3000;
 
 /**
- * A watch on all keys of the load, which stays open for the whole run. It gives the order of revisions with which the history is
- * compared. If it were wrong itself, it would contradict acknowledged writes and the members' own history
- * at the end.
+ * A watch on all keys of the load, which stays open for the whole run. It gives the order of revisions with which the
+ * history is compared. If it were wrong itself, it would contradict acknowledged writes and the members' own history at
+ * the end.
  */
 export class TruthWatch {
   readonly records: RevisionRecord[] = [];

@@ -68,8 +68,8 @@ export class WatchLoadClient {
   }
 
   /**
-   * Checks at the end of the run that the open watch reaches `revision`, by events or a progress notification. Returns the
-   * problem if it does not.
+   * Checks at the end of the run that the open watch reaches `revision`, by events or a progress notification.
+   * Returns the problem if it does not.
    */
   async comeTo(revision: number, isOver: () => boolean): Promise<string | undefined> {
     this.#stays = true;

@@ -124,7 +124,10 @@ export class WebLoad {
     );
   }
 
-  /** Waits until all pods are ready, none of them on `without`, and the Service answers. After a while, resolves with the problem. */
+  /**
+   * Waits until all pods are ready, none of them on `without`, and the Service answers.
+   * After a while, resolves with the problem.
+   */
   async untilServes(without?: string): Promise<string | undefined> {
     const isServed = async (): Promise<boolean> => {
       const ready = (await this.pods()).filter((pod) => isReady(pod) && pod.spec?.nodeName !== without);

@@ -75,7 +75,10 @@ function expectCommand(run: Run, { run: script, withinMs, place }: RunExpectatio
   return { afterFault, finish };
 }
 
-/** Carries out the scenario's set-up, and then adds a part for each expectation. Throws a UserError that names file and line. */
+/**
+ * Carries out the scenario's set-up, and then adds a part for each expectation.
+ * Throws a UserError that names file and line.
+ */
 export async function prepare(run: Run, parts: Part[]): Promise<void> {
   for (const step of run.scenario.setUp) await at(step, perform(run, step));
   for (const expected of run.scenario.expect) {

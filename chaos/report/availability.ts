@@ -116,7 +116,9 @@ export interface Throughput {
 const bucketsAbout = 240;
 const bucketMsMin = 250;
 
-/** Returns the throughput. The buckets are short enough to show a short outage in a short run, and longer in a long run. */
+/**
+ * Returns the throughput. The buckets are short enough to show a short outage in a short run, and longer in a long run.
+ */
 export function throughputOf(done: readonly Done[], endMs: number): Throughput {
   const bucketMs = Math.max(bucketMsMin, Math.round(endMs / bucketsAbout / bucketMsMin) * bucketMsMin);
   const counts = Array.from({ length: Math.max(1, Math.floor(endMs / bucketMs)) }, () => 0);

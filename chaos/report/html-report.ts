@@ -32,7 +32,10 @@ ${table(
 ${table(['text', 'times'], result.errors)}`;
 }
 
-/** Returns a self-contained page with the verdict, each fault, and a timeline on which faults, workloads and output have a column each. */
+/**
+ * Returns a self-contained page with the verdict, each fault, and a timeline on which faults, workloads and output have
+ * a column each.
+ */
 export function htmlReport(result: ChaosResult): string {
   const { faults, timeline } = result;
   const rows = timeline.map(({ atMs, source, text }) => [

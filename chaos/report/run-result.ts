@@ -26,7 +26,10 @@ export const checkOf = (name: string, problems: readonly string[]): Check => ({
   problems,
 });
 
-/** The content of `report.json`, from which the texts and the picture are made. Times are milliseconds since the start of the load. */
+/**
+ * The content of `report.json`, from which the texts and the picture are made.
+ * Times are milliseconds since the start of the load.
+ */
 export interface ChaosResult extends Partial<ClientFigures> {
   readonly scenario: string;
   readonly seed: number;

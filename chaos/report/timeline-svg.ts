@@ -97,7 +97,8 @@ class Picture {
 
   #outages(bottom: number): void {
     for (const { fromMs, toMs } of this.#result.etcd.outages) {
-      const [x, end] = [this.#x(fromMs), this.#x(toMs)];
+      const x = this.#x(fromMs);
+      const end = this.#x(toMs);
       this.#parts.push(
         `<rect class="out" x="${round(x)}" y="${top}" width="${round(Math.max(1, end - x))}" height="${bottom - top}">` +
           `<title>no write acknowledged for ${seconds(toMs - fromMs)}, from ${seconds(fromMs)} on</title></rect>`,
@@ -138,7 +139,8 @@ class Picture {
     let labelledTo = 0;
     for (const { fault, victims, detail, fromMs, toMs, problem } of this.#result.faults) {
       if (!victims.includes(name)) continue;
-      const [x, end] = [this.#x(fromMs), this.#x(toMs)];
+      const x = this.#x(fromMs);
+      const end = this.#x(toMs);
       const note = problem === undefined ? '' : ` (${problem})`;
       const text = escapeText(`${fault}: ${detail}, ${seconds(fromMs)} to ${seconds(toMs)}${note}`);
       const widthOf = round(Math.max(2, end - x));
@@ -152,7 +154,8 @@ class Picture {
   }
 
   #span(name: string, { fromMs, toMs, role, term }: Span, middle: number): void {
-    const [x, end] = [this.#x(fromMs), this.#x(toMs)];
+    const x = this.#x(fromMs);
+    const end = this.#x(toMs);
     const { css, height } = roleLook[role];
     const what = term > 0 ? `${role}, term ${term}` : role;
     this.#parts.push(

@@ -82,7 +82,10 @@ export function verdictText({ verdict, scenario, seed, durationMs, faults, check
 /** XML has no way to write control characters. */
 const xml = (text: string): string => escapeText(text).replace(/[^\P{Cc}\n\t]/gu, '?');
 
-/** Returns a test case for each check. What keeps a run from being complete is an error, so that CI does not show it as green. */
+/**
+ * Returns a test case for each check.
+ * What keeps a run from being complete is an error, so that CI does not show it as green.
+ */
 export function junitReport(result: ChaosResult): string {
   const interruption: Check = { name: 'the run ends', outcome: 'not tried', problems: ['it was interrupted'] };
   const checks = [...result.checks, ...(result.isInterrupted ? [interruption] : [])];

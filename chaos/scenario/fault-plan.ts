@@ -15,8 +15,8 @@ function weighted(random: Random, entries: readonly FaultEntry[]): FaultEntry {
 }
 
 /**
- * Draws entries without an end. One of the scenario's own comes first. Each comes once before any comes again, so that a short
- * run covers as many as possible. Then the weights decide.
+ * Draws entries without an end. One of the scenario's own comes first.
+ * Each comes once before any comes again, so that a short run covers as many as possible. Then the weights decide.
  */
 function* drawn(all: readonly FaultEntry[], random: Random): Generator<FaultEntry, void> {
   let unseen = all;
@@ -47,12 +47,17 @@ export function* planFaults(scenario: Scenario, replicas: number, random: Random
   }
 }
 
-/** The time of our clients before the first fault, and the time after the last one in which its effects may still show. */
+/**
+ * The time of our clients before the first fault, and the time after the last one in which its effects may still show.
+ */
 export const warmUpMs = 1500;
 export const coolDownMs = 2000;
 const shownMax = 100;
 
-/** Describes the faults that would fit into a run if the cluster recovered at once. Throws a UserError if required ones would not. */
+/**
+ * Describes the faults that would fit into a run if the cluster recovered at once.
+ * Throws a UserError if required ones would not.
+ */
 export function planLines(run: { scenario: Scenario; replicas: number; seed: number; durationMs: number }): string[] {
   const lines: string[] = [];
   const unplanned = new Set(requiredFaults(run.scenario));

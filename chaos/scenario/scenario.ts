@@ -64,7 +64,10 @@ export const hasFaultOf = ({ faults }: Scenario, hits: 'node' | 'pods'): boolean
 export const hasNeed = ({ faults }: Scenario, need: Need): boolean =>
   faults.some(({ fault }) => faultKindOf(fault).needs?.includes(need));
 
-/** Returns the faults without which a run is incomplete. Our own mixes have more than fit into a short run, and need any one. */
+/**
+ * Returns the faults without which a run is incomplete.
+ * Our own mixes have more than fit into a short run, and need any one.
+ */
 export const requiredFaults = ({ name, faults, isRandom }: Scenario): FaultEntry[] =>
   isRandom && builtInScenarios.has(name) ? [] : faults.filter(({ isExtra }) => !isExtra);
 
@@ -82,8 +85,8 @@ function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Offer
 }
 
 /**
- * Returns the scenario without the faults that the cluster does not allow, and tells which they are. Throws a UserError if a fault
- * is listed in order or has a target, or if none of the scenario's own faults remains.
+ * Returns the scenario without the faults that the cluster does not allow, and tells which they are.
+ * Throws a UserError if a fault is listed in order or has a target, or if none of the scenario's own faults remains.
  */
 export function fitScenario(scenario: Scenario, offer: Offer, tell: (text: string) => void): Scenario {
   const faults = scenario.faults.filter((entry) => lackOf(entry, offer) === undefined);

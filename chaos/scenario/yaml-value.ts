@@ -16,7 +16,10 @@ const problemCharactersMax = 1000;
 const isEmpty = (node: unknown): boolean =>
   node === null || (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/.test(String(node.value)));
 
-/** A value of a YAML file, whose errors name file and line. Scalars are read as they are written: `007` and `"007"` are the same. */
+/**
+ * A value of a YAML file, whose errors name file and line.
+ * Scalars are read as they are written: `007` and `"007"` are the same.
+ */
 export class YamlValue {
   readonly #source: Source;
   readonly #node: unknown;
@@ -95,7 +98,10 @@ export class YamlValue {
     });
   }
 
-  /** Returns the values of a map by their keys, which may have any letter case. Refuses other keys, repeated ones and empty ones. */
+  /**
+   * Returns the values of a map by their keys, which may have any letter case.
+   * Refuses other keys, repeated ones and empty ones.
+   */
   fields<K extends string>(known: readonly K[]): Partial<Record<K, YamlValue>> {
     const fields: Partial<Record<K, YamlValue>> = {};
     for (const [key, value] of this.pairs()) {

@@ -36,7 +36,10 @@ const mainOf = (containers: readonly Container[]): Container | undefined =>
   containers.find(({ name }) => !name.includes('proxy')) ??
   containers[0];
 
-/** Returns the variables that a pod of the Deployment would get. It leaves out those whose source the setup lacks, with a note. */
+/**
+ * Returns the variables that a pod of the Deployment would get.
+ * It leaves out those whose source the setup lacks, with a note.
+ */
 export async function deploymentEnv(
   { metadata = {}, spec }: Deployment,
   setup: readonly KubeObject[],

@@ -91,6 +91,9 @@ export interface Run {
   /** the indexes of the faults whose place the run has reached, in their order */
   readonly injected: readonly number[];
   readonly durationMs: number;
-  /** the first step that ended in another state than the reference. A run without faults goes on, and has the differences of all steps */
+  /**
+   * the first step that ended in another state than the reference.
+   * A run without faults goes on, and has the differences of all steps
+   */
   readonly mismatch?: { readonly step: number; readonly differences: readonly Difference[] };
 }

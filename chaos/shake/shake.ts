@@ -113,7 +113,10 @@ export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettin
   return { notRun, warnings, findings, plans, durationMs: Math.round(systemClock.monotonicMs() - beganMs) };
 }
 
-/** Finds the bugs of an operator. After an abort it resolves with the results so far. Throws a UserError if it cannot run. */
+/**
+ * Finds the bugs of an operator. After an abort it resolves with the results so far.
+ * Throws a UserError if it cannot run.
+ */
 export async function shake(settings: ShakeSettings): Promise<ShakeResult> {
   const { scenario, command, controllers, note } = settings;
   const pool = new TestbedPool({ scenario, command, controllers }, note);

@@ -109,7 +109,10 @@ async function envIn(setup: readonly Manifest[], account: string | undefined, no
   return env;
 }
 
-/** Returns the text of a file such as `answers.yaml` or `02-answers.yaml`. Undefined for others, also for manifests of that name. */
+/**
+ * Returns the text of a file such as `answers.yaml` or `02-answers.yaml`.
+ * Undefined for others, also for manifests of that name.
+ */
 function answersTextOf(folder: string, name: string): string | undefined {
   if (!/^(\d+[-_. ]+)?answers\.ya?ml$/i.test(name)) return undefined;
   const text = readText(join(folder, name), answersBytesMax);

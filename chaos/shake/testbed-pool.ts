@@ -10,8 +10,8 @@ import type { Run } from './run.ts';
 const errorCharactersMax = 2000;
 
 /**
- * Returns the command that gives a program a network of its own, so that its ports are free. All addresses of `localRanges` belong to
- * that network's loopback. Undefined if this machine cannot.
+ * Returns the command that gives a program a network of its own, so that its ports are free.
+ * All addresses of `localRanges` belong to that network's loopback. Undefined if this machine cannot.
  */
 export function ownNetwork(localRanges: readonly string[] = []): string[] | undefined {
   const asUser = process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps'];

@@ -106,7 +106,8 @@ function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podS
 
 /** `--admission-control` lists all enabled plugins. The other two flags list differences from the defaults. */
 function choiceFrom(values: FlagValues): Required<PluginChoice> {
-  const [enable, disable] = [values.list('enable-admission-plugins'), values.list('disable-admission-plugins')];
+  const enable = values.list('enable-admission-plugins');
+  const disable = values.list('disable-admission-plugins');
   const alone = values.list('admission-control');
   if (alone.length === 0) return { enable, disable };
   if (enable.length + disable.length > 0) {

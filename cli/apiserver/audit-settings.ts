@@ -25,10 +25,8 @@ function batchesFrom(values: FlagValues, prefix: string): BatchSettings {
   if (!Number.isFinite(perSecond) || perSecond < 0) {
     throw new UserError(`--${prefix}-batch-throttle-qps must be a positive number`);
   }
-  const [bufferMax, batchMax] = [
-    values.number(`${prefix}-batch-buffer-size`),
-    values.number(`${prefix}-batch-max-size`),
-  ];
+  const bufferMax = values.number(`${prefix}-batch-buffer-size`);
+  const batchMax = values.number(`${prefix}-batch-max-size`);
   if (batchMax > bufferMax) {
     throw new UserError(
       `invalid audit batch maximum batch size ${batchMax}, must be less than or equal to buffer size ${bufferMax}`,
@@ -102,11 +100,9 @@ function webhookSink(values: FlagValues, path: string, egress: Egress, log: Log)
 }
 
 export function auditFrom(values: FlagValues, egress: Egress, log: Log): ApiServerOptions['audit'] {
-  const [policyFile, logPath, webhook] = [
-    values.optional('audit-policy-file'),
-    values.optional('audit-log-path'),
-    values.optional('audit-webhook-config-file'),
-  ];
+  const policyFile = values.optional('audit-policy-file');
+  const logPath = values.optional('audit-log-path');
+  const webhook = values.optional('audit-webhook-config-file');
   if (logPath === undefined && webhook === undefined) return undefined;
   if (policyFile === undefined) {
     log.warn({}, 'the audit log stays empty, because --audit-policy-file is not set');

@@ -18,7 +18,9 @@ type Authentication = Pick<
   'jwt' | 'anonymous' | 'tokenWebhook' | 'bootstrapTokens' | 'requestHeader' | 'audiences'
 >;
 
-/** Returns the prefix of user names. `-` means none. By default it is the issuer, unless the names are email addresses. */
+/**
+ * Returns the prefix of user names. `-` means none. By default it is the issuer, unless the names are email addresses.
+ */
 function usernamePrefix(values: FlagValues, issuer: string, claim: string): string {
   const prefix = values.text('oidc-username-prefix');
   if (prefix === '-') return '';
@@ -37,7 +39,8 @@ function requiredClaims(pairs: readonly string[]): Map<string, string> {
 }
 
 function oidcFrom(values: FlagValues): JwtSettings[] {
-  const [issuer, clientId] = [values.text('oidc-issuer-url'), values.text('oidc-client-id')];
+  const issuer = values.text('oidc-issuer-url');
+  const clientId = values.text('oidc-client-id');
   if (issuer === '' && clientId === '') return [];
   if (issuer === '' || clientId === '')
     throw new UserError(

@@ -110,8 +110,8 @@ export interface FeatureGates {
 }
 
 /**
- * Reads `A=true,B=false`. Errors have Kubernetes' words. Kuorum switches few features, so another gate that differs from
- * the default only causes a line in the log.
+ * Reads `A=true,B=false`. Errors have Kubernetes' words.
+ * Kuorum switches few features, so another gate that differs from the default only causes a line in the log.
  */
 export function readFeatureGates(texts: readonly string[]): FeatureGates {
   const notices: Notice[] = [];

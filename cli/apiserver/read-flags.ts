@@ -67,7 +67,9 @@ function readLine(args: readonly string[]): GivenFlag[] {
   return given;
 }
 
-/** Returns a flag's value. If the flag occurs several times, a list gets all items, and otherwise the last value counts. */
+/**
+ * Returns a flag's value. If the flag occurs several times, a list gets all items, and otherwise the last value counts.
+ */
 function valueOf(flag: TableFlag, texts: readonly string[]): FlagValue {
   if (flag.type !== 'list') return readTableFlag(flag, texts.at(-1) ?? '');
   if (repeatedFlags.has(flag.name)) return texts.filter((text) => text !== '');

@@ -23,8 +23,8 @@ export interface ReloadedFileOptions<T> {
 }
 
 /**
- * Reads a file again when it changes. An unusable file is a UserError at the start. Later, the old content stays in use, and
- * the log says so.
+ * Reads a file again when it changes. An unusable file is a UserError at the start.
+ * Later, the old content stays in use, and the log says so.
  */
 export class ReloadedFile<T> {
   readonly #options: ReloadedFileOptions<T>;

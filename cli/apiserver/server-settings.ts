@@ -46,7 +46,8 @@ function checkIssuers(issuers: readonly string[]): void {
 const secondsOf = (ms: number): number => Math.floor(ms / 1000);
 
 /** The limits of --service-account-max-token-expiration. */
-const [hourMs, longestMs] = [3_600_000, 2 ** 32 * 1000];
+const hourMs = 3_600_000;
+const longestMs = 2 ** 32 * 1000;
 
 function serviceAccountsFrom(values: FlagValues): ApiServerOptions['serviceAccounts'] {
   const signingKey = optionalPem(values, 'service-account-signing-key-file');
@@ -88,7 +89,8 @@ function portsFrom(text: string): ApiServerOptions['serviceNodePorts'] {
 }
 
 function proxyClientFrom(values: FlagValues): ApiServerOptions['proxyClient'] {
-  const [cert, key] = [optionalPem(values, 'proxy-client-cert-file'), optionalPem(values, 'proxy-client-key-file')];
+  const cert = optionalPem(values, 'proxy-client-cert-file');
+  const key = optionalPem(values, 'proxy-client-key-file');
   if (cert !== undefined && key !== undefined) return { cert, key };
   if (cert === undefined && key === undefined) return undefined;
   throw new UserError('--proxy-client-cert-file and --proxy-client-key-file go together');
@@ -146,7 +148,9 @@ function checkAddress(values: FlagValues, flag: string): string | undefined {
   return address;
 }
 
-/** Reads all settings of `kuorum apiserver` but its certificates and its log. Throws a UserError that names the flag. */
+/**
+ * Reads all settings of `kuorum apiserver` but its certificates and its log. Throws a UserError that names the flag.
+ */
 export function serverSettings(
   { values, given }: ApiserverSettings,
   log: Log = silentLog,

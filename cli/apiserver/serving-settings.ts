@@ -19,7 +19,8 @@ interface Pair {
 const selfSignedYears = 1;
 
 async function pathsFrom(values: FlagValues): Promise<Pair> {
-  const [cert, key] = [values.optional('tls-cert-file'), values.optional('tls-private-key-file')];
+  const cert = values.optional('tls-cert-file');
+  const key = values.optional('tls-private-key-file');
   if (cert !== undefined && key !== undefined) return { cert, key };
   if (cert !== undefined || key !== undefined) {
     throw new UserError('--tls-cert-file and --tls-private-key-file go together');
@@ -80,10 +81,8 @@ const readSni = (files: readonly SniFiles[]): NamedCertificate[] =>
 export async function servingTlsFrom(values: FlagValues): Promise<ServingTls> {
   const paths = await pathsFrom(values);
   const sni = values.list('tls-sni-cert-key').map(sniFiles);
-  const [clientCa, requestHeaderCa] = [
-    values.optional('client-ca-file'),
-    values.optional('requestheader-client-ca-file'),
-  ];
+  const clientCa = values.optional('client-ca-file');
+  const requestHeaderCa = values.optional('requestheader-client-ca-file');
   const files = [paths, ...sni].flatMap(({ cert, key }) => [cert, key]);
   const watched = [...files, clientCa, requestHeaderCa].filter((path) => path !== undefined);
   const minVersion = values.text('tls-min-version') === 'VersionTLS13' ? 'TLSv1.3' : 'TLSv1.2';

@@ -108,7 +108,9 @@ async function saveFrom(endpoint: string, options: SaveOptions, part: string): P
   }
 }
 
-/** Saves the snapshot of the first endpoint that sends one. The file gets its name only when it is complete and durable. */
+/**
+ * Saves the snapshot of the first endpoint that sends one. The file gets its name only when it is complete and durable.
+ */
 export async function saveSnapshot(options: SaveOptions): Promise<Saved> {
   const { address, file, part = `${file}.part` } = options;
   const troubles: string[] = [];

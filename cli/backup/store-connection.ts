@@ -54,7 +54,10 @@ function userOf({ user, password }: StoreOptions): StoreAddress['user'] {
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
 }
 
-/** Returns the address from `--endpoints`. The default is the local cluster in `dataDir` with its certificates, or else etcd's default address. */
+/**
+ * Returns the address from `--endpoints`.
+ * The default is the local cluster in `dataDir` with its certificates, or else etcd's default address.
+ */
 export function storeAddress(options: StoreOptions, dataDir: string): StoreAddress {
   const { endpoints, cacert, cert, key } = options;
   const user = userOf(options);

@@ -66,7 +66,8 @@ void t.test(
       await restoreCluster(backup, { file, bumpRevision: 0 });
       return join(folder, name);
     };
-    const [one, other] = [await made('one'), await made('other')];
+    const one = await made('one');
+    const other = await made('other');
     said();
     await verify(one);
     const exchange = (from: string, to: string): void => {

@@ -30,7 +30,8 @@ export interface BenchFlags extends StoreOptions {
   readonly output?: 'json';
 }
 
-const [durationMsMin, durationMsMax] = [100, 60_000];
+const durationMsMin = 100;
+const durationMsMax = 60_000;
 const rounds = 3;
 const interrupted = 130;
 

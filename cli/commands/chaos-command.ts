@@ -7,7 +7,10 @@ const scenarioLines = [...builtInScenarios]
   .map(([name, text]) => `  ${name.padEnd(14)}${/^description: (.*)/m.exec(text)?.[1]}`)
   .join('\n');
 
-/** `kuorum chaos`. The exit code is 0 if the run has passed, 1 if it has failed, and 2 if it could not run or is incomplete. */
+/**
+ * `kuorum chaos`.
+ * The exit code is 0 if the run has passed, 1 if it has failed, and 2 if it could not run or is incomplete.
+ */
 export function registerChaosCommand(program: Command): void {
   program
     .command('chaos [command...]')

@@ -48,7 +48,10 @@ export interface RemovalFlags extends ClusterPlace {
 
 const lifeMsMax = 168 * 3_600_000;
 const pollMs = 200;
-/** Two dials to former addresses may have to end first: that of a found machine, and that of one whose address it shares. */
+/**
+ * Two dials to former addresses may have to end first: that of a found machine, and that of one whose address it
+ * shares.
+ */
 const connectMs = 15_000;
 const undoMs = 5000;
 const settleMs = 120_000;

@@ -61,7 +61,8 @@ export async function replay(file: string, command: readonly string[], options: 
   const temporary = mkdtempSync(join(tmpdir(), 'kuorum-replay-'));
   // also after an error in another part, which ends the process
   process.once('exit', () => rmSync(temporary, { recursive: true, force: true, maxRetries: 3 }));
-  const [folder, dataDir] = [join(temporary, 'recording'), join(temporary, 'cluster')];
+  const folder = join(temporary, 'recording');
+  const dataDir = join(temporary, 'cluster');
   for (const each of [folder, dataDir]) mkdirSync(each);
   await unpackRecording(file, folder);
   const { history, at, port } = options;

@@ -29,7 +29,10 @@ import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
 
-/** Stops a cluster, and deletes its data and the links of its project. `folder` is the one by which the user has named it. */
+/**
+ * Stops a cluster, and deletes its data and the links of its project. `folder` is the one by which the user has named
+ * it.
+ */
 export async function deleteCluster(folder: string, isTold = true): Promise<void> {
   const dataDir = dataBehind(folder);
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
@@ -61,7 +64,10 @@ export async function deleteCluster(folder: string, isTold = true): Promise<void
   }
 }
 
-/** Deletes the remains of a cluster that is not there, or that belongs to another project. Returns false if there are none. */
+/**
+ * Deletes the remains of a cluster that is not there, or that belongs to another project.
+ * Returns false if there are none.
+ */
 async function deleteRemains(folder: string): Promise<boolean> {
   const original = originalOf(folder);
   if (original !== undefined || (linkTarget(folder) !== undefined && !hasCluster(folder))) {

@@ -107,7 +107,9 @@ function failureText(error: unknown, replicas: Scope['more'] = []): string {
   return `cannot read the cluster: ${message}${hints.join('')}`;
 }
 
-/** Names the unread kinds that hide common problems, and those that the server fails to list. `-o json` has all of them. */
+/**
+ * Names the unread kinds that hide common problems, and those that the server fails to list. `-o json` has all of them.
+ */
 function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
   const matters = ({ kind, reason }: Reading['unread'][number]): boolean => {
     if (mainKinds.has(kind)) return true;

@@ -37,7 +37,8 @@ export const autoscalingFlags: readonly Flag[] = [
 
 export function autoscalingFrom(values: FlagValues): AutoscalerSettings {
   const of = (name: string): number => values.number(`${prefix}-${name}`);
-  const [syncPeriodMs, concurrentSyncs] = [of('sync-period'), values.number(concurrency)];
+  const syncPeriodMs = of('sync-period');
+  const concurrentSyncs = values.number(concurrency);
   if (syncPeriodMs <= 0) throw new UserError(`--${prefix}-sync-period must be greater than 0`);
   if (concurrentSyncs < 1) throw new UserError(`--${concurrency} must be greater than 0, but got ${concurrentSyncs}`);
   return {

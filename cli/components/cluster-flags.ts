@@ -15,7 +15,10 @@ import { controllerManagerFlags, schedulerFlags } from './component-flags.ts';
 import { addFlags } from '../flags/flags.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';
 
-/** Reads the flags that cluster.yaml or `startCluster()` give to the components of its cluster, by the code of `kuorum apiserver` and the others. */
+/**
+ * Reads the flags that cluster.yaml or `startCluster()` give to the components of its cluster, by the code of `kuorum
+ * apiserver` and the others.
+ */
 
 /** The cluster chooses its own ports, addresses, folders and authorities. */
 const ofCluster: ReadonlySet<string> = new Set(
@@ -103,7 +106,10 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
   return read();
 }
 
-/** Refuses unknown flags and invalid values before the cluster has its files. Returns a text for each flag without an effect. */
+/**
+ * Refuses unknown flags and invalid values before the cluster has its files.
+ * Returns a text for each flag without an effect.
+ */
 export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {
   const { loops } = readClusterFlags(layout, { flags: { ...options.flags, 'kube-apiserver': undefined } }, silentLog);
   if (loops?.controllers) {

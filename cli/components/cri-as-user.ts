@@ -69,7 +69,10 @@ export function placesOfUser({ XDG_DATA_HOME, XDG_RUNTIME_DIR, HOME }: NodeJS.Pr
   return { folder, endpoint: `unix://${join(XDG_RUNTIME_DIR || folder, 'kuorum-cri.sock')}` };
 }
 
-/** Runs `kuorum cri` as root in namespaces of this user. Containers continue after its end. `flags` are all flags but those for the places. */
+/**
+ * Runs `kuorum cri` as root in namespaces of this user.
+ * Containers continue after its end. `flags` are all flags but those for the places.
+ */
 export async function runCriAsUser({ folder, endpoint }: CriPlaces, flags: readonly string[], log: Log): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   await mkdir(dirname(endpoint.slice('unix://'.length)), { recursive: true });

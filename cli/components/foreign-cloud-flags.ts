@@ -3,7 +3,10 @@ import { foreignLogFlags, withoutEffect, type ForeignFlag } from '../flags/forei
 const noPort = 'this process serves no port';
 const ownCode = 'each controller works on several objects at a time';
 
-/** Flags of cloud-controller-manager that `kuorum cloud-controller-manager` accepts without effect, so that manifests for real ones work. */
+/**
+ * Flags of cloud-controller-manager that `kuorum cloud-controller-manager` accepts without effect, so that manifests
+ * for real ones work.
+ */
 export const foreignCloudFlags: readonly ForeignFlag[] = [
   ...withoutEffect('the provider reads its own settings', 'text', 'cloud-config', 'external-cloud-volume-plugin'),
   ...withoutEffect('the provider decides that', 'boolean', 'allow-untagged-cloud'),

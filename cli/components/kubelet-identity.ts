@@ -56,7 +56,10 @@ const kubeconfigText = ({ servers, ca }: ClientConfig, pem: string): string =>
 const pairIn = ({ cert, key }: ClientConfig): CertificatePair | undefined =>
   cert === undefined || key === undefined ? undefined : { cert, key };
 
-/** Returns a kubelet's client. If there is no certificate yet, requests one with the credentials of --bootstrap-kubeconfig. */
+/**
+ * Returns a kubelet's client.
+ * If there is no certificate yet, requests one with the credentials of --bootstrap-kubeconfig.
+ */
 export async function kubeletClient(
   values: FlagValues,
   { rotateCertificates }: KubeletSettings,
@@ -98,7 +101,10 @@ export async function kubeletClient(
   return { client, parts: [stopsClient(client), { name: 'client certificate', stop: () => certificate.stop() }] };
 }
 
-/** Returns the certificate of the kubelet's port, which the cluster signs. The port uses `own` until the request is approved. */
+/**
+ * Returns the certificate of the kubelet's port, which the cluster signs.
+ * The port uses `own` until the request is approved.
+ */
 export async function servingCertificate(
   values: FlagValues,
   nodeName: string,

@@ -15,7 +15,8 @@ function ownsTerminal(): boolean {
 }
 
 /**
- * Calls `press` with each key, if a person sits at the terminal. Ctrl-C and Ctrl-Z keep their meaning. Returns false without a terminal.
+ * Calls `press` with each key, if a person sits at the terminal. Ctrl-C and Ctrl-Z keep their meaning.
+ * Returns false without a terminal.
  */
 export function listenToKeys(press: (key: string) => void): boolean {
   const { stdin } = process;

@@ -119,7 +119,8 @@ export async function doctor(options: DoctorOptions): Promise<void> {
   tellLongWaits();
   const findings = [...(await examine(options)), leftCgroups()];
   const count = (state: Finding['state']): number => findings.filter((finding) => finding.state === state).length;
-  const [faults, warnings] = [count('fault'), count('warning')];
+  const faults = count('fault');
+  const warnings = count('warning');
   const summary =
     faults + warnings === 0 ? 'No problems found' : `${counted(faults, 'problem')}, ${counted(warnings, 'warning')}`;
   const text =

@@ -47,7 +47,9 @@ function spaceOf(folder: string): Finding {
   return (free < freeMin ? fault : warning)('disk', text, next);
 }
 
-/** Tries a cluster's operations in the folder: makes folders, writes to the disk, opens a socket. Leaves nothing behind. */
+/**
+ * Tries a cluster's operations in the folder: makes folders, writes to the disk, opens a socket. Leaves nothing behind.
+ */
 export async function checkFolder(dataDir: string): Promise<Finding[]> {
   const place = nearestFolder(dataDir);
   let trial: string | undefined;

@@ -1,6 +1,9 @@
 import { UserError } from '../../base/user-error.ts';
 
-/** The suites that etcd accepts for TLS 1.2: their standard names (https://www.iana.org/assignments/tls-parameters) and OpenSSL's names. */
+/**
+ * The suites that etcd accepts for TLS 1.2: their standard names (https://www.iana.org/assignments/tls-parameters) and
+ * OpenSSL's names.
+ */
 const openSslNames: Readonly<Record<string, string>> = {
   TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: 'ECDHE-ECDSA-AES128-GCM-SHA256',
   TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384: 'ECDHE-ECDSA-AES256-GCM-SHA384',
@@ -23,7 +26,10 @@ const openSslNames: Readonly<Record<string, string>> = {
   TLS_RSA_WITH_AES_256_CBC_SHA: 'AES256-SHA',
 };
 
-/** Returns the suites for Node.js, or undefined for its defaults. As in Go, this does not change TLS 1.3, which has other suites. */
+/**
+ * Returns the suites for Node.js, or undefined for its defaults.
+ * As in Go, this does not change TLS 1.3, which has other suites.
+ */
 export function ciphersOf(suites: readonly string[], flag = 'cipher-suites'): string | undefined {
   if (suites.length === 0) return undefined;
   const names = suites.map((suite) => {

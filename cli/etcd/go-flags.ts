@@ -16,7 +16,8 @@ const otherPrograms: ReadonlySet<string> = new Set(['gateway', 'grpc-proxy']);
  *
  *     --name m1 -data-dir=/d --client-cert-auth --pre-vote=false
  *
- * `typeOf` returns a flag's type, and `known` lists all flags for suggestions. Throws a UserError that names the invalid word.
+ * `typeOf` returns a flag's type, and `known` lists all flags for suggestions.
+ * Throws a UserError that names the invalid word.
  */
 export function readGoFlags(
   args: readonly string[],

@@ -41,7 +41,8 @@ const electionMsMax = 50_000;
 const heartbeatsInElection = 5;
 
 function checkTimes(values: FlagValues): void {
-  const [heartbeat, election] = [values.number('heartbeat-interval'), values.number('election-timeout')];
+  const heartbeat = values.number('heartbeat-interval');
+  const election = values.number('election-timeout');
   if (heartbeat <= 0) throw new UserError(`--heartbeat-interval must be >0 (set to ${heartbeat}ms)`);
   if (election <= 0) throw new UserError(`--election-timeout must be >0 (set to ${election}ms)`);
   if (heartbeatsInElection * heartbeat > election) {
@@ -125,7 +126,9 @@ function clusterFrom({ values, given }: Settings) {
   };
 }
 
-/** Returns all options of a member but its certificates and its log. Throws a UserError if flags contradict each other. */
+/**
+ * Returns all options of a member but its certificates and its log. Throws a UserError if flags contradict each other.
+ */
 export function memberSettings(settings: Settings): Omit<EtcdMemberOptions, 'log' | 'clientTls' | 'peerTls'> {
   const { values } = settings;
   checkTimes(values);

@@ -87,7 +87,8 @@ void t.test('values may have Go’s spellings, and lists may have spaces', (t) =
   for (const text of ['1__0', '08', '1e3', '0x', ' 5']) {
     t.throws(() => readSettings([`--max-txn-ops=${text}`], {}), /a whole number is expected/, text);
   }
-  const [a, b] = ['http://127.0.0.1:1', 'unixs:///run/s'];
+  const a = 'http://127.0.0.1:1';
+  const b = 'unixs:///run/s';
   const urls = [`--listen-client-urls=${a}, ${b},HTTP://127.0.0.1:1`, `--advertise-client-urls= ${a}`];
   const cluster = ['--name=a', `--initial-cluster=a= ${a}, b=${b}`, `--initial-advertise-peer-urls=${a}`];
   const options = memberSettings(readSettings([...urls, ...cluster], {}));

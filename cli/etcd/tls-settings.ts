@@ -21,7 +21,8 @@ export type PortTls = TlsSettings & { readonly requireClientCert: boolean };
 const versions: Readonly<Record<string, TlsVersion | undefined>> = { 'TLS1.2': 'TLSv1.2', 'TLS1.3': 'TLSv1.3' };
 
 function protocolFrom(values: FlagValues): Pick<TlsSettings, 'minVersion' | 'maxVersion' | 'ciphers'> {
-  const [min, max] = [values.text('tls-min-version'), values.text('tls-max-version')];
+  const min = values.text('tls-min-version');
+  const max = values.text('tls-max-version');
   const suites = values.list('cipher-suites');
   if (max !== '' && min > max) throw new UserError(`min version (${min}) is greater than max version (${max})`);
   if (min === 'TLS1.3' && suites.length > 0) {
@@ -32,7 +33,8 @@ function protocolFrom(values: FlagValues): Pick<TlsSettings, 'minVersion' | 'max
 
 function allowedFrom(values: FlagValues, prefix: Port['prefix']): TlsAllowed {
   if (prefix === '') return { hostnames: values.list('client-cert-allowed-hostname') };
-  const [commonNames, hostnames] = [values.list('peer-cert-allowed-cn'), values.list('peer-cert-allowed-hostname')];
+  const commonNames = values.list('peer-cert-allowed-cn');
+  const hostnames = values.list('peer-cert-allowed-hostname');
   if (commonNames.length > 0 && hostnames.length > 0) {
     throw new UserError('--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive');
   }
@@ -41,7 +43,8 @@ function allowedFrom(values: FlagValues, prefix: Port['prefix']): TlsAllowed {
 
 /** Reads two flags that need each other. */
 function pair(values: FlagValues, certFlag: string, keyFlag: string): { cert: string; key: string } | undefined {
-  const [cert, key] = [values.optional(certFlag), values.optional(keyFlag)];
+  const cert = values.optional(certFlag);
+  const key = values.optional(keyFlag);
   if (cert !== undefined && key !== undefined) return { cert, key };
   if (cert !== undefined || key !== undefined) throw new UserError(`--${certFlag} and --${keyFlag} go together`);
   return undefined;
@@ -69,8 +72,8 @@ async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { 
 }
 
 /**
- * Returns the port's TLS settings, or undefined without TLS. As in etcd, a named authority means that clients need its certificate. Rejects
- * with a UserError if a file is unusable or flags contradict each other.
+ * Returns the port's TLS settings, or undefined without TLS. As in etcd, a named authority means that clients need its
+ * certificate. Rejects with a UserError if a file is unusable or flags contradict each other.
  */
 export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise<PortTls | undefined> {
   const paths = await pathsFrom(values, port);

@@ -7,7 +7,10 @@ import { goBoolean, goInteger } from './go-values.ts';
 /** One flag of a component, with the name and meaning of the real component's flag. */
 export interface Flag {
   readonly name: string;
-  /** `number` is whole, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a text such as `5s` or `100ms`. Both become milliseconds */
+  /**
+   * `number` is whole, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a text such as
+   * `5s` or `100ms`. Both become milliseconds
+   */
   readonly type: 'text' | 'number' | 'float' | 'boolean' | 'list' | 'ms' | 'duration';
   readonly text: string;
   readonly fallback?: string | undefined;
@@ -114,7 +117,10 @@ const readers: Readonly<Record<Flag['type'], (flag: string, text: string) => Fla
 export const readFlag = (flag: Pick<Flag, 'name' | 'type'>, text: string): FlagValue =>
   readers[flag.type](flag.name, text);
 
-/** Adds the flags to a command, and `hidden` ones that its help leaves out. The returned function reads them after parsing. */
+/**
+ * Adds the flags to a command, and `hidden` ones that its help leaves out.
+ * The returned function reads them after parsing.
+ */
 export function addFlags(
   command: Command,
   flags: readonly Flag[],

@@ -47,7 +47,9 @@ async function engineWith(name: string): Promise<string> {
   );
 }
 
-/** Opens the argument of `kuorum image load`: `-`, a file, an OCI layout, or the name of an image in Docker or Podman. */
+/**
+ * Opens the argument of `kuorum image load`: `-`, a file, an OCI layout, or the name of an image in Docker or Podman.
+ */
 export async function openSource(text: string): Promise<ImageSource> {
   if (text === '-') return { content: process.stdin };
   if (isArchive(text) || isPath(text)) return { content: text };

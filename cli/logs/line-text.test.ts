@@ -27,7 +27,8 @@ void t.test(
   'lineText gives each pod a colour, and lets programs colour their lines but not control the terminal',
   (t) => {
     const colored = lineText({ ...options, isColored: true });
-    const [first, second] = [colored(line('a')), colored(line('a', 'web-2'))];
+    const first = colored(line('a'));
+    const second = colored(line('a', 'web-2'));
     t.not(first.replace('web-1', ''), second.replace('web-2', ''));
     t.equal(colored(line('b')), first.replace(/a$/, 'b'), 'it stays the same');
     t.ok(colored(line('\u001b[31mred')).endsWith('\u001b[31mred\u001b[0m'));

@@ -115,7 +115,10 @@ async function show(
   }
 }
 
-/** Prints the logs of all pods that `what` means: `deployment/web`, a pattern, or those of `-l`. `hint` ends the message if there are none. */
+/**
+ * Prints the logs of all pods that `what` means: `deployment/web`, a pattern, or those of `-l`. `hint` ends the message
+ * if there are none.
+ */
 export async function printPodLogs(what: string | undefined, flags: PodLogsFlags, hint = ''): Promise<void> {
   const { config, namespace } = clusterOf(flags);
   const client = createKubeClient({ ...config, userAgent: 'kuorum-logs' });

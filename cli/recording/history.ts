@@ -23,8 +23,8 @@ const timeText = ({ manager, operation, subresource, time }: ManagedFieldsEntry)
   [manager, operation, subresource, time].join(' ');
 
 /**
- * Finds who has written a change. Its entry in managedFields has a new time, or in the same second at least other fields. Undefined if a
- * manager wrote the same fields twice in a second.
+ * Finds who has written a change. Its entry in managedFields has a new time, or in the same second at least other
+ * fields. Undefined if a manager wrote the same fields twice in a second.
  */
 function authorOf(before: KubeObject | undefined, after: KubeObject): string | undefined {
   const [old, now] = [before, after].map((object) => object?.metadata?.managedFields ?? []);
@@ -113,7 +113,10 @@ function withoutNoise({ metadata, ...rest }: KubeObject): object {
 const shownChanges = (before: KubeObject, after: KubeObject): string[] =>
   fieldChanges(withoutNoise(before), withoutNoise(after));
 
-/** `04:37:10  318  Deployment shop/web changed by kubectl: spec.replicas`. With `isDetailed`, the fields and their values stand below it. */
+/**
+ * `04:37:10  318  Deployment shop/web changed by kubectl: spec.replicas`.
+ * With `isDetailed`, the fields and their values stand below it.
+ */
 export function changeText({ revision, time, verb, object, before, by }: ObjectChange, isDetailed: boolean): string {
   const { kind, metadata } = object;
   const name = `${metadata?.namespace ? `${metadata.namespace}/` : ''}${metadata?.name}`;
@@ -134,8 +137,9 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
 }
 
 /**
- * Yields the lines about one object, or about all without their values. `marks` has lines such as `318 fault: crash`, whose texts follow the
- * change of that revision, and such as `320 by the operator`, which name the author of a deletion.
+ * Yields the lines about one object, or about all without their values. `marks` has lines such as `318 fault: crash`,
+ * whose texts follow the change of that revision, and such as `320 by the operator`, which name the author of a
+ * deletion.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {
   const waiting = [...marks.matchAll(/^(\d+) (?!by )(.+)$/gm)];
@@ -156,8 +160,8 @@ export function* historyText(backup: BackupFile, target?: string, marks = ''): G
 }
 
 /**
- * Returns the revision for `--at`: a revision, or a time such as `04:37:10` or `2026-01-02T04:37:10Z`, which stands for the last change
- * until then. Undefined if the text is neither, or earlier than all changes.
+ * Returns the revision for `--at`: a revision, or a time such as `04:37:10` or `2026-01-02T04:37:10Z`, which stands for
+ * the last change until then. Undefined if the text is neither, or earlier than all changes.
  */
 export function revisionAt(changes: Iterable<ObjectChange>, moment: string): number | undefined {
   if (/^\d+$/.test(moment)) return Number(moment);

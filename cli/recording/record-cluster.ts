@@ -13,7 +13,10 @@ import { writeRecording } from './recording-file.ts';
 import type { About, RecordedFile } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
 
-/** The bounds of a recording: the store's history beside its present state, and each component's log, before compression. */
+/**
+ * The bounds of a recording: the store's history beside its present state, and each component's log, before
+ * compression.
+ */
 const historyBytesMax = 256 * 1024 * 1024;
 const logBytesMax = 4 * 1024 * 1024;
 
@@ -36,7 +39,8 @@ const componentLogs = ({ logDir }: Layout): RecordedFile[] =>
     .map((name) => ({ path: `logs/${name}`, content: endOfFile(join(logDir, name)) }));
 
 async function saveStore(layout: Layout, folder: string): Promise<string> {
-  const [whole, trimmed] = [join(folder, 'whole.db'), join(folder, 'store.db')];
+  const whole = join(folder, 'whole.db');
+  const trimmed = join(folder, 'store.db');
   await saveSnapshot({ address: storeAddress({}, layout.dataDir), file: whole, signal: new AbortController().signal });
   const backup = await BackupFile.open(whole);
   try {

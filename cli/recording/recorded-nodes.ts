@@ -13,7 +13,10 @@ export interface LogQuery {
   readonly limitBytes?: number;
 }
 
-/** Selects lines of a log whose lines begin with their time, as a kubelet does. `sinceSeconds` counts from the recording's end. */
+/**
+ * Selects lines of a log whose lines begin with their time, as a kubelet does. `sinceSeconds` counts from the
+ * recording's end.
+ */
 export function selectLines(text: string, { timestamps, tailLines, sinceTime, limitBytes }: LogQuery): string {
   const lines = text.split('\n').filter((line) => line !== '');
   const since = sinceTime === undefined ? NaN : Date.parse(sinceTime);
@@ -36,7 +39,8 @@ function queryOf(query: URLSearchParams, recordedAt: string): LogQuery {
     sinceSeconds === undefined
       ? query.get('sinceTime')
       : new Date(Date.parse(recordedAt) - sinceSeconds * 1000).toISOString();
-  const [tailLines, limitBytes] = [numberIn(query, 'tailLines'), numberIn(query, 'limitBytes')];
+  const tailLines = numberIn(query, 'tailLines');
+  const limitBytes = numberIn(query, 'limitBytes');
   return {
     timestamps: query.get('timestamps') === 'true',
     ...(since !== null && { sinceTime: since }),
@@ -75,8 +79,8 @@ export interface RecordedNodesOptions {
 }
 
 /**
- * Listens as the proxy of an API server's outgoing connections. All of them end here, so a replayed cluster calls no webhook, extension
- * server or node that happens to have a recorded address.
+ * Listens as the proxy of an API server's outgoing connections. All of them end here, so a replayed cluster calls no
+ * webhook, extension server or node that happens to have a recorded address.
  */
 export function serveRecordedNodes({ socketPath, folder, recordedAt, tls }: RecordedNodesOptions): Promise<void> {
   const kubelet = createTlsServer(tls, (request, response) => answer(folder, recordedAt, request, response));

@@ -16,7 +16,8 @@ export interface ChangeSize {
 }
 
 /**
- * Returns the revision up to which the history must go, so that the changes after it fit. The state at that revision stays.
+ * Returns the revision up to which the history must go, so that the changes after it fit.
+ * The state at that revision stays.
  *
  *     revisions  3    4    5    6      bytesMax 50 → 4: only 5 and 6 stay as history
  *     bytes      40   40   30   20
@@ -33,7 +34,9 @@ export function compactionFor(changes: readonly ChangeSize[], bytesMax: number):
 export interface StoreCut {
   /** leaves out later changes */
   readonly revisionMax?: number;
-  /** leaves out the oldest changes so that the others have at most this size. The last state of each object always stays */
+  /**
+   * leaves out the oldest changes so that the others have at most this size. The last state of each object always stays
+   */
   readonly historyBytesMax?: number;
   /** objects such as events do not expire any more */
   readonly forgetLeases?: boolean;

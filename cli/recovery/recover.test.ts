@@ -32,7 +32,8 @@ void t.test(
     const said = t.capture(process.stdout, 'write', () => true);
     const dirs = [4, 3].map((i) => cluster.optionsOf(i).dataDir);
     // as --wal-dir does it
-    const [inside, elsewhere] = [join(dirs[1]!, 'raft', 'wal'), join(dirname(dirs[1]!), 'elsewhere')];
+    const inside = join(dirs[1]!, 'raft', 'wal');
+    const elsewhere = join(dirname(dirs[1]!), 'elsewhere');
     renameSync(inside, elsewhere);
     symlinkSync(elsewhere, inside);
 

@@ -16,7 +16,10 @@ export interface ServiceOptions {
   readonly dryRun?: boolean;
 }
 
-/** The variables that say where programs, clusters and images are. Others may hold secrets, and all users can read a unit. */
+/**
+ * The variables that say where programs, clusters and images are.
+ * Others may hold secrets, and all users can read a unit.
+ */
 const keptVariables = ['PATH', 'KUORUM_IMAGES', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_DATA_HOME'];
 
 function unitFolder(isSystem: boolean): string {

@@ -8,7 +8,8 @@ function partsOf(status: ClusterStatus): readonly (readonly string[])[] {
   const ready = status.nodes.filter((n) => n.ready === 'True').length;
   const leader = status.replicas.find((r) => r.role === 'leader');
   const revision = Math.max(0, ...status.replicas.map((r) => r.revision ?? 0));
-  const [replicas, nodes] = [`${healthy}/${status.replicas.length}`, `${ready}/${status.nodes.length}`];
+  const replicas = `${healthy}/${status.replicas.length}`;
+  const nodes = `${ready}/${status.nodes.length}`;
   const noLeader = status.externalStore ? 'external etcd' : 'no leader';
   return [
     [`replicas ${replicas}`, replicas],
@@ -25,8 +26,8 @@ const shorteningOrder = [2, 1, 4, 3, 3, 1, 0];
 const join = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('  ');
 
 /**
- * Returns the status line of `kuorum up` with at most `columns` characters. A longer line would wrap, and redrawing it would
- * fill the terminal.
+ * Returns the status line of `kuorum up` with at most `columns` characters.
+ * A longer line would wrap, and redrawing it would fill the terminal.
  */
 export function statusLine(status: ClusterStatus, columns = Infinity): string {
   const parts = partsOf(status);

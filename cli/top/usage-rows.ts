@@ -36,7 +36,9 @@ function groups(series: readonly UsageSeries[], of: 'nodes' | 'pods'): UsageRow[
   }));
 }
 
-/** Returns the present nodes or pods, those that use the CPU most first. `present` has those of nodes without a history. */
+/**
+ * Returns the present nodes or pods, those that use the CPU most first. `present` has those of nodes without a history.
+ */
 export function usageRows(
   { series, periodSeconds }: Pick<UsageHistory, 'series' | 'periodSeconds'>,
   present: readonly PresentUse[],
@@ -52,7 +54,10 @@ export function usageRows(
 
 const bars = '▁▂▃▄▅▆▇█';
 
-/** Draws values from 0 to their highest, each character the highest of its part: `▁▁▃█▂`. Parts without values are spaces. */
+/**
+ * Draws values from 0 to their highest, each character the highest of its part: `▁▁▃█▂`.
+ * Parts without values are spaces.
+ */
 export function sparkLine(values: UsageValues, width: number): string {
   const top = Math.max(...values.map((value) => value ?? 0));
   return Array.from({ length: width }, (_, i) => {

@@ -8,7 +8,10 @@ import { RequestConnection } from './request-connection.ts';
 import type { ClientConfig } from '../types.ts';
 
 export const connectTimeoutMs = 3_000;
-/** Each late handshake adds `connectTimeoutMs` for the next one, up to this, so that a slow server can be reached at all. */
+/**
+ * Each late handshake adds `connectTimeoutMs` for the next one, up to this, so that a slow server can be reached at
+ * all.
+ */
 const connectTimeoutMsMax = 9_000;
 /** the limit of refusals for one request, by servers that close or are overloaded */
 const refusalsMax = 3;
@@ -34,7 +37,10 @@ export class Http2Connections {
     this.#clock = clock;
   }
 
-  /** Returns the answer; undefined if the server only supports HTTP/1.1. Rejects with NotSentError if the server is unreachable. */
+  /**
+   * Returns the answer; undefined if the server only supports HTTP/1.1.
+   * Rejects with NotSentError if the server is unreachable.
+   */
   async send(request: HttpRequest): Promise<HttpAnswer | undefined> {
     for (let refusals = 0; !this.#isHttp1;) {
       request.signal.throwIfAborted();
@@ -65,7 +71,8 @@ export class Http2Connections {
   /** Returns undefined if no connection has room. */
   #sendNow(request: HttpRequest): Promise<HttpAnswer> | undefined {
     for (const [connection, context] of this.#open) {
-      // after a certificate renewal, old connections only finish their requests, because the server checks the expiry with each request
+      // after a certificate renewal, old connections only finish their requests, because the server checks the expiry
+      // with each request
       if (connection.hasRoom && context === this.#context()) return connection.send(request);
     }
     return undefined;

@@ -1,7 +1,10 @@
 import type { Duplex } from 'node:stream';
 import { Client } from 'undici';
 
-/** Opens a connection to `target` through an HTTP or HTTPS proxy, for protocols that the client's own connections do not carry. */
+/**
+ * Opens a connection to `target` through an HTTP or HTTPS proxy, for protocols that the client's own connections do not
+ * carry.
+ */
 export async function proxyTunnel(proxyUrl: string, target: URL, signal: AbortSignal): Promise<Duplex> {
   const { origin, protocol, username, password } = new URL(proxyUrl);
   if (protocol === 'socks5:') throw new Error('this needs an HTTP or HTTPS proxy, not SOCKS');

@@ -16,7 +16,10 @@ import { RequestWriter } from './request-writer.ts';
 
 /** idle connections close after this time */
 export const keepAliveMs = 30_000;
-/** large enough for a large list without pauses, and each stream has its own window, so that a slow reader does not delay others */
+/**
+ * large enough for a large list without pauses, and each stream has its own window, so that a slow reader does not
+ * delay others
+ */
 const streamWindow = 1024 * 1024;
 const headerListBytesMax = 256 * 1024;
 
@@ -56,7 +59,8 @@ interface AnswerHead {
 function answerHead(streamId: number, fields: HeaderFields): AnswerHead {
   const headers: Record<string, string> = Object.create(null) as Record<string, string>;
   for (let i = 0; i < fields.length; i += 2) {
-    const [name = '', value = ''] = [fields[i], fields[i + 1]];
+    const name = fields[i] ?? '';
+    const value = fields[i + 1] ?? '';
     headers[name] = name in headers ? `${headers[name]}, ${value}` : value;
   }
   const statusCode = Number(headers[':status']);
@@ -114,7 +118,10 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     return !this.#isGoing && this.#connection.hasRoom;
   }
 
-  /** Resolves once the server has answered a ping, which is much cheaper for it than a request, or has sent anything else. */
+  /**
+   * Resolves once the server has answered a ping, which is much cheaper for it than a request, or has sent anything
+   * else.
+   */
   ping(): Promise<void> {
     this.#connection.ping();
     return this.#heard();

@@ -19,8 +19,9 @@ interface Exchange {
 }
 
 /**
- * The connections to one API server. A server that is paused or cut off without a reset would keep watches open forever. So if it owes an answer
- * and is silent for a while, we send a ping (with HTTP/1.1 a request for `/livez`). If that fails too, all its requests end with an error.
+ * The connections to one API server. A server that is paused or cut off without a reset would keep watches open
+ * forever. So if it owes an answer and is silent for a while, we send a ping (with HTTP/1.1 a request for `/livez`). If
+ * that fails too, all its requests end with an error.
  */
 export class ServerConnection {
   readonly url: string;

@@ -22,8 +22,8 @@ export interface NewSource {
 }
 
 /**
- * Returns the logs of a pod that are not read yet. A container can start again twice before we hear of it; then the run between belongs to them,
- * but runs before the first one that we saw do not.
+ * Returns the logs of a pod that are not read yet. A container can start again twice before we hear of it; then the run
+ * between belongs to them, but runs before the first one that we saw do not.
  */
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
   const hasSeen = ({ podUid, container }: LogSource): boolean =>
@@ -79,7 +79,8 @@ class Follower {
     const { client, signal, range = {}, onProblem, clock } = this.#options;
     const position = from ?? new Position();
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
-    // A server that ends a stream does not say why: the container has ended, the connection broke, or the file was replaced.
+    // A server that ends a stream does not say why: the container has ended, the connection broke, or the file was
+    // replaced.
     for (let wasRunning = true; wasRunning && !signal.aborted;) {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {

@@ -74,7 +74,9 @@ interface Selecting extends KubeObject {
   readonly spec?: { readonly selector?: LabelSelector & Record<string, unknown> };
 }
 
-/** Returns the labels of an object's pods. Services and ReplicationControllers have a map instead of a LabelSelector. */
+/**
+ * Returns the labels of an object's pods. Services and ReplicationControllers have a map instead of a LabelSelector.
+ */
 function selectorOf({ spec }: Selecting): string | undefined {
   const selector = spec?.selector;
   if (selector === undefined || selector === null || Object.keys(selector).length === 0) return undefined;
@@ -93,7 +95,10 @@ async function scaleSelector(client: KubeClient, ref: ResourceRef, name: string,
   throw new PodScopeError(`${resource}/${name} does not say which pods belong to it`);
 }
 
-/** Returns the pods of `deployment/web`, `pod/web-1`, `svc/web`, … Throws a PodScopeError, or an ApiError if there is no such object. */
+/**
+ * Returns the pods of `deployment/web`, `pod/web-1`, `svc/web`, … Throws a PodScopeError, or an ApiError if there is no
+ * such object.
+ */
 export async function scopeOfObject(
   client: KubeClient,
   kind: string,

@@ -54,7 +54,9 @@ export function structuredLine(text: string): StructuredLine | undefined {
   if (entry === undefined) return undefined;
   const keyOf = (part: keyof typeof names): string | undefined =>
     names[part].find((name) => entry[name] !== undefined && entry[name] !== null);
-  const [messageKey, levelKey, timeKey] = [keyOf('message'), keyOf('level'), keyOf('time')];
+  const messageKey = keyOf('message');
+  const levelKey = keyOf('level');
+  const timeKey = keyOf('time');
   if (messageKey === undefined || typeof entry[messageKey] !== 'string') return undefined;
   const level = levelKey && levelOf(entry[levelKey]);
   const clock = timeKey && clockOf(entry[timeKey]);

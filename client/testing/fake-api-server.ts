@@ -31,8 +31,9 @@ export class FakeStatus extends Error {
 export type Intercept = (method: string, path: string) => FakeStatus | undefined;
 
 /**
- * A small API server for tests of clients and controllers: list (paged), watch (resumable, 410 after `compact`), create, update with optimistic
- * concurrency, patch (merge semantics for all types), delete with finalizers and propagation, discovery. Plain HTTP, in memory, no validation.
+ * A small API server for tests of clients and controllers: list (paged), watch (resumable, 410 after `compact`),
+ * create, update with optimistic concurrency, patch (merge semantics for all types), delete with finalizers and
+ * propagation, discovery. Plain HTTP, in memory, no validation.
  */
 export class FakeApiServer {
   readonly store: FakeStore;

@@ -52,7 +52,8 @@ export async function usageHistory(client: KubeClient, query: UsageQuery = {}): 
   const { range = 'hour', namespace, podPrefix, signal } = query;
   const listed = query.nodes ?? (await client.resource(nodes, { metadataOnly: true }).list({ signal })).items;
   const names = listed.map((node) => (typeof node === 'string' ? node : (node.metadata?.name ?? '')));
-  const [series, silent]: [UsageSeries[], string[]] = [[], []];
+  const series: UsageSeries[] = [];
+  const silent: string[] = [];
   const parameters = new URLSearchParams({
     range,
     ...(namespace !== undefined && { namespace }),

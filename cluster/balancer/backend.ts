@@ -3,9 +3,14 @@ import type { PassedConnection } from './passed-connection.ts';
 
 export interface BackendPlace extends Pick<BackendHealth, 'isRemote'> {
   readonly port: number;
-  /** Returns true if its process is stopped (SIGSTOP), or its machine is silent. Called only while the API server is silent. */
+  /**
+   * Returns true if its process is stopped (SIGSTOP), or its machine is silent.
+   * Called only while the API server is silent.
+   */
   isPaused(): boolean;
-  /** Returns true if its process runs. Absent if the operating system cannot tell cheaply, so that only pings show it. */
+  /**
+   * Returns true if its process runs. Absent if the operating system cannot tell cheaply, so that only pings show it.
+   */
   runs?(): boolean;
 }
 

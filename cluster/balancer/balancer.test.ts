@@ -51,7 +51,8 @@ interface Answer {
 function get(port: number, path: string, agent: Agent): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const sent = request({ host: '127.0.0.1', port, path, ca: ca.cert, agent }, (answer) => {
-      let [body, bytes] = ['', 0];
+      let body = '';
+      let bytes = 0;
       answer.on('data', (chunk: Buffer) => {
         bytes += chunk.length;
         if (body.length < 100) body += chunk.toString('latin1', 0, 100);

@@ -32,7 +32,10 @@ export interface Balancer {
 }
 
 const connectionsMax = 10_000;
-/** TCP's keep-alive detects clients that disappeared silently, which the API servers cannot see from behind the balancer. */
+/**
+ * TCP's keep-alive detects clients that disappeared silently, which the API servers cannot see from behind the
+ * balancer.
+ */
 const socketOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
 /** Passes bytes between clients and live API servers. TLS remains between the two. */
@@ -57,7 +60,9 @@ class TcpBalancer {
       keepDescriptorReserve(server, 'api', (reason) => options.log.warn({ reason }, 'refusing clients'));
       return server;
     };
-    [this.#server, this.#inner, this.#outer] = [newServer(), newServer(), newServer()];
+    this.#server = newServer();
+    this.#inner = newServer();
+    this.#outer = newServer();
   }
 
   async listen(): Promise<number> {
@@ -71,7 +76,10 @@ class TcpBalancer {
     return bound;
   }
 
-  /** Listens at the unix socket. A failure is no error, because clients on the host do not need it, and some file systems have no sockets. */
+  /**
+   * Listens at the unix socket.
+   * A failure is no error, because clients on the host do not need it, and some file systems have no sockets.
+   */
   async #listenInside(socket: string): Promise<void> {
     try {
       this.#removeSocket = await listenUnix(this.#inner, socket);

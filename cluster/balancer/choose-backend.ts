@@ -7,8 +7,8 @@ export interface BackendHealth {
 }
 
 /**
- * Returns the order in which to try the backends for connection number `turn`. Those without failures come first, and among them this machine's. Each group
- * starts one further than the last time, so that connections spread.
+ * Returns the order in which to try the backends for connection number `turn`. Those without failures come first, and
+ * among them this machine's. Each group starts one further than the last time, so that connections spread.
  *
  *     failures 0 3 0, turn 1  →  third, first, second
  */

@@ -90,7 +90,10 @@ export class Prober {
     }
   }
 
-  /** Sends a request, unless the same one is under way. `settle` gets the status, or undefined without an answer in time. */
+  /**
+   * Sends a request, unless the same one is under way. `settle` gets the status, or undefined without an answer in
+   * time.
+   */
   #ask(backend: Backend, path: string, timeoutMs: number, settle: (status: number | undefined) => void): void {
     const question = `${backend.port}${path}`;
     if (backend.isRemote === true && backend.isPaused()) return settle(undefined);

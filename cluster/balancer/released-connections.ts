@@ -11,9 +11,9 @@ interface Releasable {
 }
 
 /**
- * Chooses the connections that leave a silent API server. Those without an answer yet move to another one. The others stay while its
- * process runs, because it is only busy. A paused process may never continue, so its waiting clients are cut off and
- * can connect to another server. Quiet ones, such as watches without events, stay longer.
+ * Chooses the connections that leave a silent API server. Those without an answer yet move to another one. The others
+ * stay while its process runs, because it is only busy. A paused process may never continue, so its waiting clients are
+ * cut off and can connect to another server. Quiet ones, such as watches without events, stay longer.
  */
 export function releasedConnections<C extends Releasable>(
   backend: Pick<Backend, 'silences' | 'isPaused'> & { readonly connections: Iterable<C> },

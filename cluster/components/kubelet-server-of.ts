@@ -5,7 +5,10 @@ import type { KubeletServerSettings } from '../../node/kubelet/server/kubelet-re
 import type { Layout } from '../state/layout/layout.ts';
 import { servingPair } from '../state/pki/renewed-pair.ts';
 
-/** Returns settings with any free port, which the node's status shows. Undefined if an older version created the cluster. */
+/**
+ * Returns settings with any free port, which the node's status shows.
+ * Undefined if an older version created the cluster.
+ */
 export async function kubeletServerOf(
   layout: Layout,
   component: string,

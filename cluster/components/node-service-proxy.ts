@@ -11,8 +11,8 @@ import { onceNftIsInstalled } from './once-nft-is-installed.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
 /**
- * Serves Services and enforces NetworkPolicies in this process' network, which is a node's. With an external proxy, only enforces
- * policies.
+ * Serves Services and enforces NetworkPolicies in this process' network, which is a node's.
+ * With an external proxy, only enforces policies.
  */
 export async function serviceProxyOf(
   layout: Layout,

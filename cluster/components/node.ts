@@ -21,7 +21,9 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 /** For `kuorum shake`: all pods fit, and none makes a run wait. */
 const instantNode = { capacity: { cpu: '1000', memory: '10Ti', pods: '250' }, adaptPod: withoutDelays };
 
-/** Starts a node as a process in this machine's network: one with simulated pods, or with another runtime's containers. */
+/**
+ * Starts a node as a process in this machine's network: one with simulated pods, or with another runtime's containers.
+ */
 async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletSettings, log: Log) {
   const { runtimeForNode } = await import('../processes/runtime/choose-runtime.ts');
   const runtime = await runtimeForNode(layout, node);
@@ -38,7 +40,10 @@ async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletS
   };
 }
 
-/** Kubernetes' port, at which Prometheus expects kubelets. Nodes in this machine's network share their addresses, and take any free one. */
+/**
+ * Kubernetes' port, at which Prometheus expects kubelets.
+ * Nodes in this machine's network share their addresses, and take any free one.
+ */
 const kubeletPort = 10_250;
 /** Less than the time that a process gets to stop. */
 const podsEndWithinMs = 5000;
@@ -65,7 +70,10 @@ export interface StartedNode {
   readonly podsEndMs: number;
 }
 
-/** Starts a node's kubelet and its pods' connections in this process. `inNode` is true if the process is in the node's own namespaces. */
+/**
+ * Starts a node's kubelet and its pods' connections in this process. `inNode` is true if the process is in the node's
+ * own namespaces.
+ */
 export async function startNode(layout: Layout, node: NodePlace, inNode: boolean, log: Log): Promise<StartedNode> {
   // each process loads only its own code, which saves memory
   const { createKubeClient } = await import('../../client/kube-client.ts');

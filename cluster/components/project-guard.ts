@@ -9,7 +9,10 @@ import { hasLostProject } from '../state/project/origin.ts';
 
 const checkMs = 2000;
 
-/** Stops the cluster when its project is deleted or moved, so that it does not keep its ports unseen. It runs in the balancer. */
+/**
+ * Stops the cluster when its project is deleted or moved, so that it does not keep its ports unseen.
+ * It runs in the balancer.
+ */
 export function projectGuard({ dataDir }: Layout): Part {
   let cancel = (): void => {};
   const failed = new Promise<Error>((fail) => {

@@ -11,7 +11,10 @@ import { notedDamageOf, stateOf } from '../processes/processes.ts';
 
 const periodMs = 3000;
 
-/** True if a replica has ended because of damage, or if a healing is unfinished. A new member that a user has stopped stays down. */
+/**
+ * True if a replica has ended because of damage, or if a healing is unfinished.
+ * A new member that a user has stopped stays down.
+ */
 const hasWork = (layout: Layout): boolean =>
   layout.replicas.some(({ name, dir }) =>
     isRejoining(layout, name)
@@ -19,7 +22,10 @@ const hasWork = (layout: Layout): boolean =>
       : notedDamageOf(layout, name) !== undefined && damageToHeal(layout, name) !== undefined,
   );
 
-/** Heals replicas that find damage while they run, or that had no healthy majority at their start. Only the balancer does this. */
+/**
+ * Heals replicas that find damage while they run, or that had no healthy majority at their start.
+ * Only the balancer does this.
+ */
 export function replicaHealer(layout: Layout, log: Log): Part {
   const { dataDir } = layout;
   const latest = latestLayout(layout);

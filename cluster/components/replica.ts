@@ -39,7 +39,8 @@ const ownFirst = (layout: Layout, replica: ReplicaPlace): ReplicaPlace[] => [
 /** A cluster of one can grow to seven at once. */
 const maxLearners = 6;
 /** The time for running requests when the process stops, and when only its API server does. */
-const [stopGraceMs, handOverGraceMs] = [1000, 10_000];
+const stopGraceMs = 1000;
+const handOverGraceMs = 10_000;
 
 export interface ReplicaOptions extends ComponentSettings {
   readonly controllers?: ComponentOptions['controllers'] | undefined;
@@ -152,8 +153,9 @@ async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServer
 }
 
 /**
- * Returns the connections to the nodes. Nodes with real containers have their own network, and the balancer connects it with this machine's. Pods reach all
- * API servers at one address, and API servers reach nodes, pods and Services through a proxy.
+ * Returns the connections to the nodes. Nodes with real containers have their own network, and the balancer connects it
+ * with this machine's. Pods reach all API servers at one address, and API servers reach nodes, pods and Services
+ * through a proxy.
  */
 function networkOf(
   layout: Layout,
@@ -203,8 +205,8 @@ async function storeOf(layout: Layout, replica: ReplicaPlace, options: ReplicaOp
 }
 
 /**
- * Starts a whole replica in this process: the store member, the API server, and in threads the controllers and the scheduler while it holds
- * their Leases. The parts use the same protocols as between processes.
+ * Starts a whole replica in this process: the store member, the API server, and in threads the controllers and the
+ * scheduler while it holds their Leases. The parts use the same protocols as between processes.
  */
 export async function startReplica(
   layout: Layout,

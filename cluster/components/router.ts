@@ -17,7 +17,10 @@ import { logBound } from './log-bound.ts';
 import { onceNftIsInstalled } from './once-nft-is-installed.ts';
 import { dieLoudly, liveUntilSignal } from '../processes/lifecycle/process-life.ts';
 
-/** Runs the process that connects the pods of real nodes with the API, names and addresses outside. It runs in the network around all nodes. */
+/**
+ * Runs the process that connects the pods of real nodes with the API, names and addresses outside.
+ * It runs in the network around all nodes.
+ */
 export async function runRouter(dataDir: string): Promise<void> {
   process.title = `kuorum ${routerName}`;
   const layout = loadState(dataDir);

@@ -36,7 +36,9 @@ export const interfaceHosts = (): string[] =>
 export const hostsOf = ({ named }: Listening, found = interfaceHosts()): string[] =>
   [...new Set([...named, ...found])].slice(0, hostsMax);
 
-/** Returns the newest record of each machine in `keys`. This machine's record gets a higher stamp unless it is right. */
+/**
+ * Returns the newest record of each machine in `keys`. This machine's record gets a higher stamp unless it is right.
+ */
 export function mergeAddresses(
   all: readonly Address[],
   keys: readonly string[],

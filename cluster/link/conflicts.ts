@@ -13,15 +13,18 @@ export interface RecoveryNews {
 }
 
 /**
- * A recovery assumes that the majority is gone. If that majority has served since, the assumption was wrong, and the recovered side
- * must stop. Otherwise this machine is behind.
+ * A recovery assumes that the majority is gone. If that majority has served since, the assumption was wrong, and the
+ * recovered side must stop. Otherwise this machine is behind.
  */
 export function answerToRecovery(news: RecoveryNews): 'overrule' | 'wait' | 'stop' {
   if (news.isServing) return 'overrule';
   return news.servedAgoMs < news.recoveredAgoMs || !news.isFromReplica ? 'wait' : 'stop';
 }
 
-/** True if `teller` wants to end a cluster that works without it. After a real removal, the other machines disconnect, too. */
+/**
+ * True if `teller` wants to end a cluster that works without it.
+ * After a real removal, the other machines disconnect, too.
+ */
 export const isOutvoted = (table: MachineTable, teller: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== teller.key && works(machine));
 

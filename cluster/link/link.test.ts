@@ -20,7 +20,9 @@ const host = '127.0.0.1';
 const waitMs = 60_000;
 t.setTimeout(10 * waitMs);
 
-/** Three links on loopback. `a` has a replica, and learns the others' addresses only from them, so it cannot dial first. */
+/**
+ * Three links on loopback. `a` has a replica, and learns the others' addresses only from them, so it cannot dial first.
+ */
 async function threeLinks(t: Test) {
   const folder = t.testdir();
   const identities = await Promise.all(['a', 'b', 'c', 'stranger'].map((name) => ensureIdentity(join(folder, name))));
@@ -88,12 +90,12 @@ async function listening(t: Test, serve: (socket: Socket) => unknown): Promise<n
 
 void t.test('streams of a pool use a connection one after another, however they end', async (t) => {
   const dial = (port: unknown) => connect({ host, port: Number(port), allowHalfOpen: true }).on('error', () => {});
-  const [echo, rude] = [
-    await listening(t, (socket) => socket.pipe(socket)),
-    await listening(t, (socket) => socket.resetAndDestroy()),
-  ];
+  const echo = await listening(t, (socket) => socket.pipe(socket));
+  const rude = await listening(t, (socket) => socket.resetAndDestroy());
   const far = await listening(t, (connection) => servePool(connection, dial));
-  let [dials, target, passed] = [0, 0, Promise.resolve()];
+  let dials = 0;
+  let target = 0;
+  let passed = Promise.resolve();
   const pool = new StreamPool(() => Promise.resolve((dials++, dial(far))));
   t.teardown(() => pool.close());
   const near = await listening(t, (client) => (passed = pool.pass(client, String(target))));

@@ -88,7 +88,9 @@ export class Link {
     const file = readAddressFile(path);
     if (file === undefined)
       throw new UserError(`${path} is missing. Restore it, or run \`kuorum reset\` and join again`);
-    [this.#options, this.#table, this.#file] = [options, options.table, file];
+    this.#options = options;
+    this.#table = options.table;
+    this.#file = file;
   }
 
   get table(): Machines {
@@ -153,7 +155,9 @@ export class Link {
     return key === this.#table.own || this.#peers.get(key)?.isUp === true;
   }
 
-  /** Returns the addresses at this end and the other end of the newest connection to a machine; none before the first. */
+  /**
+   * Returns the addresses at this end and the other end of the newest connection to a machine; none before the first.
+   */
   pathTo({ key }: Machine): string[] {
     return this.#peers.get(key)?.path.split(' ') ?? [];
   }

@@ -1,6 +1,7 @@
 /**
- * Finds machines on the local network when nobody knows their addresses. `kuorum machine find` broadcasts the key of each missing
- * machine by UDP, and the link with that key echoes it. An echo is only a hint: the TLS connection that follows proves the key.
+ * Finds machines on the local network when nobody knows their addresses. `kuorum machine find` broadcasts the key of
+ * each missing machine by UDP, and the link with that key echoes it. An echo is only a hint: the TLS connection that
+ * follows proves the key.
  */
 import { type Socket, createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -17,7 +18,9 @@ const echoOf = (key: string): string => `kuorum! ${key}`;
 /** The UDP port with the link's own number belongs to VXLAN. */
 const searchPortOf = (linkPort: number): number => (linkPort % 65_535) + 1;
 
-/** Answers searches for this key until the socket is closed. If the port is taken, only its address finds this machine. */
+/**
+ * Answers searches for this key until the socket is closed. If the port is taken, only its address finds this machine.
+ */
 export function answerSearches(key: string, linkPort: number, host?: string): Socket {
   const socket = createSocket('udp4');
   socket.on('error', () => {});

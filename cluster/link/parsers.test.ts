@@ -7,7 +7,8 @@ import { readMessage, sendMessage } from './messages.ts';
 import { isTable } from './shapes.ts';
 import { parseToken, tokenText } from './token.ts';
 
-const [k1, k2] = ['k'.repeat(43), 'l'.repeat(43)];
+const k1 = 'k'.repeat(43);
+const k2 = 'l'.repeat(43);
 const token = {
   hosts: ['198.51.100.1', 'fd00::1', 'a.example'],
   port: 6445,

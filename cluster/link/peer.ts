@@ -48,8 +48,8 @@ const pathOf = ({ localAddress, remoteAddress }: Socket): string =>
   `${localAddress} ${remoteAddress}`.replaceAll('::ffff:', '');
 
 /**
- * Another machine. Each stream to it is a connection of its own, so that bulk never delays a heartbeat. If only the other
- * machine can dial, it does so on request:
+ * Another machine. Each stream to it is a connection of its own, so that bulk never delays a heartbeat.
+ * If only the other machine can dial, it does so on request:
  *
  *     channel  ── {callBack: id} ──▶
  *     stream   ◀── {service: 'call-back', id} ──   then  ── {service: …} ──▶
@@ -193,7 +193,10 @@ export class Peer {
     this.#isDialing = false;
   }
 
-  /** Adds a channel, and ends the silent ones. Streams end if no channel has their path, or if the other side has given them up. */
+  /**
+   * Adds a channel, and ends the silent ones.
+   * Streams end if no channel has their path, or if the other side has given them up.
+   */
   #add(channel: Channel, epoch: unknown): void {
     for (const old of this.#channels) {
       if (old.isDialed !== channel.isDialed && old.missedTicks < silentTicks) continue;
@@ -207,7 +210,10 @@ export class Peer {
     this.#endStreams((path) => isRemembered && [...this.#channels].some((each) => each.path === path));
   }
 
-  /** Returns the channel of another process with the same key, if that still answers. After a restart, the former one does not. */
+  /**
+   * Returns the channel of another process with the same key, if that still answers.
+   * After a restart, the former one does not.
+   */
   async #twinOf({ run }: Channel): Promise<Channel | undefined> {
     const others = (): Channel[] => this.#live().filter((each) => each.run !== undefined && each.run !== run);
     if (run === undefined) return undefined;

@@ -13,7 +13,10 @@ import { messageBytesMax, readMessage, strangerBytesMax } from './messages.ts';
 const ALPNProtocols = ['kuorum-link/1'];
 /** The time for a handshake and the first message. */
 export const openingMs = 10_000;
-/** Beyond this number, the oldest connection that has not shown a known key ends. So strangers cannot lock machines out by waiting. */
+/**
+ * Beyond this number, the oldest connection that has not shown a known key ends.
+ * So strangers cannot lock machines out by waiting.
+ */
 export const strangersMax = 256;
 const connectionsMax = 20_000;
 /** The head start of each address over the next one. */
@@ -43,11 +46,15 @@ const originOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =
   `${remoteAddress} ${remotePort} ${localAddress}`;
 
 export async function openPort(options: PortOptions): Promise<Port> {
-  /** the connections that have not opened a stream with a known key, the oldest first. Each ends after `openingMs` unless `cancel` is called */
+  /**
+   * the connections that have not opened a stream with a known key, the oldest first.
+   * Each ends after `openingMs` unless `cancel` is called
+   */
   const strangers = new Map<string, { readonly raw: Socket; readonly cancel: () => void }>();
   const all = new Set<Socket>();
   const greet = async (socket: TLSSocket): Promise<void> => {
-    const [key, origin] = [keyOfPeer(socket), originOf(socket)];
+    const key = keyOfPeer(socket);
+    const origin = originOf(socket);
     const stranger = strangers.get(origin);
     if (key === '') return void socket.destroy();
     const isKnown = options.isKnown(key);
@@ -110,7 +117,9 @@ async function dialHost(own: Identity, key: string, host: string, port: number, 
   }
 }
 
-/** Connects to the machine with this key, at the first address that works. The error names each address with its fault. */
+/**
+ * Connects to the machine with this key, at the first address that works. The error names each address with its fault.
+ */
 export async function dialMachine(own: Identity, key: string, place: Place, timeoutMs: number): Promise<TLSSocket> {
   const over = new AbortController();
   const cancel = systemClock.after(timeoutMs, () => over.abort());

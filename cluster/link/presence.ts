@@ -1,6 +1,12 @@
-/** A machine is silent after this many ticks without a message. Ticks, unlike time, do not pass while this process is held up. */
+/**
+ * A machine is silent after this many ticks without a message.
+ * Ticks, unlike time, do not pass while this process is held up.
+ */
 export const silentTicks = 5;
-/** Each silence costs new handshakes, which would keep a busy machine silent. So the limit doubles after each short one, up to this. */
+/**
+ * Each silence costs new handshakes, which would keep a busy machine silent.
+ * So the limit doubles after each short one, up to this.
+ */
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;
 

@@ -1,6 +1,7 @@
 /**
- * Lets streams use connections one after another. Clients try a dead or busy server many times a second, and a handshake for each try would
- * keep both machines busy. A stream has its connection to itself, so that none waits for another. Each side sends:
+ * Lets streams use connections one after another. Clients try a dead or busy server many times a second, and a
+ * handshake for each try would keep both machines busy. A stream has its connection to itself, so that none waits for
+ * another. Each side sends:
  *
  *     {name}, only the client  ──▶  length and bytes, …  ──▶  0 if its socket has no more  ──▶  -1 when its socket has closed
  */
@@ -8,7 +9,8 @@ import type { Socket } from 'node:net';
 import { messageBytesMax, readBytes, readMessage, sendMessage } from './messages.ts';
 
 const idleMax = 16;
-const [endMark, closeMark] = [0, -1];
+const endMark = 0;
+const closeMark = -1;
 
 function framed(mark: number, bytes: Buffer = Buffer.alloc(0)): Buffer {
   const frame = Buffer.concat([Buffer.alloc(4), bytes]);
@@ -22,7 +24,10 @@ const drained = (socket: Socket): Promise<void> =>
     socket.on('drain', done).on('close', done);
   });
 
-/** Passes bytes at the pace of the slower side, until both sockets have closed. Then the connection is free, unless it has ended. */
+/**
+ * Passes bytes at the pace of the slower side, until both sockets have closed.
+ * Then the connection is free, unless it has ended.
+ */
 async function carry(connection: Socket, socket: Socket): Promise<void> {
   const send = (frame: Buffer): boolean => !connection.writable || connection.write(frame);
   const abort = (): void => void socket.destroy();
@@ -84,7 +89,10 @@ export class StreamPool {
   }
 }
 
-/** Serves the other end of a pool's connection. `connect` returns undefined for a name that the other machine may not use. */
+/**
+ * Serves the other end of a pool's connection. `connect` returns undefined for a name that the other machine may not
+ * use.
+ */
 export async function servePool(connection: Socket, connect: (name: unknown) => Socket | undefined): Promise<void> {
   try {
     for (let socket; (socket = connect((await readMessage(connection))['name']));) await carry(connection, socket);

@@ -1,7 +1,10 @@
 import { UserError } from '../../base/user-error.ts';
 import { hostsMax, isCount, isHost, isKey, isPort, list, object, yesOrNo } from './shapes.ts';
 
-/** The content of a token of `kuorum invite`. The inviter has its own record of role and expiry, so a changed token gains nothing. */
+/**
+ * The content of a token of `kuorum invite`.
+ * The inviter has its own record of role and expiry, so a changed token gains nothing.
+ */
 export interface Token {
   readonly hosts: readonly string[];
   readonly port: number;

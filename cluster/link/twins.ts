@@ -29,7 +29,9 @@ export function noteCopy(dataDir: string, of: string, host: string): void {
   writeWholeSync(fileOf(dataDir), JSON.stringify([...others, { of, host, atMs: systemClock.nowMs() }]));
 }
 
-/** Returns a former address of this machine at which its key still answers. Call it before this machine opens its port. */
+/**
+ * Returns a former address of this machine at which its key still answers. Call it before this machine opens its port.
+ */
 export async function findOriginal(identity: Identity, file: AddressFile): Promise<string | undefined> {
   const own = file.addresses.find(({ key }) => key === identity.key);
   const present = [...file.named, ...interfaceHosts()];

@@ -92,7 +92,9 @@ async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInvit
   return (await Promise.all(asked.filter((machine) => link.isUp(machine)).map(ask))).flat()[0];
 }
 
-/** If the newcomer names its port, this makes all checks of `admit`: a majority must answer, and reach a new replica. */
+/**
+ * If the newcomer names its port, this makes all checks of `admit`: a majority must answer, and reach a new replica.
+ */
 export async function offer(host: Host, key: string, opening: Opening): Promise<Offer> {
   const layout = host.layout();
   const { config, dataDir } = layout;

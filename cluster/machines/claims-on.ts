@@ -6,7 +6,9 @@ import type { Layout } from '../state/layout/layout.ts';
 import { adminClient } from '../state/pki/admin-client.ts';
 import { awaitedMachines } from '../processes/other-machines.ts';
 
-/** Returns the claims whose volumes are folders of this machine, as `namespace/name`. None if the API does not answer. */
+/**
+ * Returns the claims whose volumes are folders of this machine, as `namespace/name`. None if the API does not answer.
+ */
 export async function claimsOn(layout: Layout, machine: string): Promise<string[]> {
   if (layout.config.machines === undefined || awaitedMachines(layout).length > 0) return [];
   const client = adminClient(layout, [layout.balancerUrl], 'kuorum-machine');

@@ -10,7 +10,10 @@ import type { Host } from './admission.ts';
 
 const servedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'served');
 
-/** Records that the cluster serves while a machine with a replica is away, because that machine may recover alone meanwhile. */
+/**
+ * Records that the cluster serves while a machine with a replica is away, because that machine may recover alone
+ * meanwhile.
+ */
 export async function noteServing({ layout, link }: Host): Promise<void> {
   const isAway = (machine: Machine): boolean => machine.replicas.length > 0 && !link.isUp(machine);
   if (layout().replicas.length === 0 || !link.table.machines.some(isAway)) return;

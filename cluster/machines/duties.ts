@@ -1,4 +1,7 @@
-/** What a machine's link does by itself. Each duty looks at the table first, so an idle cluster pays nothing, and each can repeat. */
+/**
+ * What a machine's link does by itself.
+ * Each duty looks at the table first, so an idle cluster pays nothing, and each can repeat.
+ */
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
@@ -102,7 +105,8 @@ const ofVoters =
 
 /** Lets a duty rest for `pauseMs` after each success, unless the table changes. */
 function seldom(pauseMs: number, duty: Duty): Duty {
-  let [version, dueMs] = [0, 0];
+  let version = 0;
+  let dueMs = 0;
   return async (host, own, log) => {
     const now = host.link.table.version;
     if (version === now && systemClock.monotonicMs() < dueMs) return;

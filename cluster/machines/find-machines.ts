@@ -1,4 +1,7 @@
-/** `kuorum machine find`: gets the new addresses of others from the user, and from the local network. The link passes them on as any other news. */
+/**
+ * `kuorum machine find`: gets the new addresses of others from the user, and from the local network.
+ * The link passes them on as any other news.
+ */
 import { join } from 'node:path';
 import { hostPort } from '../../base/net/host-port.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -30,7 +33,10 @@ export interface FoundMachine {
   readonly host: string;
 }
 
-/** Resolves with the machines at these addresses, and the other missing ones of the local network. A machine's key shows which one it is. */
+/**
+ * Resolves with the machines at these addresses, and the other missing ones of the local network.
+ * A machine's key shows which one it is.
+ */
 export async function findMachines(layout: Layout, texts: readonly string[]): Promise<FoundMachine[]> {
   const { machines } = layout.config;
   refuseRemoved(layout.config);

@@ -158,7 +158,9 @@ export async function invite(before: Layout, options: InviteOptions, say: Say): 
     await startOne(layout, name);
   }
   if (before.config.machines === undefined) await labelNodes(layout);
-  const [secret, untilMs, { isReplica }] = [newSecret(), systemClock.nowMs() + options.lifeMs, options];
+  const secret = newSecret();
+  const untilMs = systemClock.nowMs() + options.lifeMs;
+  const { isReplica } = options;
   saveInvitation(dataDir, { id: hashOf(secret), isReplica, untilMs });
   return tokenText({ hosts, port: listening.port, key, secret, isReplica, untilMs });
 }

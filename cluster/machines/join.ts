@@ -1,5 +1,6 @@
 /**
- * The newcomer's side of a join. cluster.json is written last; before that, the same token and key continue the join, and after it `kuorum up`:
+ * The newcomer's side of a join. cluster.json is written last; before that, the same token and key continue the join,
+ * and after it `kuorum up`:
  *
  *     make a key ──▶ offer ──▶ check ──▶ admit ──▶ certificates ──▶ cluster.json
  */

@@ -1,6 +1,7 @@
 /**
- * With `network.vxlan`, the kernel carries the packets of pods between two machines that both ask for it and have no NAT between them.
- * Each pair has a VXLAN device at either end. It is made in the machine's own network, where its UDP socket stays, and lives beside the nodes:
+ * With `network.vxlan`, the kernel carries the packets of pods between two machines that both ask for it and have no
+ * NAT between them. Each pair has a VXLAN device at either end. It is made in the machine's own network, where its UDP
+ * socket stays, and lives beside the nodes:
  *
  *     node-1 ── router's network: kuorum-vx3 ┄┄ eth0 ══ UDP ══ eth0 ┄┄ kuorum-vx1 ── node-3
  *
@@ -27,7 +28,8 @@ export interface KernelWay {
 /** Marks the devices, so that one command removes those that an earlier link has left. */
 const group = 0x6b;
 /** No interface has these addresses. They only select the hardware address of the other end. */
-const [nextHop, nextHopV6] = ['169.254.3.1', 'fe80::1'];
+const nextHop = '169.254.3.1';
+const nextHopV6 = 'fe80::1';
 
 const deviceOf = ({ other }: KernelWay): string => `kuorum-vx${other.node}`;
 const hardwareOf = ({ node }: End): string => `02:6b:00:00:01:${node.toString(16).padStart(2, '0')}`;

@@ -1,4 +1,7 @@
-/** The entry for the commands `invite`, `join`, `leave`, `machine remove` and `image load`. A cluster of one machine never loads it. */
+/**
+ * The entry for the commands `invite`, `join`, `leave`, `machine remove` and `image load`.
+ * A cluster of one machine never loads it.
+ */
 export { parseToken } from '../link/token.ts';
 export { type MachineChoices, invite } from './invite.ts';
 export { type JoinOptions, describeJoin, joinCluster } from './join.ts';

@@ -1,6 +1,6 @@
 /**
- * Makes the replicas and nodes of other machines appear on this one, at the ports and sockets that they have at home. So no other
- * component knows a machine's address:
+ * Makes the replicas and nodes of other machines appear on this one, at the ports and sockets that they have at home.
+ * So no other component knows a machine's address:
  *
  *     replica-1 ──▶ 127.0.0.1:6485 ──▶ link ═══▶ link ──▶ 127.0.0.1:6485, replica-4
  */
@@ -23,7 +23,10 @@ export interface Mirrored {
   readonly name: string;
   /** a port of loopback, or the path of a unix socket */
   readonly at: number | string;
-  /** true for the store's ports. Their streams end as soon as the machine is silent, so that members and their clients turn to others */
+  /**
+   * true for the store's ports.
+   * Their streams end as soon as the machine is silent, so that members and their clients turn to others
+   */
   readonly isOfStore?: true;
 }
 
@@ -60,7 +63,8 @@ export class Mirror {
   #last = Promise.resolve();
 
   constructor(link: Link, log: Log) {
-    [this.#link, this.#log] = [link, log];
+    this.#link = link;
+    this.#log = log;
   }
 
   /** True if a port could not be opened, so that `follow` should run again. */

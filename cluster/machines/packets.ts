@@ -3,7 +3,8 @@ import { familyItems } from '../../base/net/ip-block.ts';
 import { parseIp } from '../../base/net/ip-address.ts';
 import type { NodePlace } from '../state/layout/layout.ts';
 
-const [etherTypeAt, ipAt] = [20, 22];
+const etherTypeAt = 20;
+const ipAt = 22;
 /** The position and length of the destination, by EtherType. */
 const destinations: ReadonlyMap<number, readonly [at: number, bytes: number]> = new Map([
   [0x0800, [ipAt + 16, 4]],
@@ -71,7 +72,9 @@ export class PacketSplitter {
       const whole = this.#parts.length === 1 ? part : Buffer.concat(this.#parts);
       const length = this.#isLength ? whole.readUInt16BE() : 0;
       if (!this.#isLength) this.#take(whole);
-      [this.#parts, this.#missing, this.#isLength] = [[], length || 2, length === 0];
+      this.#parts = [];
+      this.#missing = length || 2;
+      this.#isLength = length === 0;
     }
   }
 }

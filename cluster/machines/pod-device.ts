@@ -6,7 +6,9 @@ import { searchPath } from '../../base/system/programs.ts';
 import { linkedMtu } from '../state/config/machine-table.ts';
 
 const device = 'kuorum-link';
-const [deviceAddress, socketAddress, port] = ['169.254.2.1', '169.254.2.2', 4789];
+const deviceAddress = '169.254.2.1';
+const socketAddress = '169.254.2.2';
+const port = 4789;
 /** All machines' devices have this address, so they need no ARP. */
 const hardwareAddress = '02:6b:00:00:00:01';
 /** The last byte of the sender's hardware address. A device drops packets that bear its own. */
@@ -60,7 +62,9 @@ export class PodDevice {
   #routed: readonly string[] = [];
 
   private constructor(outer: number, holder: ChildProcess, socket: Socket) {
-    [this.#outer, this.#holder, this.#socket] = [outer, holder, socket];
+    this.#outer = outer;
+    this.#holder = holder;
+    this.#socket = socket;
   }
 
   /** `outer` is a process in that network. `take` gets the packets that leave it. */

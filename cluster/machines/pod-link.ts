@@ -1,6 +1,7 @@
 /**
- * Carries the packets of pods and nodes between machines. A VXLAN device beside the nodes hands them to a UDP socket of this process,
- * which sends them over the link. The kernel would drop VXLAN packets for its own network, so both ends of that short way have their own:
+ * Carries the packets of pods and nodes between machines. A VXLAN device beside the nodes hands them to a UDP socket of
+ * this process, which sends them over the link. The kernel would drop VXLAN packets for its own network, so both ends
+ * of that short way have their own:
  *
  *     node-1 ── router's network: kuorum-link ┄┄ device's network ── socket's network ┄┄ this process ═══▶ other machine
  */
@@ -37,7 +38,8 @@ export class PodLink {
   #device: PodDevice | undefined;
 
   constructor(host: Host, log: Log) {
-    [this.#host, this.#log] = [host, log];
+    this.#host = host;
+    this.#log = log;
   }
 
   /** Follows the table, and the network of this machine's nodes, which ends with the last of them. */
@@ -85,11 +87,14 @@ export class PodLink {
       return isDirect && node !== undefined ? { address, node } : undefined;
     };
     const [local, remote] = link.pathTo(machine);
-    const [own, other] = [endOf(ownMachine(link.table)!, local), endOf(machine, remote)];
+    const own = endOf(ownMachine(link.table)!, local);
+    const other = endOf(machine, remote);
     return own && other && { own, other, ranges };
   }
 
-  /** Two machines that cannot dial each other send through one with a replica. A packet takes at most one such detour. */
+  /**
+   * Two machines that cannot dial each other send through one with a replica. A packet takes at most one such detour.
+   */
   #send(packet: Buffer, mayDetour: boolean): void {
     const { link } = this.#host;
     const target = this.#routes.find(packet);

@@ -15,7 +15,9 @@ import { changeTable } from './stored-table.ts';
 
 const planMs = 60_000;
 
-/** The options for a change that runs in the link. It does not wait for other changes, because its caller tries again. */
+/**
+ * The options for a change that runs in the link. It does not wait for other changes, because its caller tries again.
+ */
 export const optionsOfLink = ({ layout, link }: Host, what: string): RunOptions => ({
   what,
   turnTimeoutMs: 0,
@@ -60,7 +62,9 @@ export async function planRemoval(layout: Layout, name: string): Promise<{ gone:
   throw new UserError(`the cluster has no machine "${name}". ${known}`);
 }
 
-/** Plans `kuorum leave`: the pods move away, and another machine removes this one. The caller then deletes the files. */
+/**
+ * Plans `kuorum leave`: the pods move away, and another machine removes this one. The caller then deletes the files.
+ */
 export async function planLeave(layout: Layout): Promise<Step[]> {
   const { machines } = layout.config;
   if (machines === undefined || machines.machines.every(({ key }) => key === machines.own)) {

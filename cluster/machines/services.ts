@@ -33,7 +33,9 @@ export type Service = (socket: Socket, from: Machine, opening: Opening) => void;
 
 const simulatedSocket = ({ runDir }: Layout): string => socketIn(runDir, 'simulated');
 
-/** Returns the socket through which a node's pods are reached. Pods may outlive their kubelet; then it is the router's. */
+/**
+ * Returns the socket through which a node's pods are reached. Pods may outlive their kubelet; then it is the router's.
+ */
 function socketOfNode(layout: Layout, name: string): string | undefined {
   const node = layout.nodes.find((each) => each.name === name);
   if (node === undefined) return undefined;
@@ -105,7 +107,8 @@ export async function serveSimulatedNodes({ layout }: Host): Promise<Part> {
     dial: ({ host, port }) => {
       const node = layout().nodes.find(({ addresses }) => addresses.includes(host));
       if (node === undefined) throw new DialError(403, `pods are simulated there: no process runs at ${host}`);
-      const [{ pid }, last] = [stateOf(layout(), node.name), known.get(node.name)];
+      const { pid } = stateOf(layout(), node.name);
+      const last = known.get(node.name);
       const isKubelet =
         pid !== undefined && ((last?.pid === pid && last.port === port) || portOwner(port)?.pid === pid);
       if (!isKubelet) throw new DialError(502, `${node.name} is not running, or has no port ${port}`);

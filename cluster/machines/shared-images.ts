@@ -1,6 +1,6 @@
 /**
- * `kuorum image load` keeps the archive in the cluster's folder, and the other machines fetch it from there: at once, or when they next connect.
- * For each name the last load wins.
+ * `kuorum image load` keeps the archive in the cluster's folder, and the other machines fetch it from there: at once,
+ * or when they next connect. For each name the last load wins.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -42,7 +42,8 @@ const isArchives = list(
   }),
   1000,
 );
-const [listMs, loadMs] = [30_000, 1_800_000];
+const listMs = 30_000;
+const loadMs = 1_800_000;
 
 const folderOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'images');
 const fileOf = (layout: Layout, id: string, ending: 'tar' | 'json'): string =>

@@ -1,4 +1,7 @@
-/** A worker makes its keys itself, and a machine with a replica signs them. That machine alone decides what the certificates say. */
+/**
+ * A worker makes its keys itself, and a machine with a replica signs them.
+ * That machine alone decides what the certificates say.
+ */
 import { generateKeyPairSync } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';
 import type { Machine } from '../state/config/machine-table.ts';

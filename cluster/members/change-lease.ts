@@ -1,6 +1,7 @@
 /**
- * Lets one change of members or versions run at a time on all machines. The holder keeps its name in a key of the store, under a lease
- * of etcd's kind, so the key vanishes after a crash. On a single machine, the cluster's lock does this job.
+ * Lets one change of members or versions run at a time on all machines. The holder keeps its name in a key of the
+ * store, under a lease of etcd's kind, so the key vanishes after a crash. On a single machine, the cluster's lock does
+ * this job.
  */
 import { sleep, systemClock } from '../../base/clock.ts';
 import { processStartOf } from '../../base/system/process-table.ts';
@@ -34,7 +35,9 @@ interface Holder {
   readonly id: string;
 }
 
-/** Repeats `attempt` while the lease is taken, and says for whom it waits. The refusal may come from another machine. */
+/**
+ * Repeats `attempt` while the lease is taken, and says for whom it waits. The refusal may come from another machine.
+ */
 export async function inTurn<T>(attempt: () => Promise<T>, say: Say, timeoutMs = turnTimeoutMs): Promise<T> {
   const endMs = systemClock.monotonicMs() + timeoutMs;
   for (let told = ''; ; await sleep(pollMs)) {

@@ -14,9 +14,9 @@ interface StoreError extends Error {
 }
 
 /**
- * Describes the damage if this error of a member proves that its data is damaged. A full disk, missing rights, a newer format and the data
- * of another cluster are no damage: a new member would not fix their cause. `isInTable` means that the table of machines wants this replica
- * as a member.
+ * Describes the damage if this error of a member proves that its data is damaged. A full disk, missing rights, a newer
+ * format and the data of another cluster are no damage: a new member would not fix their cause. `isInTable` means that
+ * the table of machines wants this replica as a member.
  */
 export function damageIn(error: unknown, isInTable = false): string | undefined {
   if (!(error instanceof Error)) return undefined;

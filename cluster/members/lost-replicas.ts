@@ -8,7 +8,10 @@ import { isRestored, startedReplicas, updateState } from '../state/layout/state.
 import { canHeal, damageToHeal, isRejoining } from './damage.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 
-/** True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and which a restored one has before its log. */
+/**
+ * True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and
+ * which a restored one has before its log.
+ */
 export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
 
 /** Returns the replicas that have or ever had a log. */

@@ -19,7 +19,10 @@ export function missingMajority(layout: Layout): string | undefined {
   return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${places.join(', ')}`;
 }
 
-/** Tells why the cluster would not serve while `component` restarts; undefined if it would. The link's restart cuts this machine off. */
+/**
+ * Tells why the cluster would not serve while `component` restarts; undefined if it would.
+ * The link's restart cuts this machine off.
+ */
 export function restartObstacle(
   layout: Layout,
   component: string,

@@ -6,7 +6,8 @@ import type { Layout } from '../state/layout/layout.ts';
 
 /**
  * The special roles of replicas, in <data-dir>/membership.json. A 'removed' one has left the cluster and never starts.
- * One that 'joins' has no data, and `kuorum up` adds it to the running ones. One that 'leaves' may still be a member, and runs no API server.
+ * One that 'joins' has no data, and `kuorum up` adds it to the running ones.
+ * One that 'leaves' may still be a member, and runs no API server.
  */
 export type ReplicaRole = 'removed' | 'joins' | 'leaves';
 export type ReplicaRoles = Readonly<Record<string, ReplicaRole>>;

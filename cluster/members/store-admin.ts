@@ -97,7 +97,10 @@ export class StoreAdmin {
     for (const { ID } of learners) await this.promote(ID);
   }
 
-  /** Makes a voter with one of these peer URLs the leader, unless one leads already. Resolves with true if the leader has changed. */
+  /**
+   * Makes a voter with one of these peer URLs the leader, unless one leads already.
+   * Resolves with true if the leader has changed.
+   */
   async handOver(toPeerUrls: readonly string[]): Promise<boolean> {
     let hasMoved = false;
     return this.#repeat(async () => {

@@ -50,8 +50,8 @@ export function checkCanLink({ config, fleet }: Layout): void {
 }
 
 /**
- * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a failed try does not fix
- * the ports. It does not check an existing cluster's settings again.
+ * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a
+ * failed try does not fix the ports. It does not check an existing cluster's settings again.
  */
 export async function checkConfig(layout: Layout, existing: Layout | undefined, say: Say): Promise<void> {
   const { config } = layout;

@@ -15,7 +15,9 @@ import {
   notedKeys,
 } from '../members/status/shared-settings.ts';
 
-/** Throws if the keys of `layout` do not fit those of the other machines. It asks them only if the keys have changed. */
+/**
+ * Throws if the keys of `layout` do not fit those of the other machines. It asks them only if the keys have changed.
+ */
 export async function checkKeys(layout: Layout, existing = layout): Promise<KeyHashes | undefined> {
   const others = otherMachines(layout.config.machines).filter(({ replicas }) => replicas.length > 0);
   const wanted = await configuredKeys(layout.config);
@@ -27,7 +29,9 @@ export async function checkKeys(layout: Layout, existing = layout): Promise<KeyH
   throw new UserError(`the encryption keys of flags.kube-apiserver have changed, and ${obstacle}. ${keyAdvice}`);
 }
 
-/** Runs in a replica before its API server reads the keys, because the file may have changed since a command checked it. */
+/**
+ * Runs in a replica before its API server reads the keys, because the file may have changed since a command checked it.
+ */
 export async function adoptKeys(layout: Layout): Promise<void> {
   const keys = await checkKeys(layout);
   const noted = notedKeys(layout) ?? (layout.config.machines ? undefined : {}); // a single machine may invite others later
@@ -40,8 +44,9 @@ const siblingsMs = 10_000;
 const turnMs = 2000;
 
 /**
- * Runs in a replica before its API server reloads the keys, and rejects while they do not fit those of the other machines. Two edits can
- * each fit the other machine's former keys and not its new ones, so the deciding check runs under the lease.
+ * Runs in a replica before its API server reloads the keys, and rejects while they do not fit those of the other
+ * machines. Two edits can each fit the other machine's former keys and not its new ones, so the deciding check runs
+ * under the lease.
  */
 export async function admitReloadedKeys(layout: Layout, text: string): Promise<void> {
   const wanted = await keysInText(text);

@@ -65,7 +65,9 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
   }
 }
 
-/** Refuses an external etcd that does not work, and a change of the store that would leave the cluster's data behind. */
+/**
+ * Refuses an external etcd that does not work, and a change of the store that would leave the cluster's data behind.
+ */
 export async function checkStore(config: ClusterConfig, existing: Layout | undefined, say: Say): Promise<void> {
   checkKeys(config);
   const wasOwn = existing !== undefined && hasOwnStore(existing.config);

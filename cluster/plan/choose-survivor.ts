@@ -38,7 +38,10 @@ function describe({ name, found }: Finding): string[] {
 export const survivorsOf = (findings: readonly Finding[]): Survivor[] =>
   findings.flatMap(({ found }) => (typeof found === 'string' ? [] : [found]));
 
-/** True if the remaining members have no quorum, either in the configuration at their start or in the last one of their logs. */
+/**
+ * True if the remaining members have no quorum, either in the configuration at their start or in the last one of their
+ * logs.
+ */
 function quorumLost({ commitConfState, confState }: Survivor, left: ReadonlySet<string>): boolean {
   return [commitConfState, confState]
     .flatMap(({ voters, votersOutgoing }) => [voters, votersOutgoing])
@@ -68,7 +71,10 @@ function losses(base: Survivor, baseName: string, left: ReadonlySet<string>): st
   ];
 }
 
-/** Returns the best member of a group that has a quorum. Others may belong to another cluster, for example after an interrupted restore. */
+/**
+ * Returns the best member of a group that has a quorum.
+ * Others may belong to another cluster, for example after an interrupted restore.
+ */
 function workingCluster(all: readonly Survivor[]): Survivor | undefined {
   const clusters = [...new Set(all.map(({ clusterId }) => clusterId))];
   const members = clusters.map((id) => all.filter(({ clusterId }) => clusterId === id));

@@ -31,7 +31,9 @@ async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Asked<
   return { state: 'no answer', why: 'it does not run, or its machine is silent' };
 }
 
-/** Asks the store and each replica. Needs a majority. A link passes `readTable`, which returns the table in the store. */
+/**
+ * Asks the store and each replica. Needs a majority. A link passes `readTable`, which returns the table in the store.
+ */
 export async function observeMembers(given: Layout, readTable?: () => Promise<Machines>): Promise<ObservedMembers> {
   const listed = await new StoreAdmin(given).list();
   const table = readTable ? await readTable() : findState(given.dataDir)?.config.machines;

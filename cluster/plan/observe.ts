@@ -16,7 +16,10 @@ import { hasRouter } from '../processes/own-components.ts';
 import { buildOf, everyComponent, notedDamageOf, runningComponents, stateOf } from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
 
-/** `lost`: a voter whose log is gone. `heals`: its damaged member was removed, and the new one does not vote yet. `left`: its removal is complete. */
+/**
+ * `lost`: a voter whose log is gone. `heals`: its damaged member was removed, and the new one does not vote yet.
+ * `left`: its removal is complete.
+ */
 export type Membership = ReplicaRole | 'lost' | 'heals' | 'left';
 
 /** The state of a cluster's parts on this machine. */

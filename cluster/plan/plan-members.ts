@@ -59,7 +59,10 @@ function startAdvice({ table }: ObservedMembers, names: readonly string[]): stri
   return `First start ${names.join(', ')} with \`kuorum up\`${machines ? ` on ${machines.map(({ name }) => name).join(', ')}` : ''}`;
 }
 
-/** Returns `leaving` with those that are down first. Throws unless the healthy voters stay a majority after each removal. */
+/**
+ * Returns `leaving` with those that are down first.
+ * Throws unless the healthy voters stay a majority after each removal.
+ */
 function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): string[] {
   const order = leaving.toSorted((a, b) => Number(isDown(observed, b)) - Number(isDown(observed, a)));
   let voters = votersIn(observed);
@@ -128,7 +131,10 @@ function promote(observed: ObservedMembers, replica: string): Step[] {
   return [{ do: 'promote', replicas: [replica] }];
 }
 
-/** All damaged members leave first. Then their replicas join one after another, because older versions allow one learner. */
+/**
+ * All damaged members leave first.
+ * Then their replicas join one after another, because older versions allow one learner.
+ */
 function heal(observed: ObservedMembers): Step[] {
   const { damaged, healing, views } = observed;
   const all = [...new Set([...healing, ...Object.keys(damaged)])];
@@ -249,7 +255,10 @@ export function planMembers(wish: MemberWish, observed: ObservedMembers): Step[]
   }
 }
 
-/** Returns the machine that removes `gone`: this one if it can. Throws if the cluster cannot do without `gone`, or if none answers. */
+/**
+ * Returns the machine that removes `gone`: this one if it can.
+ * Throws if the cluster cannot do without `gone`, or if none answers.
+ */
 export function removerOf(table: Machines, gone: Machine, answering: readonly string[]): Machine {
   const able = withoutMachine(table, gone.key).machines.filter(isVoting);
   const remover = able.find(({ key }) => key === table.own) ?? able.find(({ key }) => answering.includes(key));

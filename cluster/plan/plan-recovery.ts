@@ -19,8 +19,8 @@ const refusal = (why: string): UserError => new UserError(`Nothing was changed, 
 const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }) => name).join(' and ');
 
 /**
- * Throws if the answers of the other machines show that a recovery is not needed, or would lose writes that they have. Otherwise
- * returns the lines that tell the user what is known about them.
+ * Throws if the answers of the other machines show that a recovery is not needed, or would lose writes that they have.
+ * Otherwise returns the lines that tell the user what is known about them.
  */
 export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnData): string[] {
   const others = otherMachines(table);
@@ -74,7 +74,10 @@ export interface ObservedForRecovery {
   readonly reports: Reports;
 }
 
-/** Returns the lines for the user, and the step. There is no step if the data allows or needs no recovery; the lines say why. */
+/**
+ * Returns the lines for the user, and the step.
+ * There is no step if the data allows or needs no recovery; the lines say why.
+ */
 export function planRecovery(observed: ObservedForRecovery): {
   readonly report: readonly string[];
   readonly step: Extract<Step, { do: 'continue-alone' }> | undefined;

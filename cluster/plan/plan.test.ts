@@ -37,7 +37,8 @@ const healAny = 'heal any replica that finds its data damaged';
 const objects = "create the cluster's own objects where they are missing";
 const inApi = [objects, 'match the Node objects with nodes.count and nodes.groups'];
 const volumes = 'copy the volumes that the restored backup names and this cluster lacks';
-const [saveNew, certificates] = ['save the settings of a new cluster', 'make 2 certificates: admin, sa'];
+const saveNew = 'save the settings of a new cluster';
+const certificates = 'make 2 certificates: admin, sa';
 const noHealing = configOf('{healReplicas: false, nodes: {count: 1}}');
 
 const sized = (replicas: number, count = 1) => configOf(`{replicas: ${replicas}, nodes: {count: ${count}}}`);

@@ -111,7 +111,9 @@ function checkCanResize({ older }: Observed): void {
   );
 }
 
-/** Returns the steps from the observed cluster to the wanted one. Pure. Throws a UserError if no steps can get there. */
+/**
+ * Returns the steps from the observed cluster to the wanted one. Pure. Throws a UserError if no steps can get there.
+ */
 export function plan(wanted: Wanted, found: Observed): Plan {
   const { config, origin, snapshot } = wanted;
   const { stored, unfinished, dueCertificates } = found;

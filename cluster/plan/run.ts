@@ -89,7 +89,10 @@ export const changeMembers = (
     return run.oldData;
   });
 
-/** Heals one replica after another. The long wait before a promotion is outside the lock, so that users can start and stop replicas. */
+/**
+ * Heals one replica after another.
+ * The long wait before a promotion is outside the lock, so that users can start and stop replicas.
+ */
 async function heal(run: Run): Promise<void> {
   const { layout, lease, options } = run;
   if (Object.keys(damagedReplicas(layout)).length > 0) checkDamage(layout);
@@ -110,7 +113,10 @@ async function heal(run: Run): Promise<void> {
 export const healReplicas = (layout: Layout, options: RunOptions): Promise<void> =>
   withRun(layout, { ...options, what: 'the healing of a replica' }, heal);
 
-/** Performs the steps of a start. After a failed change of members it skips the other such steps, and the cluster keeps running as it is. */
+/**
+ * Performs the steps of a start.
+ * After a failed change of members it skips the other such steps, and the cluster keeps running as it is.
+ */
 async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise<readonly string[]> {
   const { layout } = run;
   const { faults } = run.outcome;
@@ -139,8 +145,8 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
 }
 
 /**
- * Performs the plan of a start. If the cluster does not work, stops the components that it has started, and rejects. Otherwise resolves with
- * a text for each faulty component, which names the next step.
+ * Performs the plan of a start. If the cluster does not work, stops the components that it has started, and rejects.
+ * Otherwise resolves with a text for each faulty component, which names the next step.
  */
 export async function runPlan(given: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
   const { wanted } = planned;

@@ -31,7 +31,10 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
   return { added: stored === undefined || !hasOwnStore(config) ? [] : kept.filter(isAdded), leaving };
 }
 
-/** Returns the steps that change the store's members. New ones come first, so that the store never has fewer copies than wanted. */
+/**
+ * Returns the steps that change the store's members.
+ * New ones come first, so that the store never has fewer copies than wanted.
+ */
 export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
   const { machines, replicas } = layout.config;
   const kept = layout.replicas.slice(0, machines ? undefined : replicas).map(({ name }) => name);

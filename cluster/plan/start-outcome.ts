@@ -13,7 +13,9 @@ interface StartOutcomeOptions {
   readonly progress: Progress;
 }
 
-/** Collects which components started. A failure ends the start only if the cluster cannot work without the component. */
+/**
+ * Collects which components started. A failure ends the start only if the cluster cannot work without the component.
+ */
 export class StartOutcome {
   /** the failed components with their last message and the next step */
   readonly faults = new Map<string, string>();
@@ -23,7 +25,10 @@ export class StartOutcome {
     this.#options = options;
   }
 
-  /** Waits for a component. `ready` resolves with the milliseconds that it took, and `next` is the advice if it rejects. Rejects too if the cluster cannot work without the component. */
+  /**
+   * Waits for a component. `ready` resolves with the milliseconds that it took, and `next` is the advice if it rejects.
+   * Rejects too if the cluster cannot work without the component.
+   */
   async add(component: string, what: string, ready: Promise<number>, next = this.#whatToDo(component)): Promise<void> {
     try {
       this.#options.progress(component, what, await ready);

@@ -57,7 +57,10 @@ function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined
   return isNew || dataBehind(description.config.dataDir) === dataBehind(place.folder) ? { file, description } : {};
 }
 
-/** Flags override cluster.yaml. An existing cluster takes the keys that have changed in the file, and keeps all other values. */
+/**
+ * Flags override cluster.yaml.
+ * An existing cluster takes the keys that have changed in the file, and keeps all other values.
+ */
 export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: string): WantedByUser {
   const existing = findState(dataDir)?.config;
   const last = originOf(dataDir);

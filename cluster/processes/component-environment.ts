@@ -8,8 +8,8 @@ export const componentEnvironment = {
 };
 
 /**
- * With NODE_EXTRA_CA_CERTS, Node.js parses all authorities at its start, which takes longer than the rest of it. Nodes need them only for pulls,
- * which read the variable themselves. So their processes start with it under another name.
+ * With NODE_EXTRA_CA_CERTS, Node.js parses all authorities at its start, which takes longer than the rest of it. Nodes
+ * need them only for pulls, which read the variable themselves. So their processes start with it under another name.
  */
 export const postponedAuthorities = (): Record<string, string | undefined> => ({
   NODE_EXTRA_CA_CERTS: undefined,

@@ -6,7 +6,10 @@ import { namespacesOf } from './real-nodes.ts';
 
 /** Sends signals to components. For a node with real containers, they go to all its processes. */
 
-/** Kills a component, and a node like a power cut. `kubeletOnly` keeps the containers running. Resolves with the process number when all processes have ended. */
+/**
+ * Kills a component, and a node like a power cut. `kubeletOnly` keeps the containers running.
+ * Resolves with the process number when all processes have ended.
+ */
 export async function killComponent(layout: Layout, component: string, kubeletOnly = false): Promise<number> {
   const node = namespacesOf(layout).initOf(component);
   if (kubeletOnly && !layout.nodes.some(({ name }) => name === component)) {
@@ -39,9 +42,13 @@ export const resumeComponent = (layout: Layout, component: string): Promise<numb
 
 /** As for nginx. Processes that do not know it yet ignore it. */
 const endClientsSignal = 'SIGWINCH';
-const [endClientsTimeoutMs, pollMs] = [30_000, 50];
+const endClientsTimeoutMs = 30_000;
+const pollMs = 50;
 
-/** Asks a running replica to finish its requests and to run only its member of the store. Resolves when it has done that. */
+/**
+ * Asks a running replica to finish its requests and to run only its member of the store.
+ * Resolves when it has done that.
+ */
 export async function endClients(layout: Layout, replica: string): Promise<void> {
   if (buildOf(layout, replica) === undefined) return;
   const deadlineMs = systemClock.monotonicMs() + endClientsTimeoutMs;

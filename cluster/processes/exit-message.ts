@@ -25,8 +25,8 @@ function wordsOf({ msg = '', error = '' }: LogLine): string {
 }
 
 /**
- * Finds out from the last lines of its log why a component ended: its message for the user, a signal, or its last error.
- * Undefined if the log does not tell.
+ * Finds out from the last lines of its log why a component ended: its message for the user, a signal, or its last
+ * error. Undefined if the log does not tell.
  */
 export function exitMessage(lines: readonly string[]): string | undefined {
   let isLast = true;

@@ -8,7 +8,10 @@ import type { HiddenPaths } from '../../node/runtime/hiding/path-rules.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { clustersFolder } from '../state/project/state-home.ts';
 
-/** Returns the path at each place at which this machine has mounted it. WSL2, for example, shows all files below /mnt/wslg/distro again. */
+/**
+ * Returns the path at each place at which this machine has mounted it.
+ * WSL2, for example, shows all files below /mnt/wslg/distro again.
+ */
 function everywhere(path: string): string[] {
   try {
     return allPathsOf(realpathSync(path), readFileSync('/proc/self/mountinfo', 'utf8'));

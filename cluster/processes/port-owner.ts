@@ -63,11 +63,15 @@ function askLsof(port: number): PortOwner | undefined {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'ignore'],
   });
-  const [pid, command] = [/^p(\d+)$/m.exec(output)?.[1], /^c(.+)$/m.exec(output)?.[1]];
+  const pid = /^p(\d+)$/m.exec(output)?.[1];
+  const command = /^c(.+)$/m.exec(output)?.[1];
   return pid === undefined ? undefined : { pid: Number(pid), command: command ?? 'unknown' };
 }
 
-/** Returns the process that listens on a TCP port. Undefined if that is unknown, for example because only root can see another user's. */
+/**
+ * Returns the process that listens on a TCP port.
+ * Undefined if that is unknown, for example because only root can see another user's.
+ */
 export function portOwner(port: number): PortOwner | undefined {
   try {
     if (process.platform !== 'linux') return askLsof(port);

@@ -104,8 +104,8 @@ export interface ComponentProgram {
 /** Flags that keep the heap of a process with thousands of small objects small, by frequent collections. */
 const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
 /**
- * V8's memory reducer collects the whole heap once more 100 s after the start. That costs each replica 0.3 s of CPU time, and frees
- * little.
+ * V8's memory reducer collects the whole heap once more 100 s after the start.
+ * That costs each replica 0.3 s of CPU time, and frees little.
  */
 const steadyHeap = ['--no-memory-reducer'];
 
@@ -162,7 +162,9 @@ export function startProcess(layout: Layout, component: string): void {
   noteStart(layout, component, child.pid, logBytes);
 }
 
-/** `pid` is undefined if the process has already ended. `restarts` means that it is a shell that restarts the component. */
+/**
+ * `pid` is undefined if the process has already ended. `restarts` means that it is a shell that restarts the component.
+ */
 export function noteStart(
   layout: Layout,
   component: string,

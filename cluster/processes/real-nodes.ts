@@ -59,10 +59,14 @@ export function programText({ words, environment }: ComponentProgram, logFile: s
   ].join('\n');
 }
 
-const [pollMs, pollsMax] = [5, 1000];
+const pollMs = 5;
+const pollsMax = 1000;
 const begunFileOf = ({ runDir }: Layout): string => join(runDir, `${routerName}.begun`);
 
-/** Returns the shell program that runs the router process in the network around all nodes, and restarts it after each end. */
+/**
+ * Returns the shell program that runs the router process in the network around all nodes, and restarts it after each
+ * end.
+ */
 const routerText = (layout: Layout): string => `again=false
 while :; do
 (

@@ -21,8 +21,8 @@ const holdPort = (port: number): Promise<boolean> =>
   });
 
 /**
- * Reserves a hundred ports for a cluster, and returns the first. Test files start their clusters at the same moment, when all ports are still
- * free: the last port of a block tells whose it is.
+ * Reserves a hundred ports for a cluster, and returns the first. Test files start their clusters at the same moment,
+ * when all ports are still free: the last port of a block tells whose it is.
  */
 export async function reservePorts(random: Random): Promise<number> {
   for (let tries = 0; tries < triesMax; tries++) {

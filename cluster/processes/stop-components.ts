@@ -10,8 +10,8 @@ import { namespacesOf } from './real-nodes.ts';
 const defaultGraceMs = 10_000;
 
 /**
- * Stops components, and kills those that still run after `graceMs`. Nodes end with all their processes, and the last node with the namespaces
- * around all nodes.
+ * Stops components, and kills those that still run after `graceMs`.
+ * Nodes end with all their processes, and the last node with the namespaces around all nodes.
  */
 export async function stopComponents(
   layout: Layout,

@@ -1,5 +1,6 @@
 /**
- * Checks any provider for the behaviour that the cloud controllers need. Each check removes the load balancers and routes that it creates.
+ * Checks any provider for the behaviour that the cloud controllers need.
+ * Each check removes the load balancers and routes that it creates.
  */
 import assert from 'node:assert/strict';
 import type { Node, Service } from '../../api/types/core-v1.ts';
@@ -39,7 +40,8 @@ export function providerChecks(provider: CloudProvider, { node }: ConformanceSub
       title: 'instances: a machine that it knows exists, and has the same providerID each time',
       run: async () => {
         assert.equal(await instances.exists(node), true);
-        const [first, second] = [await instances.metadata(node), await instances.metadata(node)];
+        const first = await instances.metadata(node);
+        const second = await instances.metadata(node);
         assert.ok(first, 'metadata() must know the node');
         assert.equal(second?.providerId, first.providerId);
         assert.ok(first.providerId.startsWith(`${name}://`), `${first.providerId} must begin with ${name}://`);

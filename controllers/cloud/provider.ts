@@ -2,8 +2,8 @@ import type { LoadBalancerStatus, Node, NodeAddress, Service } from '../../api/t
 import type { Log } from '../../base/log.ts';
 
 /**
- * Connects a cluster with a cloud, as the interface of kubernetes/cloud-provider does. Each part may be absent. Failed calls are repeated with the
- * same arguments, so each method must also work if an earlier call stopped halfway.
+ * Connects a cluster with a cloud, as the interface of kubernetes/cloud-provider does. Each part may be absent.
+ * Failed calls are repeated with the same arguments, so each method must also work if an earlier call stopped halfway.
  */
 export interface CloudProvider {
   /** the scheme of its `providerID`s: `example` for `example://zone-1/vm-7` */

@@ -88,7 +88,10 @@ function release<T extends KubeObject, O extends KubeObject>(claim: Claim<T, O>,
 const finalizersBut = (object: KubeObject, finalizer: string | undefined): string[] =>
   (object.metadata?.finalizers ?? []).filter((name) => name !== finalizer);
 
-/** Replaces the owners of an object; returns undefined if the object is gone. After a conflict it throws, and the queue tries again. */
+/**
+ * Replaces the owners of an object; returns undefined if the object is gone.
+ * After a conflict it throws, and the queue tries again.
+ */
 export async function patchOwners<T extends KubeObject>(
   resource: ResourceClient<T>,
   object: T,

@@ -41,7 +41,10 @@ export interface ControllerSettings {
   /** the longest lifetime of such certificates */
   readonly clusterSigningSeconds: number;
   readonly csrCleanerPeriodMs: number;
-  /** automatically created tokens of service accounts that nobody uses for so long become invalid, and after another such time, they go */
+  /**
+   * automatically created tokens of service accounts that nobody uses for so long become invalid, and after another
+   * such time, they go
+   */
   readonly legacyTokenCleanUpMs: number;
   /** the pod ranges for new nodes; without them, nodes get none */
   readonly nodeRanges?: NodeRanges;

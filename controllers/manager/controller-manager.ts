@@ -187,7 +187,10 @@ export function startControllerManager(options: ControllerManagerOptions): Contr
   );
 }
 
-/** Runs the controllers until `signal` ends the term. It creates everything again, so that no state of an earlier term remains. */
+/**
+ * Runs the controllers until `signal` ends the term.
+ * It creates everything again, so that no state of an earlier term remains.
+ */
 export async function runControllers(options: ControllersOptions, signal: AbortSignal): Promise<void> {
   const names = namesOf(options);
   const { factories = controllerFactories, log, clock = systemClock, random = systemRandom, queueMetrics } = options;

@@ -48,7 +48,10 @@ const shortNames: Readonly<Record<string, string>> = {
 /** `*` does not include them, as in Kubernetes. */
 const onlyByName: ReadonlySet<string> = new Set(['selinux-warning-controller']);
 
-/** Returns the controllers that a `--controllers` list chooses: `*` means all, `-name` excludes one. Throws for an unknown name. */
+/**
+ * Returns the controllers that a `--controllers` list chooses: `*` means all, `-name` excludes one.
+ * Throws for an unknown name.
+ */
 export function chosenControllers(list: readonly string[], known: readonly string[]): string[] {
   const entries = list.map((entry) => {
     const isOut = entry.startsWith('-');

@@ -1,8 +1,8 @@
 import { formatIp, parseIp, validateEndpointIp, validateIp } from '../../api/meta/ip.ts';
 
 /**
- * Returns the address if Endpoints and EndpointSlices allow it, otherwise undefined, for example for loopback. With one forbidden address, the API server refuses the whole
- * object, including all other endpoints.
+ * Returns the address if Endpoints and EndpointSlices allow it, otherwise undefined, for example for loopback.
+ * With one forbidden address, the API server refuses the whole object, including all other endpoints.
  */
 export function endpointAddressOf(ip: string): string | undefined {
   const parsed = parseIp(ip);

@@ -10,8 +10,8 @@ interface Expected {
 }
 
 /**
- * Counts writes of a controller that its cache does not show yet. Without this, a sync right after a create would miss the
- * new pods and create them again.
+ * Counts writes of a controller that its cache does not show yet.
+ * Without this, a sync right after a create would miss the new pods and create them again.
  */
 export class Expectations {
   readonly #clock: Clock;

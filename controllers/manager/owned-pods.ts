@@ -21,8 +21,8 @@ const podsPerMs = 50;
 const sizeDelayMsMax = 100;
 
 /**
- * The most changes of pods at the same time, for all owners. An API server refuses what its queues cannot take, and the controller would
- * wait a second before each new try.
+ * The most changes of pods at the same time, for all owners.
+ * An API server refuses what its queues cannot take, and the controller would wait a second before each new try.
  */
 const requestsMax = 150;
 const request = pLimit(requestsMax);
@@ -44,7 +44,10 @@ export interface PodChanges {
   readonly error?: unknown;
 }
 
-/** Manages the pods of a kind of owner: wakes an owner after changes, creates and deletes pods, and tracks changes that are not in the cache yet. */
+/**
+ * Manages the pods of a kind of owner: wakes an owner after changes, creates and deletes pods, and tracks changes that
+ * are not in the cache yet.
+ */
 export class OwnedPods<O extends KubeObject> implements Source {
   readonly #options: OwnedPodsOptions<O>;
   readonly #context: ControllerContext;
@@ -137,7 +140,8 @@ export class OwnedPods<O extends KubeObject> implements Source {
         const pod = await request(() => this.#podClient.create(wanted[i] as Pod));
         this.#succeeded(owner, 'Create', pod);
       } catch (error) {
-        // Only an answer of the API is a failure to report. A cut connection may just mean that this replica lost the Lease.
+        // Only an answer of the API is a failure to report.
+        // A cut connection may just mean that this replica lost the Lease.
         if (error instanceof ApiError && !isNamespaceTerminating(error))
           this.#failed(owner, 'Create', wanted[i] as Pod, error);
         throw error;

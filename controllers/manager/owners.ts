@@ -20,7 +20,10 @@ export class Owners<O extends KubeObject> {
     return owner?.metadata?.uid === reference.uid ? owner : undefined;
   }
 
-  /** Returns the owners that must look at a new or changed object: its owner, the one that it had before, and for an orphan all that could adopt it. */
+  /**
+   * Returns the owners that must look at a new or changed object: its owner, the one that it had before, and for an
+   * orphan all that could adopt it.
+   */
   concernedBy(object: KubeObject, before?: KubeObject): O[] {
     const owner = this.of(object);
     const previous = before && this.of(before);

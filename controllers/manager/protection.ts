@@ -16,7 +16,10 @@ export interface Protection<T extends KubeObject> {
   readonly watches?: (due: (namespace?: string) => string[]) => Source[];
 }
 
-/** Removes the protection finalizer from deleted objects that are no longer used. Admission adds it, and this controller to objects from before. */
+/**
+ * Removes the protection finalizer from deleted objects that are no longer used.
+ * Admission adds it, and this controller to objects from before.
+ */
 export function protectionController<T extends KubeObject>(
   context: ControllerContext,
   { name, for: ref, finalizer, isOptional = false, isUsed, watches }: Protection<T>,

@@ -13,8 +13,9 @@ import { informerOf, watch } from './watch.ts';
 import type { Selection, Source } from './watch.ts';
 
 /**
- * Most controllers make the cluster match what the objects of one kind ask for. Their files say at the top which objects these are and
- * which changes wake the controller, and then what happens. This one gives each team's namespace a quota:
+ * Most controllers make the cluster match what the objects of one kind ask for. Their files say at the top which
+ * objects these are and which changes wake the controller, and then what happens. This one gives each team's namespace
+ * a quota:
  *
  *     export const teamQuotaController = (context: ControllerContext): Controller =>
  *       reconciler(context, {
@@ -25,8 +26,8 @@ import type { Selection, Source } from './watch.ts';
  *         reconcile: (_, name) => ensureCreated(context.client.resource(resourceQuotas), quota, name),
  *       });
  *
- * `reconcile` runs once for all changes since its last run, so it compares states and does not ask which event woke it. After an
- * error it runs again.
+ * `reconcile` runs once for all changes since its last run, so it compares states and does not ask which event woke it.
+ * After an error it runs again.
  */
 export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconcilerOptions, 'reconcile'> {
   /** New and updated objects are reconciled. */
@@ -41,7 +42,10 @@ export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconci
   readonly owns?: readonly (ResourceRef | Source)[];
   /** Selects the orphans that an object could adopt; their changes wake it too. */
   readonly matcherOf?: (object: T) => LabelMatcher;
-  /** The key is `namespace/name`, or `name` for cluster-scoped objects. Durations that begin at a stored time need `correct`. */
+  /**
+   * The key is `namespace/name`, or `name` for cluster-scoped objects.
+   * Durations that begin at a stored time need `correct`.
+   */
   readonly reconcile: (object: T, key: string, signal: AbortSignal, correct: CorrectTime) => Promise<Requeue>;
   /** Drops what the controller remembers of a deleted object. */
   readonly forget?: (key: string) => void;

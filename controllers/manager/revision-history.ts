@@ -87,7 +87,9 @@ export class RevisionHistory<O extends RevisionedOwner> {
     return revisions.sort(byRevision);
   }
 
-  /** Returns the revision of the owner's template. It may be an older one that becomes the newest again, or a new one. */
+  /**
+   * Returns the revision of the owner's template. It may be an older one that becomes the newest again, or a new one.
+   */
   async ofTemplate(owner: O, revisions: readonly ControllerRevision[]): Promise<UpdateRevision> {
     const collisionCount = owner.status?.collisionCount ?? 0;
     const data = patchOf(owner.spec?.template ?? {});

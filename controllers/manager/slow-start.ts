@@ -1,6 +1,7 @@
 /**
- * Runs `action` `count` times in batches of 1, 2, 4, ... and stops after a batch with a failure, so that pods that a quota or an
- * admission plugin refuses do not cost a request each. Returns the number that succeeded and the first error.
+ * Runs `action` `count` times in batches of 1, 2, 4, ... and stops after a batch with a failure, so that pods that a
+ * quota or an admission plugin refuses do not cost a request each. Returns the number that succeeded and the first
+ * error.
  */
 export async function slowStart(
   count: number,

@@ -1,4 +1,6 @@
-/** Controllers that delete must not trust a cache that lags: what it shows as gone may only be new, or have a namesake. */
+/**
+ * Controllers that delete must not trust a cache that lags: what it shows as gone may only be new, or have a namesake.
+ */
 import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import type { Test } from 'tap';

@@ -13,13 +13,17 @@ const readySince = ({ status }: Pod): string =>
   status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '';
 
 /**
- * Finds out when the change happened that Endpoints and EndpointSlices follow. Monitoring computes from it how long Services take to follow their
- * pods. The times are those of the API, such as `2026-12-24T07:33:40Z`, which sort as text.
+ * Finds out when the change happened that Endpoints and EndpointSlices follow. Monitoring computes from it how long
+ * Services take to follow their pods. The times are those of the API, such as `2026-12-24T07:33:40Z`, which sort as
+ * text.
  */
 export class TriggerTimes {
   readonly #seen = new Map<string, Seen>();
 
-  /** Returns the time of the earliest change since the last call for this Service. Undefined if nothing that has a time changed. */
+  /**
+   * Returns the time of the earliest change since the last call for this Service.
+   * Undefined if nothing that has a time changed.
+   */
   next(service: Service, pods: readonly Pod[]): string | undefined {
     const key = keyOf(service);
     const before = this.#seen.get(key);

@@ -11,7 +11,10 @@ export const informerOf = <T extends KubeObject>(informers: InformerFactory, sel
 /** Enqueues a key, at once or after a delay. */
 export type Enqueue = (key: string, delayMs?: number) => void;
 
-/** Changes that wake a reconciler. Mostly `watch(…)`; some classes are one too, such as OwnedPods, which also keeps account of the changes. */
+/**
+ * Changes that wake a reconciler.
+ * Mostly `watch(…)`; some classes are one too, such as OwnedPods, which also keeps account of the changes.
+ */
 export interface Source {
   subscribe(enqueue: Enqueue, informers: InformerFactory): void;
 }

@@ -9,7 +9,10 @@ export class SchedulerMetrics {
   readonly #algorithm = new DurationHistogram();
   readonly #untilScheduled = new DurationHistogram();
 
-  /** Counts a decision. `profile` is the scheduler's name for the pod, and `waitedMs` the pod's age when it got its node. */
+  /**
+   * Counts a decision. `profile` is the scheduler's name for the pod, and `waitedMs` the pod's age when it got its
+   * node.
+   */
   decided(profile: string, result: AttemptResult, tookMs: number, waitedMs?: number): void {
     let attempts = this.#attempts.find((each) => each.profile === profile && each.result === result);
     if (attempts === undefined) this.#attempts.push((attempts = { profile, result, of: new DurationHistogram() }));

@@ -63,8 +63,8 @@ export interface ClusterView {
 }
 
 /**
- * A plugin filters nodes, scores them, or both. `prepare…` runs once per pod and returns the state for the checks of each node.
- * Undefined means that the plugin ignores this pod, regardless of other pods.
+ * A plugin filters nodes, scores them, or both. `prepare…` runs once per pod and returns the state for the checks of
+ * each node. Undefined means that the plugin ignores this pod, regardless of other pods.
  */
 export interface FilterPlugin<S = unknown> {
   readonly name: string;
@@ -75,7 +75,10 @@ export interface FilterPlugin<S = unknown> {
   onlyNodes?(state: S): ReadonlySet<string> | undefined;
   /** the reasons in Kubernetes' words why the pod cannot run there; undefined if it can */
   filter(state: S, node: NodeInfo): string | readonly string[] | undefined;
-  /** Updates the state when another pod comes to the node (1) or leaves it (-1). Optional for plugins that ignore other pods. */
+  /**
+   * Updates the state when another pod comes to the node (1) or leaves it (-1).
+   * Optional for plugins that ignore other pods.
+   */
   update?(state: S, node: NodeInfo, other: PodInfo, sign: 1 | -1): void;
   /** the changes that may help a refused pod */
   readonly wakenBy: readonly ClusterChange[];

@@ -32,7 +32,10 @@ export function wakenByOf(
 
 const plainVolumes = ['emptyDir', 'configMap', 'secret', 'projected', 'downwardAPI', 'hostPath'] as const;
 
-/** Returns the same text for pods that all filters treat equally; undefined for pods with claims or disks, which are never equal. */
+/**
+ * Returns the same text for pods that all filters treat equally; undefined for pods with claims or disks, which are
+ * never equal.
+ */
 function likenessOf({ pod: { spec }, traits, requests, hostPorts }: PodInfo): string | undefined {
   const isPlain = (volume: Volume): boolean => plainVolumes.some((source) => volume[source] !== undefined);
   if (spec?.resourceClaims?.length || spec?.volumes?.some((volume) => !isPlain(volume))) return undefined;
@@ -52,8 +55,8 @@ function likenessOf({ pod: { spec }, traits, requests, hostPorts }: PodInfo): st
 }
 
 /**
- * Remembers pods that fit nowhere until something changes. So of 900 equal pods, only one is tried on each node, and the others get the same
- * result.
+ * Remembers pods that fit nowhere until something changes.
+ * So of 900 equal pods, only one is tried on each node, and the others get the same result.
  */
 export class KnownRefusals {
   #state = '';

@@ -58,7 +58,9 @@ const anyNamespace = '*';
 const valued = new Set<Requirement['operator']>(['=', '==', 'in']);
 const keyed = new Set<Requirement['operator']>(['exists', 'gt', 'lt']);
 
-/** Returns labels of which a matching pod must have one, from the most selective requirement; '' without a requirement. */
+/**
+ * Returns labels of which a matching pod must have one, from the most selective requirement; '' without a requirement.
+ */
 function labelsAskedFor({ requirements }: LabelMatcher): readonly string[] {
   const byValue = requirements.find(({ operator }) => valued.has(operator));
   if (byValue) return [...new Set(byValue.values)].map((value) => `${byValue.key}=${value}`);
@@ -75,7 +77,8 @@ function placesOf({ selections: [selection] }: PodQuery): string[] {
 }
 
 /**
- * Finds the queries that match a pod without checking all of them. It indexes a query by a label that its pods must have:
+ * Finds the queries that match a pod without checking all of them.
+ * It indexes a query by a label that its pods must have:
  *
  *     app=a,tier!=x   in namespace shop                   →   shop app=a
  *     app             in namespaces with certain labels   →   * app

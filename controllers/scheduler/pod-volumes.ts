@@ -150,7 +150,9 @@ export const roomOn = (node: Node, { rooms }: WaitingClaim): Room | 'unknown' | 
 
 const noVolume = "node(s) didn't find available persistent volumes to bind";
 
-/** Finds a volume or a provisioner for each waiting claim on the node, or returns the reason why one of them has none. */
+/**
+ * Finds a volume or a provisioner for each waiting claim on the node, or returns the reason why one of them has none.
+ */
 export function decideClaims({ waiting }: PodVolumes, node: Node): ClaimDecision[] | string {
   if (waiting.length === 0) return [];
   const chosen = ({ metadata }: PersistentVolumeClaim): string | undefined => metadata?.annotations?.[selectedNode];

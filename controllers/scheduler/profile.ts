@@ -17,7 +17,9 @@ export interface Profile {
   readonly preemption: PreemptionBounds | undefined;
   /** the share of nodes that are enough to choose among; 0 for Kubernetes' default */
   readonly percentageOfNodesToScore: number;
-  /** how long the pod's volumes may take to be bound, and its devices to be prepared; undefined for Kubernetes' default */
+  /**
+   * how long the pod's volumes may take to be bound, and its devices to be prepared; undefined for Kubernetes' default
+   */
   readonly volumesBoundMs?: number | undefined;
   readonly devicesBoundMs?: number | undefined;
 }

@@ -3,7 +3,10 @@ import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { NodeInfo, PodInfo } from './framework.ts';
 
-/** The reservation that a plugin holds for a pod between the choice of its node and the binding. The steps run in this order. */
+/**
+ * The reservation that a plugin holds for a pod between the choice of its node and the binding.
+ * The steps run in this order.
+ */
 export interface Reservation {
   /** Resolves once the pod may be bound, and rejects to refuse it. `signal` aborts if the pod is deleted. */
   permit?(signal: AbortSignal): Promise<void>;
@@ -16,7 +19,10 @@ export interface Reservation {
 
 export interface ReservePlugin {
   readonly name: string;
-  /** Runs before the next decision. Returns undefined if the pod needs nothing, and throws if the node can no longer serve it. */
+  /**
+   * Runs before the next decision.
+   * Returns undefined if the pod needs nothing, and throws if the node can no longer serve it.
+   */
   reserve(pod: PodInfo, node: NodeInfo): Reservation | undefined;
   /** ends what it waits for, because the scheduler stops */
   stop?(): void;

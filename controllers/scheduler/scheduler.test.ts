@@ -151,7 +151,9 @@ void t.test('changes that may help wake an unschedulable pod', async (t) => {
     store.create(pods, namespace, { metadata: { name, labels }, spec: { containers: [], ...spec } } as Pod);
   const isRefused = (name: string): boolean =>
     get(name).status?.conditions?.some(({ reason }) => reason === 'Unschedulable') ?? false;
-  /** Pods and nodes come on watches of their own: a pod that overtakes a change is let in, and the next one is tried. */
+  /**
+   * Pods and nodes come on watches of their own: a pod that overtakes a change is let in, and the next one is tried.
+   */
   const refused = async (why: string, labels: object, spec: object): Promise<string> => {
     for (let i = 0; ; i++) {
       const name = `${why.replaceAll(' ', '-')}-${i}`;

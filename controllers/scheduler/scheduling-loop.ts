@@ -81,7 +81,8 @@ export class SchedulingLoop {
       onRetry,
       onRoom: (pod) => this.changed('pod-removed', pod),
     });
-    const [binder, reports] = [this.#binder, this.#reports];
+    const binder = this.#binder;
+    const reports = this.#reports;
     this.#groups = new GroupScheduler({ ...options, requests, requestsMax, binder, reports, onRetry });
   }
 

@@ -62,7 +62,8 @@ const priorityOf = ({ entry }: Ticket): number => entry.object.spec?.priority ??
 export class SchedulingQueue {
   readonly #entries = new Map<string, Entry>();
   readonly #active = new Heap<Ticket>((a, b) => {
-    const [x, y] = [priorityOf(a), priorityOf(b)];
+    const x = priorityOf(a);
+    const y = priorityOf(b);
     return x === y
       ? a.entry.addedMs < b.entry.addedMs || (a.entry.addedMs === b.entry.addedMs && a.ticket < b.ticket)
       : x > y;

@@ -45,7 +45,8 @@ export function byImportance(a: Victim, b: Victim): number {
   const difference =
     b.priority - a.priority || Number(b.isOfGroup) - Number(a.isOfGroup) || b.pods.length - a.pods.length;
   if (difference !== 0) return difference;
-  const [sinceA, sinceB] = [since(a), since(b)];
+  const sinceA = since(a);
+  const sinceB = since(b);
   return sinceA === sinceB ? 0 : sinceA - sinceB;
 }
 

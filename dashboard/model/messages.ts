@@ -1,4 +1,6 @@
-/** The messages between the page and the proxy. One WebSocket of a tab carries all of its exchanges, each with a number. */
+/**
+ * The messages between the page and the proxy. One WebSocket of a tab carries all of its exchanges, each with a number.
+ */
 import type { ChangeList, ChangesRequest } from '../../diagnosis/model/changes.ts';
 import type { Draft, DraftRequest, ObjectRef } from './drafts.ts';
 import type { Evidence, EvidenceRequest } from '../../diagnosis/model/evidence.ts';

@@ -45,7 +45,8 @@ function ruleText({ from = [], ports = [] }: NetworkPolicyIngressRule): string {
 }
 
 function policyRows(service: Service, cluster: ClusterView): RelatedRow[] {
-  const [namespace, selector] = [namespaceOf(service), matcherOfSet(service.spec?.selector ?? {})];
+  const namespace = namespaceOf(service);
+  const selector = matcherOfSet(service.spec?.selector ?? {});
   const policies = selector.empty
     ? []
     : cluster.pods(namespace, selector).flatMap((pod) => policiesOf(pod, 'Ingress', cluster));
@@ -61,7 +62,8 @@ const ruleRows = (ingress: Ingress, cluster: ClusterView): RelatedRow[] =>
   routesOf(ingress).map(({ address, field, backend: { service, resource } }) => {
     const namespace = namespaceOf(ingress);
     if (service === undefined) return { level: 'good', title: address, texts: [`${resource?.kind} ${resource?.name}`] };
-    const [name, port] = [service.name, service.port?.number ?? service.port?.name];
+    const name = service.name;
+    const port = service.port?.number ?? service.port?.name;
     const cause = backendCause('fails', { namespace, name, port, field }, cluster);
     return {
       level: cause?.level ?? 'good',
@@ -77,7 +79,9 @@ const tableOf = (title: string, rows: readonly RelatedRow[], none: string): Rela
   remark: rows.length === 0 ? none : rows.length > rowsMax ? `and ${rows.length - rowsMax} more` : '',
 });
 
-/** Returns where a Service or an Ingress sends requests. `slices` are those of a Service; undefined if they are unknown. */
+/**
+ * Returns where a Service or an Ingress sends requests. `slices` are those of a Service; undefined if they are unknown.
+ */
 export function networkTables(
   kind: string,
   object: AnyObject,

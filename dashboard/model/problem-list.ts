@@ -22,8 +22,9 @@ export interface ProblemList {
 }
 
 /**
- * Returns the problems of `next` in the order in which the page shows them. While the first objects arrive, new problems come last, so that
- * nothing moves under the reader's eyes. Later the order changes only with a new problem, or one that is over.
+ * Returns the problems of `next` in the order in which the page shows them. While the first objects arrive, new
+ * problems come last, so that nothing moves under the reader's eyes. Later the order changes only with a new problem,
+ * or one that is over.
  */
 export function orderShown(shown: ProblemList | undefined, { problems }: ProblemList): readonly Problem[] {
   if (shown === undefined) return problems;

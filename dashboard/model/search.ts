@@ -12,7 +12,10 @@ export interface Searched {
   readonly kind: string;
 }
 
-/** Returns how well the words fit: the lower the better; undefined if one does not. A word may be in any of the three texts. */
+/**
+ * Returns how well the words fit: the lower the better; undefined if one does not.
+ * A word may be in any of the three texts.
+ */
 export function searchRank({ name, namespace, kind }: Searched, words: readonly string[]): number | undefined {
   let rank = name.length / 1000;
   for (const word of words) {

@@ -1,4 +1,7 @@
-/** The page loads these views together, when it shows one of them for the first time. Each file of its own would cost the browser another request. */
+/**
+ * The page loads these views together, when it shows one of them for the first time.
+ * Each file of its own would cost the browser another request.
+ */
 export { EvidenceOf } from './parts/evidence.tsx';
 export { SearchDialog } from './search.tsx';
 export { ChangesView } from './views/changes.tsx';

@@ -11,7 +11,10 @@ export interface Live<T extends TopicName> {
   readonly failure: Signal<Failure | undefined>;
 }
 
-/** Subscribes while the component is shown. A new input changes the exchange; a new `id` opens another and forgets the values. */
+/**
+ * Subscribes while the component is shown.
+ * A new input changes the exchange; a new `id` opens another and forgets the values.
+ */
 export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = ''): Live<T> {
   const value = useSignal<ValueOf<T> | undefined>(undefined);
   const failure = useSignal<Failure | undefined>(undefined);

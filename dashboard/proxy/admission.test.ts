@@ -44,7 +44,8 @@ void t.test('socketRefusal needs the exact origin', (t) => {
 
 void t.test('Admission accepts a link once, and its key until the end', (t) => {
   const admission = new Admission();
-  const [first, second] = [admission.newLink(), admission.newLink()];
+  const first = admission.newLink();
+  const second = admission.newLink();
   t.equal(admission.useLink(first), undefined, 'a new link replaces the last one');
   t.equal(admission.useLink(''), undefined);
   const key = admission.useLink(second) ?? '';

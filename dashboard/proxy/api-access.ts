@@ -51,7 +51,9 @@ export class ApiAccess {
     return this.#kinds;
   }
 
-  /** Throws an ApiError with code 404 if the server has no such kind. A kind that was there before needs no new answer. */
+  /**
+   * Throws an ApiError with code 404 if the server has no such kind. A kind that was there before needs no new answer.
+   */
   async kind(id: string): Promise<KindInfo> {
     const isId = (kind: KindInfo): boolean => kind.id === id;
     const found = this.#known.find(isId) ?? (await this.kinds()).find(isId);

@@ -6,7 +6,9 @@ import type { KubeObject, ResourceClient } from '../../client/types.ts';
 /** Small pages show the first rows early. */
 const pageItems = 200;
 
-/** Lists and watches until `signal` aborts. Rejects if the first list fails, or the server refuses the resource later. */
+/**
+ * Lists and watches until `signal` aborts. Rejects if the first list fails, or the server refuses the resource later.
+ */
 export function followList<T extends KubeObject>(
   resource: ResourceClient<T>,
   filter: ListWatchOptions,

@@ -38,8 +38,8 @@ export interface Verdicts {
 }
 
 /**
- * Asks the scheduler's own filters about each node. The message of a pending pod only counts the reasons, so it does not say which
- * node lacks what.
+ * Asks the scheduler's own filters about each node.
+ * The message of a pending pod only counts the reasons, so it does not say which node lacks what.
  */
 export async function nodeVerdicts(record: ClusterRecord, pod: Pod, atMs: number): Promise<Verdicts> {
   const cluster = await clusterOf(record, atMs);

@@ -2,7 +2,10 @@ import type { Cell, TableRequest, TableRow } from '../model/tables.ts';
 
 const numberDigits = 20;
 
-/** Returns a text whose plain order is that of people: `web-9` before `web-10`. To compare 10,000 rows by Intl.Collator takes 0.1 s. */
+/**
+ * Returns a text whose plain order is that of people: `web-9` before `web-10`.
+ * To compare 10,000 rows by Intl.Collator takes 0.1 s.
+ */
 const orderKey = (text: string): string =>
   text.toLowerCase().replaceAll(/\d+/g, (digits) => digits.padStart(numberDigits, '0'));
 

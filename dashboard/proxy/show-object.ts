@@ -121,7 +121,10 @@ function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectV
   return missing;
 }
 
-/** Follows the EndpointSlices of a Service, which the record leaves out. The result returns undefined while they are unknown. */
+/**
+ * Follows the EndpointSlices of a Service, which the record leaves out.
+ * The result returns undefined while they are unknown.
+ */
 function followSlices(
   api: ApiAccess,
   { namespace, name }: ObjectRequest,

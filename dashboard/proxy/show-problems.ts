@@ -17,7 +17,8 @@ const momentOf = (at: string): number => (at === '' ? Infinity : Date.parse(at))
 
 /** Returns the problems of the cluster's replicas, as they were at most a few seconds ago. */
 function replicaWatch(source: ReplicaSource | undefined): () => readonly Problem[] {
-  let [found, readMs]: [readonly Problem[], number] = [[], -Infinity];
+  let found: readonly Problem[] = [];
+  let readMs: number = -Infinity;
   return () => {
     const nowMs = systemClock.monotonicMs();
     if (source !== undefined && nowMs - readMs >= recheckMs) {

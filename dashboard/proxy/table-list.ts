@@ -42,8 +42,8 @@ export interface TableSource {
 }
 
 /**
- * One list of the API server as a table, with the server's own columns, kept up to date by a watch. It arrives in pages, so the
- * first rows are there at once.
+ * One list of the API server as a table, with the server's own columns, kept up to date by a watch.
+ * It arrives in pages, so the first rows are there at once.
  */
 export class TableList implements Follower<ApiTable>, TableSource {
   readonly #changed: () => void;

@@ -12,7 +12,10 @@ export function yamlOf({ apiVersion, kind, metadata = {}, ...rest }: AnyObject):
   return writeYaml({ apiVersion, kind, metadata: shown, ...rest }, { lineWidth: 0 });
 }
 
-/** Returns the lines of a field, the first one counted from 1. A field that is not there points to the part that lacks it. */
+/**
+ * Returns the lines of a field, the first one counted from 1.
+ * A field that is not there points to the part that lacks it.
+ */
 export function linesOfField(
   yaml: string,
   field: string,

@@ -1,4 +1,6 @@
-/** A shop with several programs, some of them broken. It only needs an API server: the objects come with their status. */
+/**
+ * A shop with several programs, some of them broken. It only needs an API server: the objects come with their status.
+ */
 import type { TestClient } from '../../apiserver/testing/test-server.ts';
 import type { KubeObject } from '../../client/types.ts';
 

@@ -89,7 +89,9 @@ interface Owner {
   readonly fieldsV1?: object;
 }
 
-/** Follows a path in the fields of a manager: `{"f:spec": {"f:containers": {"k:{\"name\":\"web\"}": {"f:image": {}}}}}`. */
+/**
+ * Follows a path in the fields of a manager: `{"f:spec": {"f:containers": {"k:{\"name\":\"web\"}": {"f:image": {}}}}}`.
+ */
 function owns(fields: object | undefined, steps: readonly Step[]): boolean {
   let here = fields as Record<string, object> | undefined;
   for (const { field, item } of steps) {

@@ -44,7 +44,10 @@ export interface Evidence {
   readonly suitable?: number;
 }
 
-/** Returns the path of a pod's field where people change it: in the template of the pod's Deployment, CronJob or the like. */
+/**
+ * Returns the path of a pod's field where people change it: in the template of the pod's Deployment, CronJob or the
+ * like.
+ */
 export function fieldInTemplate(owner: AnyObject | undefined, field: string | undefined): string | undefined {
   if (field === undefined || owner?.spec === undefined) return undefined;
   if ('template' in owner.spec) return `spec.template.${field}`;

@@ -8,7 +8,10 @@ export interface LogSpan {
 
 type Look = Omit<LogSpan, 'text'>;
 
-/** ECMA-48: control sequences, strings such as a window's title, and short escapes. The group has the parameters of a change of the look. */
+/**
+ * ECMA-48: control sequences, strings such as a window's title, and short escapes.
+ * The group has the parameters of a change of the look.
+ */
 // oxlint-disable-next-line no-control-regex
 const escapes = /\x1b(?:\[([\d;:]*)m|\[[0-?]*[ -/]*[@-~]|[\]P^_][^\x07\x1b]*(?:\x07|\x1b\\)?|[ -/]*[0-~])/g;
 

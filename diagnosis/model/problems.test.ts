@@ -36,7 +36,8 @@ const unwellPods = [
 
 /** Makes a cluster, and notes each object that it has made unwell. */
 function clusterOf(choose: Choose, isHealthy: boolean): { objects: AnyObject[]; unwell: string[] } {
-  const [objects, unwell]: [AnyObject[], string[]] = [[], []];
+  const objects: AnyObject[] = [];
+  const unwell: string[] = [];
   const breaks = (): boolean => !isHealthy && choose(true, false, false);
   const add = (
     type: string,
@@ -69,7 +70,9 @@ function clusterOf(choose: Choose, isHealthy: boolean): { objects: AnyObject[]; 
       containers: [{ name: 'main' }],
       volumes: [{ name: 'v', persistentVolumeClaim: { claimName: name } }],
     };
-    const [isUnbound, isRefused, hasFailed] = [breaks(), breaks(), breaks()];
+    const isUnbound = breaks();
+    const isRefused = breaks();
+    const hasFailed = breaks();
     add('v1/PersistentVolumeClaim', name, isUnbound, {
       status: { phase: isUnbound ? choose('Pending', 'Lost') : 'Bound' },
     });
@@ -95,7 +98,8 @@ function clusterOf(choose: Choose, isHealthy: boolean): { objects: AnyObject[]; 
     });
     for (const [i, status] of states.entries())
       add('v1/Pod', `${name}-${i}`, status !== running, { metadata: { labels, ...ownedBy(kind, name) }, spec, status });
-    const [isMistyped, isIdle] = [breaks(), breaks()];
+    const isMistyped = breaks();
+    const isIdle = breaks();
     add('v1/Service', name, isMistyped || readyReplicas === 0, {
       spec: { selector: isMistyped ? { app: 'x' } : labels, ports: [{ port: 80 }] },
     });

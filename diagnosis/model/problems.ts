@@ -76,8 +76,9 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
 }
 
 /**
- * Returns the problems, the worst first. Each broken object belongs to exactly one. Fifty pods of a Deployment that lack the same
- * image are one problem, and so are the Deployment, and the Service that has no ready pod because of them.
+ * Returns the problems, the worst first. Each broken object belongs to exactly one. Fifty pods of a Deployment that
+ * lack the same image are one problem, and so are the Deployment, and the Service that has no ready pod because of
+ * them.
  */
 export function problemsOf(all: readonly Broken[]): Problem[] {
   const originOf = originFinder(all);

@@ -48,7 +48,8 @@ const framesMax = 400;
 /** Returns when the workload's spec changed last, and how. Changes before `knownMs` are unknown. */
 function beginOf({ versions }: Life, knownMs: number): { readonly atMs: number; readonly event: string } | undefined {
   for (let i = versions.length - 1; i >= 0; i--) {
-    const [before, after] = [versions[i - 1]?.object, versions[i]];
+    const before = versions[i - 1]?.object;
+    const after = versions[i];
     if (after?.object === undefined) continue;
     const { atMs, object } = after;
     if (before === undefined) return atMs >= knownMs ? { atMs, event: 'It was created' } : undefined;
@@ -103,8 +104,9 @@ function groupsOf(shown: Iterable<Shown>): RolloutGroup[] {
 }
 
 /**
- * Returns the last rollout of a workload, frame by frame: from the last change of its spec until now. `owners` are the objects that own its
- * pods: the ReplicaSets of a Deployment, or else the workload itself. The past before `knownMs` is unknown.
+ * Returns the last rollout of a workload, frame by frame: from the last change of its spec until now. `owners` are the
+ * objects that own its pods: the ReplicaSets of a Deployment, or else the workload itself. The past before `knownMs` is
+ * unknown.
  */
 export function rolloutOf(workload: Life, owners: readonly Life[], pods: readonly Life[], knownMs: number): Rollout {
   const begin = beginOf(workload, knownMs);
@@ -125,7 +127,8 @@ export function rolloutOf(workload: Life, owners: readonly Life[], pods: readonl
   const frames: RolloutFrame[] = [{ afterMs: 0, event: begin.event, groups: groupsOf(shown.values()) }];
   for (const { life, version } of steps.sort((a, b) => a.version.atMs - b.version.atMs)) {
     const { uid } = life.link;
-    const [before, after] = [shown.get(uid), shownOf(life, version)];
+    const before = shown.get(uid);
+    const after = shownOf(life, version);
     if (JSON.stringify(before) === JSON.stringify(after)) continue;
     if (after === undefined) shown.delete(uid);
     else shown.set(uid, after);

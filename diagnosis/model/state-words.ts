@@ -8,7 +8,10 @@ const badWords =
 const waitWords =
   /^(Pending|ContainerCreating|PodInitializing|Init:\d+\/\d+|Terminating|Released|NotReady|SchedulingGated|Progressing|Unschedulable|Suspended|Ready,SchedulingDisabled|Creating|Provisioning|WaitForFirstConsumer)$/;
 
-/** Judges a cell of a table by the words that Kubernetes uses for states. `0/3` under `Ready` means that something is missing. */
+/**
+ * Judges a cell of a table by the words that Kubernetes uses for states. `0/3` under `Ready` means that something is
+ * missing.
+ */
 export function levelOfWord(column: string, word: string): Level {
   if (badWords.test(word.replace(/^Init:(?=[A-Z])/, ''))) return 'bad';
   if (waitWords.test(word)) return 'wait';

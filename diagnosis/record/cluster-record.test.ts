@@ -75,7 +75,9 @@ void t.test('a write that changes nothing for people is no change, and the past 
 void t.test('addPast puts the changes of another record before its own', (t) => {
   const kind = 'deployments.apps';
   const { record: past, at: pastAt } = recordAt();
-  const [first, second, gone] = [deployment('web', 1), deployment('web', 2), deployment('gone', 1)];
+  const first = deployment('web', 1);
+  const second = deployment('web', 2);
+  const gone = deployment('gone', 1);
   past.putListed(kind, [first]);
   pastAt(10);
   past.put(kind, second);

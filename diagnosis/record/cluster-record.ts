@@ -78,8 +78,8 @@ function joinPast(object: Recorded, past: Recorded): void {
 }
 
 /**
- * The cluster's objects, and how they were during the last hour. A version of the past is found by going back from the newest one,
- * so the oldest changes can be dropped at any time.
+ * The cluster's objects, and how they were during the last hour.
+ * A version of the past is found by going back from the newest one, so the oldest changes can be dropped at any time.
  */
 export class ClusterRecord {
   readonly events = new EventNotes();

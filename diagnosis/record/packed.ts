@@ -10,7 +10,10 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
  */
 export type Packed = string;
 
-/** One of several texts that are compressed together. Pods of a Deployment are alike, so each takes about 200 bytes, and a tenth of the time. */
+/**
+ * One of several texts that are compressed together.
+ * Pods of a Deployment are alike, so each takes about 200 bytes, and a tenth of the time.
+ */
 export interface PackedTogether {
   readonly texts: Packed;
   readonly index: number;

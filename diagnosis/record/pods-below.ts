@@ -2,8 +2,8 @@ import type { ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
 
 /**
- * Returns the pods that belong to an object, such as those of a Deployment. A pod belongs to itself. `withDeleted` adds those of the last
- * hour.
+ * Returns the pods that belong to an object, such as those of a Deployment.
+ * A pod belongs to itself. `withDeleted` adds those of the last hour.
  */
 export function podsBelow(record: ClusterRecord, of: Omit<ObjectLink, 'uid'>, withDeleted = false): Recorded[] {
   const below = (each: Recorded): Recorded[] =>

@@ -10,7 +10,10 @@ import { ClusterRecord } from '../record/cluster-record.ts';
 export const nowMs = Date.parse('2026-01-01T12:00:00Z');
 export const ago = (seconds: number): string => new Date(nowMs - seconds * 1000).toISOString();
 
-/** An object of the namespace `shop` that is an hour old. `type` is such as `apps/v1/Deployment`; the uid is `Deployment/NAME`. */
+/**
+ * An object of the namespace `shop` that is an hour old. `type` is such as `apps/v1/Deployment`; the uid is
+ * `Deployment/NAME`.
+ */
 export function objectOf(
   type: string,
   name: string,

@@ -69,8 +69,8 @@ async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
 
 void t.test('admission by kubectl', { skip }, async (t) => {
   const kubectl = await start(t);
-  // A quota that is new is counted once more after two seconds, and what is charged at that moment and not yet made is not
-  // seen: this one is for the second test.
+  // A quota that is new is counted once more after two seconds, and what is charged at that moment and not yet made is
+  // not seen: this one is for the second test.
   await createNamespace(kubectl, 'many');
   await kubectl('create quota five -n many --hard=pods=5');
 

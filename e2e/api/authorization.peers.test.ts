@@ -1,4 +1,7 @@
-/** Our authorization beside that of the real kube-apiserver. KUORUM_REWRITE=1 records the first verdicts for tests without it. */
+/**
+ * Our authorization beside that of the real kube-apiserver.
+ * KUORUM_REWRITE=1 records the first verdicts for tests without it.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

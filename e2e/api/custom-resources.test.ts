@@ -104,7 +104,8 @@ void t.test('@kubernetes/client-node', async (t) => {
   };
   t.match(listed.items, [{ kind: /^CronTab$/, apiVersion: `${group}/v1`, spec: { image: 'x' } }]);
   const events: string[] = [];
-  // a watch continues from a list of the same server: another may know the kind for a shorter time, and say that this is too old
+  // a watch continues from a list of the same server: another may know the kind for a shorter time, and say that this
+  // is too old
   const here = (await config.makeApiClient(CustomObjectsApi).listNamespacedCustomObject(place)) as typeof listed;
   const { resourceVersion } = here.metadata;
   const watch = await new Watch(config).watch(

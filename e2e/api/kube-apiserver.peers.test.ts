@@ -1,4 +1,7 @@
-/** The real kube-apiserver on three members of `kuorum etcd`, over mutual TLS: what it needs of a store, seen from its own API. */
+/**
+ * The real kube-apiserver on three members of `kuorum etcd`, over mutual TLS: what it needs of a store, seen from its
+ * own API.
+ */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** StorageVersionMigrations retire old versions of custom resources, with the identity that the controllers have in a cluster. */
+/**
+ * StorageVersionMigrations retire old versions of custom resources, with the identity that the controllers have in a
+ * cluster.
+ */
 import t from 'tap';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { silentLog } from '../../base/log.ts';

@@ -25,7 +25,8 @@ async function startAll(t: Test, features: readonly Feature[], ...others: string
       runtimeConfig: new Map([['api/all', true]]),
       featureGates: new Map(features.map((feature) => [feature, true])),
     });
-  const [first, second] = [await start(), await start()];
+  const first = await start();
+  const second = await start();
   const client = createKubeClient({
     servers: [`https://127.0.0.1:${first.server.port}`],
     ca: ca.cert,

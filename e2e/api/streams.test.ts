@@ -1,4 +1,6 @@
-/** exec, attach and port-forward through the API server and the kubelet, as kubectl asks for them in both of its ways. */
+/**
+ * exec, attach and port-forward through the API server and the kubelet, as kubectl asks for them in both of its ways.
+ */
 import { spawn } from 'node:child_process';
 import { get } from 'node:http';
 import t from 'tap';

@@ -40,7 +40,10 @@ await api.admin.request('POST', configMaps, { body: { metadata: { name: 'a' }, d
 
 const pick = <T>(random: Random, values: readonly T[]): T => values[random.below(values.length)]!;
 
-/** Returns a call, and a string that its answer must contain. A review returns its input, so answers are as long as bodies. */
+/**
+ * Returns a call, and a string that its answer must contain.
+ * A review returns its input, so answers are as long as bodies.
+ */
 function randomCall(random: Random): { call: Call; code: number; echo: string } {
   const leavesAfter = random.below(3) === 0 ? pick(random, stages) : undefined;
   const read = {

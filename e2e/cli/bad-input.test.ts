@@ -298,7 +298,8 @@ void t.test('a data directory in use by another process', async (t) => {
   const folder = temporaryFolder(t);
   const base = await freePortBlock(2);
   const flags = (n: number): string[] => {
-    const [client, peer] = [`http://127.0.0.1:${base + 10 * n}`, `http://127.0.0.1:${base + 10 * n + 1}`];
+    const client = `http://127.0.0.1:${base + 10 * n}`;
+    const peer = `http://127.0.0.1:${base + 10 * n + 1}`;
     const urls = [`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`, `--listen-peer-urls=${peer}`];
     return ['etcd', '--name=m', `--data-dir=${folder}`, ...urls, `--initial-advertise-peer-urls=${peer}`];
   };

@@ -1,4 +1,7 @@
-/** The package as its users install it: from a file, with npx and from a Git URL, without root, and where npm may not write its cache. */
+/**
+ * The package as its users install it: from a file, with npx and from a Git URL, without root, and where npm may not
+ * write its cache.
+ */
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';

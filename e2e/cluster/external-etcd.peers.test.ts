@@ -17,7 +17,8 @@ t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
 
 const skip = lacking('kubectl', 'etcd-3.7', 'etcdutl-3.7', 'kube-apiserver');
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-external-'));
-const [port, [clientPort, peerPort]] = [await freePortBlock(3), await freePorts(2)];
+const port = await freePortBlock(3);
+const [clientPort, peerPort] = await freePorts(2);
 const page = readFileSync('docs/guides/standard-parts.md', 'utf8')
   .replaceAll('2379', `${clientPort}`)
   .replaceAll('6443', `${port}`);

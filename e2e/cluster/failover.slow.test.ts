@@ -8,9 +8,9 @@ import { StoreProcesses } from '../../bench/targets/store-processes.ts';
 import type { StoreMember } from '../../bench/targets/store-processes.ts';
 
 /**
- * Bounds that a busy machine keeps and that tell nevertheless: without the early election, or the handover, it would take
- * more than the election timeout of a second. What else there is to do takes as long as so many writes, on any machine.
- * `npm run bench -- failover` measures.
+ * Bounds that a busy machine keeps and that tell nevertheless: without the early election, or the handover, it would
+ * take more than the election timeout of a second. What else there is to do takes as long as so many writes, on any
+ * machine. `npm run bench -- failover` measures.
  */
 const writesBesides = 100;
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -92,7 +92,8 @@ async function outage(group: StoreProcesses, { strike, reason }: Case): Promise<
   try {
     await eventually('all write', () => writers.every(({ acknowledged }) => acknowledged.length >= 20), timeoutMs);
     const writeMs = median(writers.flatMap(({ acknowledged }) => acknowledged.map((w) => w.endedMs - w.startedMs)));
-    const [sinceMs, sinceWallMs] = [systemClock.monotonicMs(), Math.floor(systemClock.nowMs())];
+    const sinceMs = systemClock.monotonicMs();
+    const sinceWallMs = Math.floor(systemClock.nowMs());
     const struck = strike(group, leader);
     const ms = await untilWritten(writers, sinceMs);
     await struck;

@@ -1,4 +1,7 @@
-/** Follows docs/guides/kubeadm-nodes.md. The test's own network is the node's; the control plane has another one, behind a veth pair. */
+/**
+ * Follows docs/guides/kubeadm-nodes.md.
+ * The test's own network is the node's; the control plane has another one, behind a veth pair.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +19,8 @@ import { findPeer, lacking } from '../../testing/peers.ts';
 
 const timeout = 1_200_000;
 t.setTimeout(timeout);
-const [controlAddress, nodeAddress] = ['192.168.1.10', '192.168.1.11'];
+const controlAddress = '192.168.1.10';
+const nodeAddress = '192.168.1.11';
 const page = readFileSync('docs/guides/kubeadm-nodes.md', 'utf8');
 
 /** The kubelet sets these for the whole kernel. It gets copies that have its values already. */
@@ -29,7 +33,9 @@ const sysctls = {
   'kernel/keys/root_maxbytes': 25_000_000,
 };
 
-/** Gives this mount namespace its own folders for kubeadm and the kubelet, and links this network with that of `pid`. */
+/**
+ * Gives this mount namespace its own folders for kubeadm and the kubelet, and links this network with that of `pid`.
+ */
 const machineScript = (pid: number): string => `set -e
 mkdir upper work
 mount -t overlay -o lowerdir=/etc,upperdir=upper,workdir=work overlay /etc

@@ -58,7 +58,9 @@ void t.test(
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-otlp-'));
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-    const [port, file, config] = [await freePort(), join(folder, 'logs.json'), join(folder, 'config.yaml')];
+    const port = await freePort();
+    const file = join(folder, 'logs.json');
+    const config = join(folder, 'config.yaml');
     writeFileSync(config, JSON.stringify(collectorConfig(port, file)));
     const collector = spawn(findPeer('otelcol') ?? '', ['--config', `file:${config}`], { stdio: 'inherit' });
     const ended = once(collector, 'exit');

@@ -1,4 +1,7 @@
-/** What goes wrong for users of k3s, kubeadm and k0s with several machines. The titles name their reports. The tests build on each other. */
+/**
+ * What goes wrong for users of k3s, kubeadm and k0s with several machines. The titles name their reports.
+ * The tests build on each other.
+ */
 import t, { type Test } from 'tap';
 import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
 import { type TestMachine, machinesLack, startMachines } from '../testing/test-machines.ts';

@@ -1,4 +1,7 @@
-/** Real containers on several machines: the guide's session, and what it promises beside it. The tests build on each other. */
+/**
+ * Real containers on several machines: the guide's session, and what it promises beside it.
+ * The tests build on each other.
+ */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
@@ -81,10 +84,8 @@ void t.test('pods on several machines', { skip: machinesLack(), timeout }, async
       );
       await ready('a b c d');
       for (const [from, to] of ['ab', 'ba', 'bc', 'dc', 'cd']) {
-        const [source, target] = [
-          await field(`pod/${from}`, '.status.podIP'),
-          await field(`pod/${to}`, '.status.podIP'),
-        ];
+        const source = await field(`pod/${from}`, '.status.podIP');
+        const target = await field(`pod/${to}`, '.status.podIP');
         t.equal(await a.until(get(from!, `${target}/cgi-bin/me`), /\d/), source, `${from} to ${to}`);
         t.equal(await a.ok(`kubectl exec ${from} -- sh -c 'timeout 60 wget -qO- ${target}/big | wc -c'`), '3000000');
       }

@@ -1,4 +1,7 @@
-/** The README's commands for several machines, with simulated pods. The other tests of this name have faults and real containers. */
+/**
+ * The README's commands for several machines, with simulated pods.
+ * The other tests of this name have faults and real containers.
+ */
 import t from 'tap';
 import { machinePlayer, machineSessionOf, patientTimeouts } from '../testing/machine-session.ts';
 import { machinesLack, startMachines } from '../testing/test-machines.ts';

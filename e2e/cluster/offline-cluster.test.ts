@@ -1,4 +1,6 @@
-/** `kuorum up` as a new user has it, on a machine without a network: pods are simulated until their images are there. */
+/**
+ * `kuorum up` as a new user has it, on a machine without a network: pods are simulated until their images are there.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** Runs the commands of the guides on operations, in order and on one cluster, and compares their output with the pages. */
+/**
+ * Runs the commands of the guides on operations, in order and on one cluster, and compares their output with the pages.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Upgrades a running cluster with real containers. KUORUM_PREVIOUS names the built folder of an earlier release; by default it is a copy of this one. */
+/**
+ * Upgrades a running cluster with real containers.
+ * KUORUM_PREVIOUS names the built folder of an earlier release; by default it is a copy of this one.
+ */
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

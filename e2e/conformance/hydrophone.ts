@@ -1,4 +1,6 @@
-/** Runs the suite by Hydrophone, as those do who certify a distribution: it starts a pod, and e2e.test runs in there. */
+/**
+ * Runs the suite by Hydrophone, as those do who certify a distribution: it starts a pod, and e2e.test runs in there.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, readFileSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** Divides tests among processes of e2e.test. Each process runs a few, so that a run that is stopped loses few results. */
+/**
+ * Divides tests among processes of e2e.test. Each process runs a few, so that a run that is stopped loses few results.
+ */
 
 const batchTestsMax = 10;
 

@@ -13,8 +13,8 @@ const probes = 'needs probes that look at a container';
 const webhook = 'the API server calls a container';
 
 /**
- * The conformance tests that need real containers. On simulated nodes, most would wait for minutes, and some would pass without a
- * meaning, because a simulated probe always succeeds.
+ * The conformance tests that need real containers. On simulated nodes, most would wait for minutes, and some would pass
+ * without a meaning, because a simulated probe always succeeds.
  */
 const obstacles: readonly Obstacle[] = [
   { tests: /^\[sig-api-machinery\] AdmissionWebhook /, why: webhook },

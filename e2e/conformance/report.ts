@@ -128,7 +128,9 @@ export function summaryOf(outcomes: readonly TestOutcome[]): object {
   };
 }
 
-/** Returns the tests of `now`. Those that have not run get their result of an earlier run, unless they are unsupported. */
+/**
+ * Returns the tests of `now`. Those that have not run get their result of an earlier run, unless they are unsupported.
+ */
 export function mergeOutcomes(earlier: readonly TestOutcome[], now: readonly TestOutcome[]): TestOutcome[] {
   const known = new Map(earlier.map((each) => [each.name, each]));
   return now.map((each) => {

@@ -6,7 +6,8 @@
  *     npm run conformance -- --set all --left --lanes 8          the sets beyond conformance, from where they stopped
  *     npm run conformance -- --list                              names only
  *
- * docs/reference/conformance.md describes all options. obstacles.ts lists the needs of tests, and sets.ts the further sets.
+ * docs/reference/conformance.md describes all options. obstacles.ts lists the needs of tests, and sets.ts the further
+ * sets.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -83,7 +84,8 @@ async function runTests(
   run?: { kubeconfig: string; names: readonly string[] },
 ): Promise<TestOutcome[]> {
   const folder = mkdtempSync(join(logs, 'run-'));
-  const [log, report] = [join(folder, 'log'), join(folder, 'report.json')];
+  const log = join(folder, 'log');
+  const report = join(folder, 'report.json');
   // some tests need the kubectl of the suite's release
   const kubectl = flags.kubectl ?? [join(dirname(program), 'kubectl')].find(existsSync) ?? findPeer('kubectl');
   const args = [
@@ -157,8 +159,9 @@ const hasOnlyLoopback = (): boolean =>
     .every((each) => each?.internal ?? true);
 
 /**
- * Runs this program again in its own network namespace, so that containers and tests cannot reach other machines, and all
- * firewall rules disappear with it. Ordinary users cannot create one, but their clusters change nothing outside anyway.
+ * Runs this program again in its own network namespace, so that containers and tests cannot reach other machines, and
+ * all firewall rules disappear with it. Ordinary users cannot create one, but their clusters change nothing outside
+ * anyway.
  */
 async function againInOwnNetwork(): Promise<number> {
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];

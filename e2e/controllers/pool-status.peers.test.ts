@@ -61,7 +61,8 @@ async function answersOf(server: TestServer): Promise<Record<string, unknown>> {
 }
 
 void t.test('pools have the same status', { skip: lacking('kube-controller-manager') }, async (t) => {
-  const [theirs, ours] = [await startWithPools(t), await startWithPools(t)];
+  const theirs = await startWithPools(t);
+  const ours = await startWithPools(t);
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-pools-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const real = startRealComponent(
@@ -85,6 +86,7 @@ void t.test('pools have the same status', { skip: lacking('kube-controller-manag
     log: silentLog,
   });
   t.teardown(() => manager.stop().then(() => client.close()));
-  const [expected, found] = [await answersOf(theirs), await answersOf(ours)];
+  const expected = await answersOf(theirs);
+  const found = await answersOf(ours);
   for (const [name, answer] of Object.entries(expected)) t.strictSame(found[name], answer, name);
 });

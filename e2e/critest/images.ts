@@ -65,7 +65,8 @@ const ofTests = 'e2e-test-images';
 const ofCriTools = 'k8s-staging-cri-tools';
 
 /**
- * Returns the images that critest pulls, by repository and tag. Images that it names by digest are missing, because only the original has that digest.
+ * Returns the images that critest pulls, by repository and tag.
+ * Images that it names by digest are missing, because only the original has that digest.
  */
 export async function critestImages(): Promise<ReadonlyMap<string, MadeImage>> {
   const shell = await shellLayer();

@@ -12,7 +12,10 @@ import { registryOf } from './registry.ts';
 
 const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 
-/** Runs `kuorum cri` during a test, with a registry on loopback that replaces all others. Resolves with the runtime's endpoint. */
+/**
+ * Runs `kuorum cri` during a test, with a registry on loopback that replaces all others.
+ * Resolves with the runtime's endpoint.
+ */
 export async function serveRuntime(t: Test): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-critest-'));
   await chmod(folder, 0o711); // pods' users must pass through, as with /var/lib

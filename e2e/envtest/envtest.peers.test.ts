@@ -1,4 +1,7 @@
-/** controller-runtime's envtest, unmodified, with Kuorum as its kube-apiserver and etcd: what an operator's own tests do. */
+/**
+ * controller-runtime's envtest, unmodified, with Kuorum as its kube-apiserver and etcd: what an operator's own tests
+ * do.
+ */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

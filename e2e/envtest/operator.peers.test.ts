@@ -1,4 +1,7 @@
-/** An operator with a webhook, from an image that was built on this machine, does its work in a cluster with real containers. */
+/**
+ * An operator with a webhook, from an image that was built on this machine, does its work in a cluster with real
+ * containers.
+ */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** `kuorum etcd` as an operator meets it: certificates that are replaced, and etcdctl's commands for the whole cluster. */
+/**
+ * `kuorum etcd` as an operator meets it: certificates that are replaced, and etcdctl's commands for the whole cluster.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -214,7 +216,8 @@ void t.test(
   async (t) => {
     const folder = new Folder(t);
     const base = await freePortBlock(1);
-    const [client, peer] = [`https://127.0.0.1:${base}`, `http://127.0.0.1:${base + 1}`];
+    const client = `https://127.0.0.1:${base}`;
+    const peer = `http://127.0.0.1:${base + 1}`;
     const file = folder.write(
       'etcd.yaml',
       `name: filed

@@ -114,7 +114,8 @@ void t.test('etcd3 on a store of three', async (t) => {
     const all = await etcd.watch().prefix('w/').create();
     // etcd3's `ignore` passes only the events that it is given
     const one = await etcd.watch().key('w/a').ignore('delete').create();
-    const [allTold, oneTold] = [told(all), told(one)];
+    const allTold = told(all);
+    const oneTold = told(one);
     const { header } = await etcd.put('w/a').value('1');
     await etcd.put('w/b').value('2');
     await etcd.delete().key('w/a');
@@ -222,7 +223,8 @@ void t.test('etcd3 on a store of three', async (t) => {
       });
     await untilAll('all ask for a name', true);
     const as = (username: string, password: string): Etcd3 => new Etcd3({ hosts, auth: { username, password } });
-    const [ann, admin] = [as('ann', 'pass'), as('root', 'secret')];
+    const ann = as('ann', 'pass');
+    const admin = as('root', 'secret');
     t.teardown(() => {
       ann.close();
       admin.close();

@@ -115,7 +115,10 @@ const whileEnabled: readonly Step[] = [
   [`${r} role delete r`, /^Role r deleted$/m],
 ];
 
-/** Whether one says who he is, is each member's own affair, and one may hear a moment later that it is asked for, or no more. */
+/**
+ * Whether one says who he is, is each member's own affair, and one may hear a moment later that it is asked for, or no
+ * more.
+ */
 async function untilAllSay(program: string, urls: readonly string[], says: RegExp): Promise<void> {
   for (const url of urls) {
     const shell = new Shell(program, [new URL(url).host]);

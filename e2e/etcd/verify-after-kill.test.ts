@@ -50,7 +50,8 @@ async function write(client: TestClient, writer: number, onWrite: () => void): P
 }
 
 async function runAndKill(t: Test, dataDir: string, snapshotCount: number): Promise<void> {
-  const [url, peer] = [`http://127.0.0.1:${await freePort()}`, 'http://localhost:2380'];
+  const url = `http://127.0.0.1:${await freePort()}`;
+  const peer = 'http://localhost:2380';
   const flags = {
     'data-dir': dataDir,
     'snapshot-count': String(snapshotCount),

@@ -84,7 +84,8 @@ export function bodyOf(random: Random, object: Json): Body {
 }
 
 const pointer = (random: Random, object: unknown): string => {
-  let [path, at] = ['', object];
+  let path = '';
+  let at = object;
   while (typeof at === 'object' && at !== null && random.below(4) !== 0) {
     const key = pick(random, [...Object.keys(at), '-', protoKey, 'constructor', '99999999', '01']);
     path += `/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;

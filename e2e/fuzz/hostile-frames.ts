@@ -1,4 +1,6 @@
-/** Makes invalid frames of WebSocket and SPDY, mixed with valid ones, which are necessary to reach interesting states. */
+/**
+ * Makes invalid frames of WebSocket and SPDY, mixed with valid ones, which are necessary to reach interesting states.
+ */
 import { deflateSync } from 'node:zlib';
 import type { Random } from '../../base/random.ts';
 

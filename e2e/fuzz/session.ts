@@ -15,7 +15,9 @@ export interface Failure {
   readonly request: FuzzRequest;
 }
 
-/** The most CPU time of one request for client and server. On a slow CPU, the limit grows with the time of the start. */
+/**
+ * The most CPU time of one request for client and server. On a slow CPU, the limit grows with the time of the start.
+ */
 const cpuMsMax = 1_500;
 const shareOfStartMax = 0.5;
 const cpuMsSince = (before?: NodeJS.CpuUsage): number => {
@@ -136,7 +138,9 @@ export class FuzzSession {
     const get = (accept: string): Promise<RawAnswer> =>
       this.#client.send({ method: 'GET', path: target.path, headers: { accept } });
     if ((await get('application/json')).status === 404) return undefined; // the definition is gone
-    const [json, table, yaml] = [await get('application/json'), await get(tableForm), await get('application/yaml')];
+    const json = await get('application/json');
+    const table = await get(tableForm);
+    const yaml = await get('application/yaml');
     const answers = { json, table, yaml, protobuf: await get(protobufForm) };
     for (const [form, { status, body }] of Object.entries(answers)) {
       if (status !== 200 && !(status === 406 && form === 'protobuf'))

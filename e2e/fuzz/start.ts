@@ -1,6 +1,7 @@
 /**
- * Fuzzes an API server: `npm run fuzz -- --seed 7 --minutes 10`. Prints the command that replays each failure. Requests, and
- * broken connections of exec, attach and port-forward, take turns. `--only requests` or `--only streams` chooses one.
+ * Fuzzes an API server: `npm run fuzz -- --seed 7 --minutes 10`. Prints the command that replays each failure.
+ * Requests, and broken connections of exec, attach and port-forward, take turns. `--only requests` or `--only streams`
+ * chooses one.
  */
 import { parseArgs } from 'node:util';
 import { print } from '../../base/print.ts';
@@ -25,7 +26,9 @@ const connectionsPerLook = 500;
 const shown = (text: string): string =>
   text.length > shownMax ? `${text.slice(0, shownMax)}… (${text.length})` : text;
 
-let [seed, tried, failed] = [Number(values.seed), 0, 0];
+let seed = Number(values.seed);
+let tried = 0;
+let failed = 0;
 const untilMs = systemClock.monotonicMs() + Number(values.minutes) * 60_000;
 
 function report({ index, why, request }: Failure): void {

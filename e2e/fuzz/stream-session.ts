@@ -1,4 +1,7 @@
-/** Fuzzes exec, attach and port-forward. The client and the runtime send invalid data, and our API server and kubelet are between them. */
+/**
+ * Fuzzes exec, attach and port-forward.
+ * The client and the runtime send invalid data, and our API server and kubelet are between them.
+ */
 import { connect, type TLSSocket } from 'node:tls';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { startTestServer, type TestServer } from '../../apiserver/testing/test-server.ts';

@@ -1,4 +1,7 @@
-/** Recorded answers of a real kube-apiserver, one line of JSON for each case. `npm run one e2e/kinds/record.ts` writes it. */
+/**
+ * Recorded answers of a real kube-apiserver, one line of JSON for each case. `npm run one e2e/kinds/record.ts` writes
+ * it.
+ */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { KindAnswer } from './kind-case.ts';

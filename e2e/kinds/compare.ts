@@ -1,4 +1,7 @@
-/** Prints the differences between our API server's answers and the real one's: `npm run one e2e/kinds/compare.ts [group ...]` */
+/**
+ * Prints the differences between our API server's answers and the real one's: `npm run one e2e/kinds/compare.ts [group
+ * ...]`
+ */
 import { print } from '../../base/print.ts';
 import { allGroups, byServer } from './all-groups.ts';
 import { readAnswers } from './answers.ts';
@@ -10,7 +13,8 @@ import { play, type Send } from './play.ts';
 
 const wanted = process.argv.slice(2);
 const groups = allGroups.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
-let [same, all] = [0, 0];
+let same = 0;
+let all = 0;
 
 async function compare(send: Send, group: KindGroup): Promise<void> {
   const expected = readAnswers(group.name);

@@ -52,8 +52,8 @@ type Json = Record<string, unknown>;
 export type Changes = Readonly<Record<string, unknown>>;
 
 /**
- * Returns a copy of `base` with new values at some paths, such as `{ 'spec.containers.0.name': '' }`. `undefined` removes the field.
- * `\.` is a dot in a name. Missing parents are created.
+ * Returns a copy of `base` with new values at some paths, such as `{ 'spec.containers.0.name': '' }`. `undefined`
+ * removes the field. `\.` is a dot in a name. Missing parents are created.
  */
 export function changed<T extends object>(base: T, changes: Changes): T {
   const copy = structuredClone(base);

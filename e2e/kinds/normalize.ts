@@ -115,7 +115,8 @@ export function differences(found: unknown, expected: unknown, path = ''): strin
     return [];
   const list = Array.isArray(found) && Array.isArray(expected);
   if (list || (isObject(found) && isObject(expected))) {
-    const [a, b] = [found as Json, expected as Json];
+    const a = found as Json;
+    const b = expected as Json;
     return [...new Set([...Object.keys(a), ...Object.keys(b)])].flatMap((key) =>
       differences(a[key], b[key], list ? `${path}[${key}]` : `${path}${path && '.'}${key}`),
     );

@@ -30,7 +30,9 @@ async function prepare(send: Send, namespace: string): Promise<void> {
   throw new Error(`no service account in ${namespace}`);
 }
 
-/** Repeats a request if the real server's admission has not seen the service account yet, because its caches lag behind. */
+/**
+ * Repeats a request if the real server's admission has not seen the service account yet, because its caches lag behind.
+ */
 async function sendSettled(
   send: Send,
   { method, contentType, accept }: KindCase,

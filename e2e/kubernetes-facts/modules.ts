@@ -12,7 +12,10 @@ const sources = [
   { module: 'k8s.io/apiextensions-apiserver', folder: 'pkg/apis' },
   { module: 'k8s.io/kube-aggregator', folder: 'pkg/apis' },
 ];
-/** Beta and alpha versions with types that the stable version of their group lacks or has in another form, and which of these are served. */
+/**
+ * Beta and alpha versions with types that the stable version of their group lacks or has in another form, and which of
+ * these are served.
+ */
 const unstablePackages: Readonly<Record<string, RegExp>> = {
   'apiserverinternal/v1alpha1': /./,
   'certificates/v1beta1': /\.PodCertificateRequest\w*$/,

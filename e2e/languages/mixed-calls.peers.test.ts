@@ -1,4 +1,7 @@
-/** The official clients of four languages make 10,000 calls each, without one error. The cluster runs on the Node.js of this test. */
+/**
+ * The official clients of four languages make 10,000 calls each, without one error.
+ * The cluster runs on the Node.js of this test.
+ */
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -158,7 +158,8 @@ void t.test(`${clustersInARow} clusters in a row leave nothing behind`, async (t
     if (before.TMPDIR === undefined) delete process.env['TMPDIR'];
     else process.env['TMPDIR'] = before.TMPDIR;
   });
-  const [children, resources] = [childrenOf(process.pid), process.getActiveResourcesInfo().toSorted()];
+  const children = childrenOf(process.pid);
+  const resources = process.getActiveResourcesInfo().toSorted();
   let heapBytes = 0;
   for (let i = 1; i <= clustersInARow; i++) {
     const cluster = await startCluster(i % 2 === 0 ? { controllers: false } : {});

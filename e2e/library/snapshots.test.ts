@@ -71,7 +71,8 @@ void t.test('restore returns to a snapshot, and running programs see ordinary ev
   await cluster.apply(definition, book, web(2));
   await eventually('two pods run', async () => (await podsNow()).filter((pod) => pod.includes('Running')).length === 2);
   const prepared = await cluster.snapshot();
-  const [podsBefore, bookBefore] = [await podsNow(), await client.request<KubeObject>('GET', books)];
+  const podsBefore = await podsNow();
+  const bookBefore = await client.request<KubeObject>('GET', books);
 
   const { metadata } = await client.resource(pods).list({ namespace: 'default' });
   const seen: string[] = [];

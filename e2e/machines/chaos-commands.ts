@@ -1,4 +1,7 @@
-/** The commands that chaos.ts types on machines with voters. Each throws if it breaks a rule of docs/internals/machines.md. */
+/**
+ * The commands that chaos.ts types on machines with voters.
+ * Each throws if it breaks a rule of docs/internals/machines.md.
+ */
 import type { Random } from '../../base/random.ts';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import type { TestMachine } from '../testing/test-machines.ts';

@@ -1,6 +1,6 @@
 /**
- * Gives three machines with voters one fault or command after another, while the clients of `kuorum chaos` work on a fourth, and then checks their
- * histories. The machines are namespaces of this one. Needs root.
+ * Gives three machines with voters one fault or command after another, while the clients of `kuorum chaos` work on a
+ * fourth, and then checks their histories. The machines are namespaces of this one. Needs root.
  *
  *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient] [--only commands|faults]
  *

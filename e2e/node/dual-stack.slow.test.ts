@@ -27,7 +27,10 @@ const server = `require('node:http')
 /** Addresses of the machine around the nodes (for documentation), in which a server answers by UDP. */
 const outside = ['203.0.113.2', '2001:db8:99::2'];
 
-/** Prints the answers of these servers to a datagram each. Repeats it, because the way outward opens seconds after the nodes' start. */
+/**
+ * Prints the answers of these servers to a datagram each.
+ * Repeats it, because the way outward opens seconds after the nodes' start.
+ */
 const datagrams = `
 const ask = (host) => new Promise((resolve) => {
   const socket = require('node:dgram').createSocket(host.includes(':') ? 'udp6' : 'udp4');

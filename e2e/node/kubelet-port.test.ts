@@ -17,7 +17,8 @@ void t.test(
       );
       return Object.fromEntries(answers);
     };
-    const [yes, no] = [200, 403];
+    const yes = 200;
+    const no = 403;
     const seen = { '/metrics': yes, '/metrics/resource': yes, '/stats/summary': yes };
     t.strictSame(await codes(metrics), { ...seen, '/configz': no, '/pods': no, '/healthz': no });
     t.strictSame((await codes(configuration))['/configz'], yes);

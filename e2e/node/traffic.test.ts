@@ -1,4 +1,7 @@
-/** Typical uses of Services: a StatefulSet whose members find each other by name, an ingress controller, updates without failed requests. */
+/**
+ * Typical uses of Services: a StatefulSet whose members find each other by name, an ingress controller, updates without
+ * failed requests.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';

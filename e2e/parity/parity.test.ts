@@ -1,4 +1,6 @@
-/** One list of cases, played on Kuorum. The answers of a real etcd are in answers/; real-etcd.peers.test.ts checks them. */
+/**
+ * One list of cases, played on Kuorum. The answers of a real etcd are in answers/; real-etcd.peers.test.ts checks them.
+ */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';

@@ -26,7 +26,9 @@ async function empty(session: Session): Promise<number> {
   return header?.revision ?? 0;
 }
 
-/** Runs the cases one after another on the server at `url`, each with an empty store. Returns the transcripts by name. */
+/**
+ * Runs the cases one after another on the server at `url`, each with an empty store. Returns the transcripts by name.
+ */
 export async function runCases(url: string, cases: readonly ParityCase[]): Promise<Map<string, readonly string[]>> {
   const client = new WireClient(url);
   const transcripts = new Map<string, readonly string[]>();

@@ -1,6 +1,6 @@
 /**
- * Writes messages as text that is equal for servers with equal behaviour. Values that always differ (ids, hashes, sizes, the
- * first revision) get names or are relative to the start of the case.
+ * Writes messages as text that is equal for servers with equal behaviour. Values that always differ (ids, hashes,
+ * sizes, the first revision) get names or are relative to the start of the case.
  *
  *     Put {key: a, value: 1} → {header: +1}
  *     Range {key: b, revision: +9} → OutOfRange: etcdserver: mvcc: required revision is a future revision

@@ -1,4 +1,7 @@
-/** Makes images for the manifests of public projects, with the names in these manifests and with programs of this machine. */
+/**
+ * Makes images for the manifests of public projects, with the names in these manifests and with programs of this
+ * machine.
+ */
 import { chmod, mkdir, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

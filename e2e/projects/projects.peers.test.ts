@@ -1,5 +1,6 @@
 /**
- * Public projects as they are published, on `kuorum up` with real containers. KUORUM_PROJECTS names a folder with these files:
+ * Public projects as they are published, on `kuorum up` with real containers.
+ * KUORUM_PROJECTS names a folder with these files:
  *
  *     guestbook.yaml   guestbook/all-in-one/guestbook-all-in-one.yaml of github.com/kubernetes/examples
  *     boutique.yaml    release/kubernetes-manifests.yaml of github.com/GoogleCloudPlatform/microservices-demo

@@ -1,4 +1,7 @@
-/** Draws the picture of the dashboard in its guide: `npx tsx e2e/recording/dashboard-picture.ts`. It shows a shop with problems, in docs/pictures/dashboard.png. */
+/**
+ * Draws the picture of the dashboard in its guide: `npx tsx e2e/recording/dashboard-picture.ts`.
+ * It shows a shop with problems, in docs/pictures/dashboard.png.
+ */
 import { chromium } from 'playwright-core';
 import { print } from '../../base/print.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';

@@ -1,4 +1,7 @@
-/** `npx tsx e2e/recording/record.ts`: runs the start of the tutorial on a real cluster and writes it to docs/pictures/session.svg. */
+/**
+ * `npx tsx e2e/recording/record.ts`: runs the start of the tutorial on a real cluster and writes it to
+ * docs/pictures/session.svg.
+ */
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +12,8 @@ import { freePortBlock } from '../../testing/ports.ts';
 import { terminalSvg } from './terminal-svg.ts';
 import type { TimedLine } from './terminal-svg.ts';
 
-const [rows, columns] = [24, 104];
+const rows = 24;
+const columns = 104;
 const typingMs = 30;
 /** The longest pause in the recording. */
 const pauseMsMax = 900;

@@ -54,14 +54,15 @@ const style = `
   .yellow { fill: #e3b341; } .cyan { fill: #79c0ff; }`;
 
 /**
- * Draws a terminal of `rows` lines as an animated picture without scripts. Each line appears at its time, and the screen scrolls. If
- * animations are off, it shows the last screen.
+ * Draws a terminal of `rows` lines as an animated picture without scripts.
+ * Each line appears at its time, and the screen scrolls. If animations are off, it shows the last screen.
  */
 export function terminalSvg(lines: readonly TimedLine[], rows: number, columns: number): string {
   const lastMs = lines.at(-1)?.atMs ?? 0;
   const totalMs = lastMs + restMs;
   const share = (ms: number): string => `${((100 * ms) / totalMs).toFixed(2)}%`;
-  const [width, height] = [columns * columnWidth + 2 * margin, rows * rowHeight + 2 * margin + barHeight];
+  const width = columns * columnWidth + 2 * margin;
+  const height = rows * rowHeight + 2 * margin + barHeight;
   const scrolls = lines.flatMap(({ atMs }, i) =>
     i < rows ? [] : [`${share(atMs)} { transform: translateY(${-(i - rows + 1) * rowHeight}px); }`],
   );

@@ -1,4 +1,6 @@
-/** Gives random clusters and pods to the real kube-scheduler and to ours, and compares the nodes that pass all filters. */
+/**
+ * Gives random clusters and pods to the real kube-scheduler and to ours, and compares the nodes that pass all filters.
+ */
 import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { systemRandom } from '../../base/random.ts';

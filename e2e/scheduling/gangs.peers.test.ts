@@ -1,4 +1,7 @@
-/** Gives random gangs to the real kube-scheduler and to ours, each with an API server of its own, until both clusters are alike. */
+/**
+ * Gives random gangs to the real kube-scheduler and to ours, each with an API server of its own, until both clusters
+ * are alike.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -18,7 +21,10 @@ import { ScratchApi } from './scratch-api.ts';
 t.setTimeout(3_000_000); // for a file that hangs; busy machines are slow
 
 const clusters = Number(process.env['KUORUM_CLUSTERS'] ?? 30);
-/** A scheduler may try a group again before it sees all that has changed, so a difference counts only if it comes each time. */
+/**
+ * A scheduler may try a group again before it sees all that has changed, so a difference counts only if it comes each
+ * time.
+ */
 const attemptsMax = 3;
 const seed = Number(process.env['KUORUM_SEED'] ?? systemRandom.below(1_000_000));
 
@@ -84,11 +90,13 @@ const differences = (real: Seen, ours: Seen): string[] =>
 
 /** Returns what users see of both schedulers' work, once that is alike or after some time. */
 async function decisions(t: Test, gangs: RandomGangs): Promise<[real: Seen, ours: Seen]> {
-  const [theirs, own] = [await startApi(t, gangs), await startApi(t, gangs)];
+  const theirs = await startApi(t, gangs);
+  const own = await startApi(t, gangs);
   startReal(t, theirs);
   const scheduler = startScheduler({ client: own.client, identity: 'own', leaderElect: false });
   t.teardown(() => scheduler.stop());
-  let [real, ours]: [Seen, Seen] = [{}, {}];
+  let real: Seen = {};
+  let ours: Seen = {};
   const areAlike = async (): Promise<boolean> => {
     [real, ours] = [await seen(theirs), await seen(own)];
     const hasDecided = Object.entries(real).some(

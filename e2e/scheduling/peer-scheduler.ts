@@ -35,7 +35,10 @@ export interface PeerScheduler {
   /** those of its configuration */
   readonly profiles: readonly Profile[];
   verdictOn(pod: Pod): Promise<Verdict>;
-  /** Returns the node that a pod with the annotation `choosing` would get, while no other pod waits. Undefined if it fits nowhere. */
+  /**
+   * Returns the node that a pod with the annotation `choosing` would get, while no other pod waits.
+   * Undefined if it fits nowhere.
+   */
   choiceFor(pod: Pod): Promise<string | undefined>;
 }
 

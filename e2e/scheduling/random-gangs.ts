@@ -29,8 +29,8 @@ const placedPod = (name: string, nodeName: string, priority: number, group?: str
 });
 
 /**
- * Makes gangs that compete for too little room. Each has its own priority, so that their order is certain. Victims are certain on
- * one node only, so with several the placed pods are the most important ones.
+ * Makes gangs that compete for too little room. Each has its own priority, so that their order is certain.
+ * Victims are certain on one node only, so with several the placed pods are the most important ones.
  */
 export function randomGangs(seed: number): RandomGangs {
   const dice = new Dice(seed);

@@ -1,4 +1,7 @@
-/** The real kube-apiserver and ours on one store with one EncryptionConfiguration: each reads what the other has encrypted. */
+/**
+ * The real kube-apiserver and ours on one store with one EncryptionConfiguration: each reads what the other has
+ * encrypted.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Runs the commands that docs/reference/security.md shows, in order, and compares what is printed with what the page says. */
+/**
+ * Runs the commands that docs/reference/security.md shows, in order, and compares what is printed with what the page
+ * says.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

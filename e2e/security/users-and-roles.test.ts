@@ -1,4 +1,7 @@
-/** Runs the commands that docs/guides/users-and-roles.md shows, in order, and compares what is printed with what the page says. */
+/**
+ * Runs the commands that docs/guides/users-and-roles.md shows, in order, and compares what is printed with what the
+ * page says.
+ */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { patternOf, sessionOf } from '../testing/documented-session.ts';

@@ -36,8 +36,8 @@ async function settle(clusters: readonly [MixedCluster, MixedCluster], known: re
 }
 
 /**
- * Gives a cluster of ours and one of Kubernetes' own parts the same random actions, and returns what differs after each, with the
- * action before it.
+ * Gives a cluster of ours and one of Kubernetes' own parts the same random actions, and returns what differs after
+ * each, with the action before it.
  */
 export async function compareControllers({ seed, steps, nodes, print }: Comparison): Promise<string[]> {
   const ours = await startMixedCluster(allOf('kuorum'), nodes);

@@ -1,8 +1,8 @@
 /**
- * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: plays the same actions of users on all eight clusters that one can put together from our
- * store, API server and controllers and Kubernetes' own, and prints whether each ends up like Kubernetes. Needs
- * `npm run peers -- kubernetes` and etcd.
- * With `--nodes`, it tries all four nodes from our kubelet and proxy and Kubernetes' own instead.
+ * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: plays the same actions of users on all eight clusters
+ * that one can put together from our store, API server and controllers and Kubernetes' own, and prints whether each
+ * ends up like Kubernetes. Needs `npm run peers -- kubernetes` and etcd. With `--nodes`, it tries all four nodes from
+ * our kubelet and proxy and Kubernetes' own instead.
  */
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -28,7 +28,8 @@ const timeoutMs = 60_000;
 /** Returns the state once it is as wanted, or, after some time, as it is then. */
 async function stateOf(read: () => Promise<State>, isWanted: (state: State) => boolean): Promise<State> {
   const endMs = systemClock.monotonicMs() + timeoutMs;
-  let [before, sinceMs] = ['', 0];
+  let before = '';
+  let sinceMs = 0;
   for (;;) {
     const state = await read();
     const nowMs = systemClock.monotonicMs();

@@ -59,7 +59,9 @@ function startTheirs(name: string, flags: readonly string[], folder: string): St
   return () => component.stop();
 }
 
-/** Starts a cluster whose parts are ours or Kubernetes' own, in any mix. Its nodes are ours, and simulate their pods. */
+/**
+ * Starts a cluster whose parts are ours or Kubernetes' own, in any mix. Its nodes are ours, and simulate their pods.
+ */
 export async function startMixedCluster(parts: Parts, nodeCount: number): Promise<MixedCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-mixed-'));
   const stops: (() => unknown)[] = [() => rmSync(folder, { recursive: true, force: true })];

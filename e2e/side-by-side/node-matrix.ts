@@ -25,8 +25,8 @@ async function tryParts(kubelet: Maker, proxy: Maker): Promise<string> {
 }
 
 /**
- * Plays a session on clusters whose kubelets and Service proxies are ours or Kubernetes' own, on containerd, and prints a line for
- * each of the four mixes. Returns the number of those that failed.
+ * Plays a session on clusters whose kubelets and Service proxies are ours or Kubernetes' own, on containerd, and prints
+ * a line for each of the four mixes. Returns the number of those that failed.
  */
 export async function printNodeMatrix(): Promise<number> {
   const missing = containerdClusterMissing() ?? lacking('kubelet');

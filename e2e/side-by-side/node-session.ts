@@ -1,4 +1,7 @@
-/** `tsx e2e/side-by-side/node-session.ts KUBELET PROXY`: plays a session on a cluster with these parts, each `kuorum` or `kubernetes`. */
+/**
+ * `tsx e2e/side-by-side/node-session.ts KUBELET PROXY`: plays a session on a cluster with these parts, each `kuorum` or
+ * `kubernetes`.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -43,7 +46,10 @@ const web = {
   },
 };
 
-/** Checks what users expect of nodes: pods start on each of them, answer behind a Service, run commands, and can be replaced and removed. */
+/**
+ * Checks what users expect of nodes: pods start on each of them, answer behind a Service, run commands, and can be
+ * replaced and removed.
+ */
 async function playSession(session: ShellSession): Promise<void> {
   const podNames = async (): Promise<string[]> => {
     const names = await session.ok("kubectl get pods -l app=web -o jsonpath='{.items[*].metadata.name}'");
@@ -60,7 +66,8 @@ async function playSession(session: ShellSession): Promise<void> {
     eventually(
       'each pod answers behind the Service',
       async () => {
-        const [names, found] = [await podNames(), await answering()];
+        const names = await podNames();
+        const found = await answering();
         return names.length === 2 && names.join() === found.join();
       },
       timeoutMs,

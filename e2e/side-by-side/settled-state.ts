@@ -1,4 +1,7 @@
-/** The state of a namespace, as users see it once nothing changes any more, without names, times and addresses, which differ between clusters. */
+/**
+ * The state of a namespace, as users see it once nothing changes any more, without names, times and addresses, which
+ * differ between clusters.
+ */
 import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../api/types/apps-v1.ts';
 import type { Job } from '../../api/types/batch-v1.ts';
 import type { Pod, PodSpec } from '../../api/types/core-v1.ts';
@@ -77,8 +80,8 @@ const jobState = ({ status, spec }: Job): object => ({
 });
 
 /**
- * Pods of StatefulSets keep their names; of the others, only the number counts. Those that nobody replaces are left out: whether a
- * drain has removed them depends on their nodes, which the schedulers choose at random.
+ * Pods of StatefulSets keep their names; of the others, only the number counts. Those that nobody replaces are left
+ * out: whether a drain has removed them depends on their nodes, which the schedulers choose at random.
  */
 function podStates(all: readonly Pod[]): Record<string, number> {
   const counts: Record<string, number> = {};

@@ -1,6 +1,7 @@
 /**
- * `npm run side-by-side -- [--seed 1] [--runs 1] [--steps 20] [--nodes 3]`: gives our controllers and scheduler, and Kubernetes' own,
- * the same random actions of users, and prints where the clusters end up in different states. Needs `npm run peers -- kubernetes`.
+ * `npm run side-by-side -- [--seed 1] [--runs 1] [--steps 20] [--nodes 3]`: gives our controllers and scheduler, and
+ * Kubernetes' own, the same random actions of users, and prints where the clusters end up in different states. Needs
+ * `npm run peers -- kubernetes`.
  */
 import { parseArgs } from 'node:util';
 import { print } from '../../base/print.ts';

@@ -103,20 +103,24 @@ const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(fro
 /** Frequent ones stand twice. */
 const makers: readonly Maker[] = [
   (random) => {
-    const [name, replicas] = [pick(random, deploymentNames), random.below(7)];
+    const name = pick(random, deploymentNames);
+    const replicas = random.below(7);
     return { text: `scale deployment/${name} to ${replicas}`, run: merge(deployments, name, { spec: { replicas } }) };
   },
   (random) => {
-    const [name, image] = [pick(random, deploymentNames), pick(random, images)];
+    const name = pick(random, deploymentNames);
+    const image = pick(random, images);
     return { text: `deployment/${name} gets ${image}`, run: strategic(deployments, name, imageOf(image)) };
   },
   (random) => {
-    const [name, image] = [pick(random, deploymentNames), pick(random, images)];
+    const name = pick(random, deploymentNames);
+    const image = pick(random, images);
     const run = strategic(deployments, name, imageOf(image, unready));
     return { text: `deployment/${name} gets ${image}, which never becomes ready`, run };
   },
   (random) => {
-    const [name, paused] = [pick(random, deploymentNames), random.below(3) === 0];
+    const name = pick(random, deploymentNames);
+    const paused = random.below(3) === 0;
     const run = merge(deployments, name, { spec: { paused } });
     return { text: `${paused ? 'pause' : 'resume'} deployment/${name}`, run };
   },
@@ -137,16 +141,20 @@ const makers: readonly Maker[] = [
     return { text: `roll deployment/${name} back`, run };
   },
   (random) => {
-    const [name, type] = [pick(random, deploymentNames), pick(random, ['Recreate', 'RollingUpdate'])];
+    const name = pick(random, deploymentNames);
+    const type = pick(random, ['Recreate', 'RollingUpdate']);
     const run = merge(deployments, name, { spec: { strategy: { type, rollingUpdate: null } } });
     return { text: `deployment/${name} updates by ${type}`, run };
   },
   (random) => {
-    const [name, replicas] = [pick(random, setNames), random.below(5)];
+    const name = pick(random, setNames);
+    const replicas = random.below(5);
     return { text: `scale statefulset/${name} to ${replicas}`, run: merge(statefulSets, name, { spec: { replicas } }) };
   },
   (random) => {
-    const [name, image, partition] = [pick(random, setNames), pick(random, images), random.below(3)];
+    const name = pick(random, setNames);
+    const image = pick(random, images);
+    const partition = random.below(3);
     const body = {
       spec: { ...(imageOf(image) as { spec: object }).spec, updateStrategy: { rollingUpdate: { partition } } },
     };
@@ -158,7 +166,8 @@ const makers: readonly Maker[] = [
     return { text: `daemonset/agent gets ${image}`, run: strategic(daemonSets, 'agent', imageOf(image)) };
   },
   (random) => {
-    const [app, place] = [pick(random, [...deploymentNames, ...setNames, 'agent']), random.below(3)];
+    const app = pick(random, [...deploymentNames, ...setNames, 'agent']);
+    const place = random.below(3);
     const run = async (client: KubeClient): Promise<void> => {
       const name = (await podsOf(client, `app=${app}`))[place]?.metadata?.name;
       if (name !== undefined) await client.resource(pods).delete(name, namespace);
@@ -166,7 +175,8 @@ const makers: readonly Maker[] = [
     return { text: `delete pod ${place + 1} of ${app}`, run };
   },
   (random) => {
-    const [app, place] = [pick(random, deploymentNames), random.below(2)];
+    const app = pick(random, deploymentNames);
+    const place = random.below(2);
     const run = async (client: KubeClient): Promise<void> => {
       const name = (await podsOf(client, `app=${app}`))[place]?.metadata?.name;
       if (name !== undefined)
@@ -188,7 +198,8 @@ const makers: readonly Maker[] = [
     },
   }),
   (random, nodeCount) => {
-    const [node, effect] = [`n${random.below(nodeCount)}`, pick(random, ['NoSchedule', 'NoExecute'])];
+    const node = `n${random.below(nodeCount)}`;
+    const effect = pick(random, ['NoSchedule', 'NoExecute']);
     const run = async (client: KubeClient): Promise<void> => {
       await client.resource(nodes).patch(node, 'merge', { spec: { taints: [{ key: 'maintenance', effect }] } });
       // Kubernetes counts misplaced daemons only when the set itself changes
@@ -205,7 +216,8 @@ const makers: readonly Maker[] = [
     return { text: `budget/web gets ${JSON.stringify(spec)}`, run: merge(podDisruptionBudgets, 'web', { spec }) };
   },
   (random, _, step) => {
-    const [completions, fails] = [1 + random.below(3), random.below(3) === 0];
+    const completions = 1 + random.below(3);
+    const fails = random.below(3) === 0;
     const ending = template(`job-${step}`, { restartPolicy: 'Never' }) as { spec: { containers: object[] } };
     ending.spec.containers = [{ name: 'c', image: 'app:1', command: ['sh', '-c', `sleep 1; exit ${fails ? 1 : 0}`] }];
     // of two pods that fail at once, the second may end by itself or be deleted

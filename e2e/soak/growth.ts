@@ -26,7 +26,9 @@ const slack: Readonly<Record<Unit, number>> = {
   series: 100,
 };
 
-/** Returns the lower quartile. Collections and compactions make figures rise and fall, and a leak lifts their valleys. */
+/**
+ * Returns the lower quartile. Collections and compactions make figures rise and fall, and a leak lifts their valleys.
+ */
 const levelOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 2] ?? 0;
 
 /** `samples` are at even intervals. */

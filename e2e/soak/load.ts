@@ -1,4 +1,7 @@
-/** The work of the soak. Each round creates objects with new names, uses them and deletes them, so the live objects stay few. */
+/**
+ * The work of the soak.
+ * Each round creates objects with new names, uses them and deletes them, so the live objects stay few.
+ */
 import { http1Client, http2Client, perform, stages } from '../../apiserver/transport/testing/raw-calls.ts';
 import { sleep } from '../../base/clock.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';

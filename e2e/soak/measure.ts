@@ -18,7 +18,10 @@ function unlessGone<T>(read: () => T[]): T[] {
   }
 }
 
-/** Returns the bytes on disk of each file and folder. Nodes keep the logs of deleted pods for an hour, so these do not count. */
+/**
+ * Returns the bytes on disk of each file and folder.
+ * Nodes keep the logs of deleted pods for an hour, so these do not count.
+ */
 const sizesIn = (folder: string): number[] =>
   unlessGone(() => readdirSync(folder, { withFileTypes: true })).flatMap((entry) => {
     const path = join(folder, entry.name);

@@ -26,7 +26,10 @@ export const tutorial = 'docs/tutorial.md';
 /** The commands in the README's picture: the first four steps of the tutorial. */
 export const picturedSession = (): Step[] => sessionOf(readFileSync(tutorial, 'utf8').replace(/^## 5\. [^]*/m, ''));
 
-/** Returns a pattern for the output. A line `...` matches any lines, and `...` inside a line any text. All runs of blanks match each other. */
+/**
+ * Returns a pattern for the output. A line `...` matches any lines, and `...` inside a line any text.
+ * All runs of blanks match each other.
+ */
 export function patternOf(lines: readonly string[]): RegExp {
   const linePattern = (line: string): string =>
     line

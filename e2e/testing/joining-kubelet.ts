@@ -40,7 +40,9 @@ export function certificateAt(port: number): Promise<PeerCertificate> {
   });
 }
 
-/** Starts `kuorum kubelet` for the node n2 with only bootstrap credentials, and controllers that sign its certificates. */
+/**
+ * Starts `kuorum kubelet` for the node n2 with only bootstrap credentials, and controllers that sign its certificates.
+ */
 export async function startJoiningKubelet(t: Test, cluster: OneNode, clusterSigningSeconds?: number) {
   const { admin, ca, folder, kubeconfigOf } = cluster;
   const settings = {

@@ -4,7 +4,10 @@ import { playSession, sessionOf } from './documented-session.ts';
 import type { Step } from './documented-session.ts';
 import type { TestMachine } from './test-machines.ts';
 
-/** Returns the steps of a page's `console` blocks whose prompts name a machine: `a$ kuorum status`. The machine goes last. */
+/**
+ * Returns the steps of a page's `console` blocks whose prompts name a machine: `a$ kuorum status`.
+ * The machine goes last.
+ */
 export const machineSessionOf = (page: string): Step[] =>
   sessionOf(readFileSync(page, 'utf8').replace(/^(\w)\$ (.*?)(?: +#.*)?$/gm, '$ $2 # on $1')).filter(({ command }) =>
     / # on \w$/.test(command),

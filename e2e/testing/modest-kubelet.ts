@@ -1,4 +1,6 @@
-/** The configuration of a real kubelet that leaves the machine as it is, whatever its cgroups, and works on a full disk. */
+/**
+ * The configuration of a real kubelet that leaves the machine as it is, whatever its cgroups, and works on a full disk.
+ */
 export const modestKubelet = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',

@@ -12,7 +12,9 @@ import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startMemoryApi, testLog } from './memory-api.ts';
 import { writeKubeconfig } from './one-node.ts';
 
-/** Starts an API server with its store in memory, the controllers, the scheduler, and nodes, each with its own identity. */
+/**
+ * Starts an API server with its store in memory, the controllers, the scheduler, and nodes, each with its own identity.
+ */
 export async function startOneProcess(
   test: Test,
   nodeCount: number,

@@ -27,7 +27,9 @@ export function converged(status: ClusterStatus): boolean {
   );
 }
 
-/** Returns the duration of a write without a fault, to compare with outages, because both take longer on a busy machine. */
+/**
+ * Returns the duration of a write without a fault, to compare with outages, because both take longer on a busy machine.
+ */
 export const usualWriteMs = (writers: readonly Writer[]): number =>
   median(writers.flatMap(({ acknowledged }) => acknowledged.map(({ startedMs, endedMs }) => endedMs - startedMs)));
 

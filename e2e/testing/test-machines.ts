@@ -1,6 +1,6 @@
 /**
- * Machines for tests: each has namespaces of its own for network, mounts and processes, a folder and an ordinary user. A switch in
- * another namespace joins them, and nothing else is reachable from there. Needs root.
+ * Machines for tests: each has namespaces of its own for network, mounts and processes, a folder and an ordinary user.
+ * A switch in another namespace joins them, and nothing else is reachable from there. Needs root.
  */
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -48,8 +48,12 @@ export class TestMachine {
   #boots = 0;
 
   constructor(name: string, number: number, folder: string, switchPid: number) {
-    [this.name, this.#folder, this.#id, this.#switch] = [name, folder, 61_200 + number, switchPid];
-    [this.home, this.address] = [join(folder, name), `198.51.100.${number}`];
+    this.name = name;
+    this.#folder = folder;
+    this.#id = 61_200 + number;
+    this.#switch = switchPid;
+    this.home = join(folder, name);
+    this.address = `198.51.100.${number}`;
   }
 
   /** The process through which `nsenter` enters the machine. */
@@ -123,7 +127,8 @@ export class TestMachine {
 
   /** The arguments of `nsenter` that run a shell line as the machine's user, in the home. */
   words(line: string): string[] {
-    const [id, home] = [String(this.isRoot ? 0 : this.#id), `/home/${this.name}`];
+    const id = String(this.isRoot ? 0 : this.#id);
+    const home = `/home/${this.name}`;
     const user = ['setpriv', '--reuid', id, '--regid', id, '--clear-groups', 'env', '-i', '-C', home];
     const path = `PATH=${home}/bin:/usr/local/bin:/usr/bin:/bin`;
     const variables = [`HOME=${home}`, `USER=${this.name}`, path, `KUBECONFIG=${home}/.kuorum/kubeconfig`];

@@ -171,7 +171,10 @@ export function creatingWriter(kubeconfig: string, prefix: string, periodMs = 90
 /** Limits the wait for an answer, because client-node has no time limit, and a paused server would block the writer. */
 const answerTo = <T>(promise: Promise<T>): Promise<T> => within(promise, 'an answer', attemptTimeoutMs);
 
-/** Creates objects over HTTP/2, as Go's clients do, and never repeats a write. Its faults are the writes that failed or are gone. */
+/**
+ * Creates objects over HTTP/2, as Go's clients do, and never repeats a write.
+ * Its faults are the writes that failed or are gone.
+ */
 export function strictWriter(kubeconfig: string, prefix: string, periodMs = 50): Writer {
   const client = createKubeClient(loadKubeconfig(kubeconfig));
   const all = client.resource(configMaps);

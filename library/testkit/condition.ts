@@ -22,7 +22,10 @@ function conditionText({ type, status, reason, message }: StatusCondition): stri
   return `${type} is ${status}${cause === '' ? '' : ` (${cause})`}`;
 }
 
-/** Reads `Ready` and `Ready=False` as `kubectl wait --for=condition=…` does. A condition of an earlier generation does not count. */
+/**
+ * Reads `Ready` and `Ready=False` as `kubectl wait --for=condition=…` does.
+ * A condition of an earlier generation does not count.
+ */
 function missesCondition(object: Conditioned, wanted: string): string | undefined {
   const [type = '', status = 'True'] = wanted.split('=');
   const { conditions = [], observedGeneration } = object.status ?? {};

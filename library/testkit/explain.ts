@@ -18,7 +18,10 @@ const eventsOf = (record: ClusterRecord, objects: readonly Recorded[]) =>
     record.events.about(link.uid).map((event) => ({ ...event, message: `${kindName} ${link.name}: ${event.message}` })),
   );
 
-/** Describes an object: the problems that `kuorum why` finds, its YAML, the events of all that it owns, and the logs of its pods. */
+/**
+ * Describes an object: the problems that `kuorum why` finds, its YAML, the events of all that it owns, and the logs of
+ * its pods.
+ */
 export async function explainObject(
   client: KubeClient,
   { ref, name, namespace }: FoundTarget,

@@ -30,7 +30,9 @@ const sightingOf = (object: KubeObject): Sighting => ({
 const describe = ({ ref, name, namespace }: FoundTarget): string =>
   `${ref.kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
-/** Serves the calls of a test that runs in another process. It keeps nothing between calls but the names of resources. */
+/**
+ * Serves the calls of a test that runs in another process. It keeps nothing between calls but the names of resources.
+ */
 export class ObjectServer implements ObjectCalls {
   readonly #client: KubeClient;
   readonly #names: ResourceNames;

@@ -21,7 +21,9 @@ const timeoutMsDefault = 30_000;
 const recheckMs = 500;
 const pollMs = 50;
 
-/** The object without what the cluster's process does not need, which also leaves out a user's functions and proxies. */
+/**
+ * The object without what the cluster's process does not need, which also leaves out a user's functions and proxies.
+ */
 const named = (target: Target): Target => {
   if (typeof target === 'string') return target;
   const { apiVersion, kind, metadata } = target as KubernetesObject;
@@ -55,7 +57,10 @@ function presence({ object, version, absence }: Sighting): string | undefined {
 const withDetails = (text: string, details: string): Error =>
   new Error(details === '' ? text : `${text}\n\n${details}`);
 
-/** The helpers of a running cluster. `ask` reaches the process of the cluster, and `missing` runs the test's functions here. */
+/**
+ * The helpers of a running cluster. `ask` reaches the process of the cluster, and `missing` runs the test's functions
+ * here.
+ */
 export class TestKit implements ObjectHelpers {
   readonly #ask: (request: ObjectRequest) => Promise<unknown>;
 

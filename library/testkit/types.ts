@@ -34,16 +34,16 @@ type WithUntypedTimes<T> = T extends Date
     : T;
 
 /**
- * A `T` that was read from the API. You can assign it to `T` and to `Stored<T>`, because its times have no type. At run time they are
- * strings.
+ * A `T` that was read from the API. You can assign it to `T` and to `Stored<T>`, because its times have no type.
+ * At run time they are strings.
  */
 export type Fetched<T> = WithUntypedTimes<T> extends infer Both extends T & Stored<T> ? Both : T & Stored<T>;
 
 export type Truthy<T> = Exclude<T, undefined | null | false | 0 | ''>;
 
 /**
- * Names an object: `deployment/web`, `books.example.com/one`, or an object with `apiVersion`, `kind` and `metadata.name`, such as one
- * that you have applied.
+ * Names an object: `deployment/web`, `books.example.com/one`, or an object with `apiVersion`, `kind` and
+ * `metadata.name`, such as one that you have applied.
  */
 export type Target = string | object;
 
@@ -68,12 +68,15 @@ export interface WaitOptions extends TargetOptions {
 /**
  * The condition to wait for:
  * - a condition in the object's status: `'Available'`, or `'Ready=False'`
- * - a part of the object: `{ status: { readyReplicas: 2 } }`. Lists must contain the elements, and `null` stands for absent fields
+ * - a part of the object: `{ status: { readyReplicas: 2 } }`.
+ *   Lists must contain the elements, and `null` stands for absent fields
  * - a function. It is called after each change, and may also throw, for example an error of `node:assert`
  */
 export type Condition<T = KubernetesObject> = string | object | ((object: T) => unknown);
 
-/** A refusal by the API. `code` is its HTTP status, such as 404, and `reason` that of Kubernetes, such as `NotFound`. */
+/**
+ * A refusal by the API. `code` is its HTTP status, such as 404, and `reason` that of Kubernetes, such as `NotFound`.
+ */
 export interface ApiFailure extends Error {
   readonly code: number;
   readonly reason: string;
@@ -84,18 +87,25 @@ export interface ObjectHelpers {
   get<T = KubernetesObject>(target: Target, options?: TargetOptions): Promise<Fetched<T>>;
   /** `list('pods')`, `list('books.example.com', { namespace: 'shop' })` */
   list<T = KubernetesObject>(resource: string, options?: ListOptions): Promise<Fetched<T>[]>;
-  /** Changes the fields in `change`, and removes those that are `null` (a merge patch). `change` can also be a JSON patch, which is a list. */
+  /**
+   * Changes the fields in `change`, and removes those that are `null` (a merge patch). `change` can also be a JSON
+   * patch, which is a list.
+   */
   patch<T = KubernetesObject>(target: Target, change: object, options?: TargetOptions): Promise<Fetched<T>>;
   /**
-   * Changes the given fields of the object's status, as its controller or a kubelet would. `apply` and `patch` cannot do that.
+   * Changes the given fields of the object's status, as its controller or a kubelet would. `apply` and `patch` cannot
+   * do that.
    * @example await cluster.setStatus('deployment/web', { replicas: 2, readyReplicas: 2 })
    */
   setStatus<T = KubernetesObject>(target: Target, status: object, options?: TargetOptions): Promise<Fetched<T>>;
-  /** Resolves when the API has accepted the deletion. `waitUntilGone` waits for its end. An object that does not exist is no error. */
+  /**
+   * Resolves when the API has accepted the deletion. `waitUntilGone` waits for its end.
+   * An object that does not exist is no error.
+   */
   delete(target: Target, options?: TargetOptions): Promise<void>;
   /**
-   * Waits until the object exists and fulfills the condition, and resolves with it. After the time limit, the error shows what differs,
-   * the object, its events, and the logs of its pods.
+   * Waits until the object exists and fulfills the condition, and resolves with it.
+   * After the time limit, the error shows what differs, the object, its events, and the logs of its pods.
    */
   waitFor<T = KubernetesObject>(
     target: Target,
@@ -105,8 +115,8 @@ export interface ObjectHelpers {
   /** Waits until the object does not exist. */
   waitUntilGone(target: Target, options?: WaitOptions): Promise<void>;
   /**
-   * Writes the cluster into one file: its objects with their history, events and all logs. `kuorum replay FILE` opens it as a cluster at
-   * this moment. The file contains the cluster's Secrets.
+   * Writes the cluster into one file: its objects with their history, events and all logs. `kuorum replay FILE` opens
+   * it as a cluster at this moment. The file contains the cluster's Secrets.
    */
   record(file: string): Promise<void>;
   /** Calls the function until it returns a truthy value without an error, and resolves with that value. */

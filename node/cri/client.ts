@@ -27,7 +27,8 @@ function methodNamed(name: string): CriMethod {
 
 /**
  * `endpoint` is `unix:///run/containerd/containerd.sock`. The client connects on first use, and again after a loss.
- * `ownClient` selects our own gRPC client instead of grpc-js, for calls at each start, which must not load that library.
+ * `ownClient` selects our own gRPC client instead of grpc-js, for calls at each start, which must not load that
+ * library.
  */
 export function createCriClient(
   endpoint: string,

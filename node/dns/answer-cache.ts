@@ -4,7 +4,10 @@ const answersMax = 10_000;
 /** The bytes of a record whose name is a pointer, by the types A and AAAA. */
 const recordBytes: Readonly<Record<number, number>> = { 1: 16, 28: 28 };
 
-/** Moves the first address to the end, because most clients take the first one. CoreDNS shuffles them for the same reason. */
+/**
+ * Moves the first address to the end, because most clients take the first one.
+ * CoreDNS shuffles them for the same reason.
+ */
 function rotate(answer: Buffer): void {
   const count = answer.readUInt16BE(6);
   const start = count > 1 ? questionEnd(answer) : undefined;

@@ -20,7 +20,10 @@ export interface NameSource {
 
 export type NameRecord = StringAnswer | SoaAnswer | SrvAnswer | TxtAnswer;
 
-/** All records of a name. The list is empty if only names below it have records. `missing` means no such name, and `outside` a name outside the cluster. */
+/**
+ * All records of a name. The list is empty if only names below it have records. `missing` means no such name, and
+ * `outside` a name outside the cluster.
+ */
 export type FoundName = readonly NameRecord[] | 'missing' | 'outside';
 
 const version = '1.1.0';
@@ -154,7 +157,9 @@ function podNames(asked: string, labels: readonly string[]): FoundName {
   return labels.length === 1 && address !== undefined ? [addressRecord(asked, address)] : 'missing';
 }
 
-/** Reads `5.1.244.10.in-addr.arpa`, or an IPv6 address with each of its 32 digits as a label. Undefined for other names. */
+/**
+ * Reads `5.1.244.10.in-addr.arpa`, or an IPv6 address with each of its 32 digits as a label. Undefined for other names.
+ */
 function reversedAddress(name: string): string | undefined {
   const labels = name.split('.').toReversed();
   const [, kind, ...digits] = labels;
@@ -211,7 +216,9 @@ export function findMachine(name: string, addresses: readonly string[]): FoundNa
 /** The addresses of more targets would not fit into an answer. */
 const targetsMax = 32;
 
-/** Returns the addresses of SRV records' targets, which saves clients further queries. `records` belong to one Service. */
+/**
+ * Returns the addresses of SRV records' targets, which saves clients further queries. `records` belong to one Service.
+ */
 export function targetAddresses(records: readonly NameRecord[], domain: string, source: NameSource): NameRecord[] {
   const all = records.flatMap((record) => (record.type === 'SRV' ? [record.data.target] : []));
   const targets = new Set(all.slice(0, targetsMax));

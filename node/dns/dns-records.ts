@@ -15,7 +15,8 @@ interface PlacedRecord {
 }
 
 const typeSrv = 33;
-const [pointerBits, pointerBytes] = [0xc0, 2];
+const pointerBits = 0xc0;
+const pointerBytes = 2;
 const flagTruncated = 0x02;
 /** The bytes of type, class, time to live and the data's length. */
 const fixedBytes = 10;
@@ -47,7 +48,10 @@ function* recordsFrom(message: Buffer, start: number): Generator<PlacedRecord> {
 class NamePointers {
   readonly #places = new Map<string, number>();
 
-  /** Remembers the name at `from` in `message`, which is at `at` in the new message. `bytes` is the length before a pointer. */
+  /**
+   * Remembers the name at `from` in `message`, which is at `at` in the new message. `bytes` is the length before a
+   * pointer.
+   */
   note(message: Buffer, from: number, at: number, bytes = Infinity): void {
     const end = nameEnd(message, from);
     for (let label = from; message[label] !== 0 && label - from < bytes; label += (message[label] ?? 0) + 1) {

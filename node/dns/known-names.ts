@@ -9,7 +9,8 @@ import { clusterIps } from './cluster-names.ts';
 import type { NameSource } from './cluster-names.ts';
 
 const serviceLabel = 'kubernetes.io/service-name';
-const [byService, byAddress] = ['service', 'address'];
+const byService = 'service';
+const byAddress = 'address';
 /** Resolvers repeat their query after 5 s. */
 const readyWithinMs = 3000;
 

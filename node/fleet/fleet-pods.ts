@@ -41,7 +41,10 @@ function isSettled(pod: Pod): boolean {
   return isReady(pod) && deadline === undefined && (pod.spec?.containers ?? []).every((c) => !processOf(pod, c).exit);
 }
 
-/** Keeps only the identity and the node of a settled pod, so that ten thousand pods need little memory. Others lose the largest part that is never read. */
+/**
+ * Keeps only the identity and the node of a settled pod, so that ten thousand pods need little memory.
+ * Others lose the largest part that is never read.
+ */
 function slimmed(pod: Pod): Pod {
   if (!isSettled(pod)) return { ...pod, metadata: { ...pod.metadata, managedFields: undefined } };
   const { apiVersion, kind, metadata: { name, namespace, uid, resourceVersion } = {}, spec, status } = pod;

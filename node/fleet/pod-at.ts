@@ -50,7 +50,7 @@ export function runsUntil(
 ): Runs {
   let backoff: BackoffEntry | undefined;
   let previous: Run | undefined;
-  for (let [attempt, startedMs] = [0, fromMs]; ; attempt++) {
+  for (let attempt = 0, startedMs = fromMs; ; attempt++) {
     const endMs = exit && startedMs + exit.afterMs;
     if (exit === undefined || endMs === undefined || endMs > nowMs) {
       const last = { attempt, startedMs, endedMs: undefined, exitCode: 0 };
@@ -108,7 +108,9 @@ function obstacleOf(pod: Pod, container: Container): Waiting | undefined {
   return start === 'fail' ? { reason: 'RunContainerError', message: why, retryAtMs: Infinity } : undefined;
 }
 
-/** Returns the state at `nowMs` of a pod that started at `startedMs`. `ips` is empty for a pod on its node's network. */
+/**
+ * Returns the state at `nowMs` of a pod that started at `startedMs`. `ips` is empty for a pod on its node's network.
+ */
 export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly string[]): PodMoment {
   const containers: ObservedContainer[] = [];
   const restarts = new Map<string, BackoffEntry>();

@@ -31,8 +31,8 @@ interface FoundContainer {
 }
 
 /**
- * Answers one request to the kubelet of a simulated node. The fleet keeps no definitions of running pods, so it requests them from the API
- * server, and drops them after the answer.
+ * Answers one request to the kubelet of a simulated node. The fleet keeps no definitions of running pods, so it
+ * requests them from the API server, and drops them after the answer.
  */
 class Answer {
   readonly #options: ServedNodeOptions;

@@ -83,7 +83,10 @@ class FolderFiles extends Files {
   async close(): Promise<void> {}
 }
 
-/** Writes the contents of a tar archive into one file. So no name in it can refer to a file outside, and many entries cost little. */
+/**
+ * Writes the contents of a tar archive into one file.
+ * So no name in it can refer to a file outside, and many entries cost little.
+ */
 class UnpackedFiles extends Files {
   readonly #file: string;
   readonly #extents = new Map<string, Extent>();

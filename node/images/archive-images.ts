@@ -23,7 +23,10 @@ interface Found {
   readonly config: Buffer;
 }
 
-/** Returns a descriptor's image for this platform. Undefined if the archive lacks it, because indexes may list more images. */
+/**
+ * Returns a descriptor's image for this platform.
+ * Undefined if the archive lacks it, because indexes may list more images.
+ */
 async function findImage(
   files: ArchiveFiles,
   { digest }: Descriptor,

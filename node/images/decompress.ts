@@ -26,7 +26,9 @@ const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: { ch
 /** A frame with the one byte `a`. */
 const shortFrame = Buffer.from('28b52ffd200109000061', 'hex');
 
-/** The zstd of some versions of Node.js stops after the first frame. Layers of `zstd:chunked` have one for each file. */
+/**
+ * The zstd of some versions of Node.js stops after the first frame. Layers of `zstd:chunked` have one for each file.
+ */
 async function tryTwoFrames(): Promise<boolean> {
   const stream = createZstdDecompress?.({ chunkSize }).end(Buffer.concat([shortFrame, shortFrame]));
   return stream !== undefined && (await text(stream).catch(() => '')) === 'aa';

@@ -1,4 +1,7 @@
-/** Works on `limit` items at a time. After a failure it starts no further ones, and rejects when the current ones have ended. */
+/**
+ * Works on `limit` items at a time.
+ * After a failure it starts no further ones, and rejects when the current ones have ended.
+ */
 export async function eachAtMost<T>(
   limit: number,
   items: Iterable<T>,

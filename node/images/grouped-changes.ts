@@ -7,8 +7,9 @@ interface Change {
 }
 
 /**
- * Lets simultaneous changes of one process share a lease. Otherwise a hundred containers that start at once would wait for it one by one. Changes may find
- * things to delete. `takeAway` gets all those of a group, and its deletions run after the lease.
+ * Lets simultaneous changes of one process share a lease. Otherwise a hundred containers that start at once would wait
+ * for it one by one. Changes may find things to delete. `takeAway` gets all those of a group, and its deletions run
+ * after the lease.
  */
 export class GroupedChanges {
   readonly #lease: string;

@@ -9,7 +9,8 @@ const names = (records: readonly { readonly name: string }[]): string[] => recor
 void t.test('list reads the records again only when their folder has changed', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-records-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const [ours, others] = [new ImageRecords(folder, false), new ImageRecords(folder, false)];
+  const ours = new ImageRecords(folder, false);
+  const others = new ImageRecords(folder, false);
   await others.put({ name: 'a', image: 'sha256:1' });
   t.strictSame(names(await ours.list()), ['a']);
   await others.put({ name: 'b', image: 'sha256:2' });

@@ -278,7 +278,8 @@ void t.test('pull keeps an image from a file, unless it is forced', async (t) =>
   const root = t.testdir();
   const registry = await startRegistry();
   t.teardown(() => registry.close());
-  const [mine, theirs] = [makeImage([['mine']]), makeImage([['theirs']])];
+  const mine = makeImage([['mine']]);
+  const theirs = makeImage([['theirs']]);
   const name = `${registry.host}/app:latest`;
   registry.putImage('latest', theirs);
   await writeFile(join(root, 'mine.tar'), dockerArchive([{ image: mine, tags: [name] }]));

@@ -40,7 +40,9 @@ export interface StoredImage {
   /** folders for overlayfs' lower directories, the lowest first. None occurs twice, because overlayfs refuses that */
   readonly layers: readonly string[];
   readonly config: ImageConfig;
-  /** true if a container of any node or cluster uses the image. Only `list` sets this, because it reads all containers */
+  /**
+   * true if a container of any node or cluster uses the image. Only `list` sets this, because it reads all containers
+   */
   readonly isInUse?: boolean;
   /** True for an image that is part of Kuorum, which `prune` keeps. Its containers need `machineFiles`. */
   readonly isBuiltIn: boolean;
@@ -122,7 +124,10 @@ export class ImageStore {
     return store;
   }
 
-  /** Finds an image by its name, digest (`nginx@sha256:…`) or id. Also undefined if a part of the image is missing, so that callers pull it again. */
+  /**
+   * Finds an image by its name, digest (`nginx@sha256:…`) or id.
+   * Also undefined if a part of the image is missing, so that callers pull it again.
+   */
   async resolve(reference: string): Promise<StoredImage | undefined> {
     const records = await this.#names.list();
     const id = this.#idOf(reference, records);
@@ -147,8 +152,8 @@ export class ImageStore {
   }
 
   /**
-   * Loads all images from an archive of `docker save` or `podman save`, or from an OCI layout as an archive or folder. Archives may be compressed. `name` is a
-   * further name for an archive with one image.
+   * Loads all images from an archive of `docker save` or `podman save`, or from an OCI layout as an archive or folder.
+   * Archives may be compressed. `name` is a further name for an archive with one image.
    */
   async load(source: string | Readable, name?: string): Promise<StoredImage[]> {
     const files = await openArchive(source, join(this.folder, 'incoming'));
@@ -169,8 +174,8 @@ export class ImageStore {
   }
 
   /**
-   * Pulls an image, with only the missing layers. Simultaneous pulls of an image with the same credentials share one download. An image that was loaded from a
-   * file stays unchanged, because the user prefers it to the registry's.
+   * Pulls an image, with only the missing layers. Simultaneous pulls of an image with the same credentials share one
+   * download. An image that was loaded from a file stays unchanged, because the user prefers it to the registry's.
    */
   async pull(reference: string, auth?: PullAuth, { isForced = false }: PullOptions = {}): Promise<StoredImage> {
     const parsed = parseReference(reference);
@@ -219,7 +224,10 @@ export class ImageStore {
     return pruned;
   }
 
-  /** Keeps an image's layers until `release`, even if the image is removed. Containers call this with their id before they mount the layers. */
+  /**
+   * Keeps an image's layers until `release`, even if the image is removed.
+   * Containers call this with their id before they mount the layers.
+   */
   async use(owner: string, id: string): Promise<void> {
     await this.#changes.run(async () => {
       if ((await this.#image(id)) === undefined) throw new ImageError('not-found', `no image ${id}`);

@@ -26,8 +26,8 @@ export function imagesFolder(
 const parts = ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming'];
 
 /**
- * Creates a store's folders, or closes existing ones to other users, who could read private images and run their set-uid programs. A folder
- * that the user has chosen may hold other things, so it keeps its own mode.
+ * Creates a store's folders, or closes existing ones to other users, who could read private images and run their
+ * set-uid programs. A folder that the user has chosen may hold other things, so it keeps its own mode.
  */
 export async function makeStoreFolders(store: string): Promise<void> {
   const own = [...(store.endsWith('/kuorum/images') ? [store] : []), ...parts.map((name) => join(store, name))];

@@ -5,7 +5,10 @@ import type { TarHeader } from './tar-format.ts';
 import { TarParser } from './tar-parser.ts';
 
 export interface LayerRules {
-  /** The namespace of overlayfs's extended attributes: `user` for mounts without the rights of the machine's root, who alone can create device files. */
+  /**
+   * The namespace of overlayfs's extended attributes: `user` for mounts without the rights of the machine's root, who
+   * alone can create device files.
+   */
   readonly overlayAttributes: 'trusted' | 'user';
   /** If false, all files belong to the current user, and folders stay writable for their owner. */
   readonly keepsOwnership: boolean;
@@ -53,9 +56,9 @@ export const parentsOf = (path: string): string[] => [...path.matchAll(/\//g)].m
  *     etc/.wh.motd          →  etc/motd, a character device 0/0
  *     opt/.wh..wh..opq      →  opt/ again, with the attribute overlay.opaque=y
  *
- * A whiteout affects only lower layers, at any position in the archive (OCI image-spec, layer.md). So a folder with its own whiteout
- * becomes opaque, and a file replaces it. This class writes every header itself, so `tar` gets only checked ones: each
- * entry follows those of its folders, and no path leads through a symbolic link.
+ * A whiteout affects only lower layers, at any position in the archive (OCI image-spec, layer.md). So a folder with its
+ * own whiteout becomes opaque, and a file replaces it. This class writes every header itself, so `tar` gets only
+ * checked ones: each entry follows those of its folders, and no path leads through a symbolic link.
  */
 export class LayerEntries {
   readonly #rules: LayerRules;

@@ -118,7 +118,10 @@ export class LayerStore {
     return sizes.reduce<number>((sum, size) => sum + (size ?? 0), 0);
   }
 
-  /** Unpacks a missing layer. If several calls need the same layer, in this process or another, only the first does the work. */
+  /**
+   * Unpacks a missing layer.
+   * If several calls need the same layer, in this process or another, only the first does the work.
+   */
   async ensure(diffId: string, open: () => Promise<Readable>): Promise<void> {
     for (;;) {
       const other = this.#underWay.get(diffId);

@@ -7,7 +7,9 @@ const renewMs = 2000;
 const staleMs = 15_000;
 const retryMs = 50;
 
-/** The time since an owner has touched its file. A file from the future was last touched before the clock was set back. */
+/**
+ * The time since an owner has touched its file. A file from the future was last touched before the clock was set back.
+ */
 export const untouchedMs = (mtimeMs: number): number => Math.abs(machineTimeMs(systemClock) - mtimeMs);
 
 /** True if a living process holds the lease. */
@@ -33,8 +35,9 @@ async function take(path: string, owner: string): Promise<boolean> {
 }
 
 /**
- * Runs `work` while no other process holds the same lease file. Processes in different pid and network namespaces share the store, so
- * the file's time shows whether its owner lives. After a long pause, an owner may continue at the same time as its successor, which `work` must tolerate.
+ * Runs `work` while no other process holds the same lease file. Processes in different pid and network namespaces share
+ * the store, so the file's time shows whether its owner lives. After a long pause, an owner may continue at the same
+ * time as its successor, which `work` must tolerate.
  */
 export async function withLease<T>(path: string, work: () => Promise<T>): Promise<T> {
   const owner = randomBytes(8).toString('hex');

@@ -1,6 +1,7 @@
 /**
- * A layer may have a hard link to a file of a lower layer. Images share their layers and put other ones below them, so such a link cannot
- * be a part of its layer. The layer lists it, and a small layer above it, which belongs to the whole stack, has a copy of the file:
+ * A layer may have a hard link to a file of a lower layer. Images share their layers and put other ones below them, so
+ * such a link cannot be a part of its layer. The layer lists it, and a small layer above it, which belongs to the whole
+ * stack, has a copy of the file:
  *
  *     copies   bin/ls          named by the ids of all layers below it
  *     upper    (bin/ls → bin/busybox in layer.json)
@@ -29,7 +30,10 @@ interface Found {
   readonly stats: Stats;
 }
 
-/** Returns the uppermost entry at a path, or the folders there that overlayfs merges. `layers` begins with the uppermost. */
+/**
+ * Returns the uppermost entry at a path, or the folders there that overlayfs merges. `layers` begins with the
+ * uppermost.
+ */
 async function entriesAt(path: string, layers: readonly string[]): Promise<(Found & { layer: string })[]> {
   const found = [];
   for (const layer of layers) {
@@ -41,7 +45,9 @@ async function entriesAt(path: string, layers: readonly string[]): Promise<(Foun
   return found;
 }
 
-/** Follows symbolic links in the path's folders with the image as the root, so the result never lies outside the layers. */
+/**
+ * Follows symbolic links in the path's folders with the image as the root, so the result never lies outside the layers.
+ */
 async function findInLayers(original: string, layers: readonly string[]): Promise<Found | undefined> {
   let parts = original.split('/');
   let candidates = layers;
@@ -67,7 +73,10 @@ async function findInLayers(original: string, layers: readonly string[]): Promis
   return undefined;
 }
 
-/** Copies the originals of links into an empty folder. `lower` has the folders of the layers below the links, the lowest first. */
+/**
+ * Copies the originals of links into an empty folder. `lower` has the folders of the layers below the links, the lowest
+ * first.
+ */
 export async function copyOriginals(
   links: readonly LowerLink[],
   lower: readonly string[],

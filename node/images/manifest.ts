@@ -100,12 +100,16 @@ const isSame = (a: Platform, b: Platform): boolean => a.os === b.os && a.archite
 /** False for attestations, which an index lists as images for no platform. */
 const isOfImage = ({ platform }: Descriptor): boolean => platform === undefined || platform.architecture !== 'unknown';
 
-/** Returns the images of an index that can run on this platform, the best first. If there is none, the error names the existing platforms. */
+/**
+ * Returns the images of an index that can run on this platform, the best first.
+ * If there is none, the error names the existing platforms.
+ */
 export function choosePlatform(manifests: readonly Descriptor[], wanted: Platform, image: string): Descriptor[] {
   const images = manifests.filter(isOfImage);
   const exact = images.filter(({ platform }) => platform !== undefined && isSame(platform, wanted));
   const variant = ({ platform }: Descriptor): number => Number(platform?.variant?.slice(1) ?? 0) || 0;
-  // amd64's variants above v1 need instructions that this processor may lack. 32-bit ARM has variants up to v7, and 64-bit ARM v8
+  // amd64's variants above v1 need instructions that this processor may lack. 32-bit ARM has variants up to v7, and
+  // 64-bit ARM v8
   const direction = wanted.architecture === 'amd64' ? 1 : -1;
   exact.sort((a, b) => direction * (variant(a) - variant(b)));
   const suitable = [

@@ -76,7 +76,10 @@ export function parseBlock(block: Buffer): TarHeader {
   };
 }
 
-/** Reads the records of a POSIX extended header, such as `27 path=some/long/name\n`. 27 is the length of the whole record. */
+/**
+ * Reads the records of a POSIX extended header, such as `27 path=some/long/name\n`. 27 is the length of the whole
+ * record.
+ */
 export function parseRecords(content: Buffer): Map<string, string> {
   const records = new Map<string, string>();
   for (let at = 0; at < content.length && content[at] !== 0;) {
@@ -178,8 +181,8 @@ function record(key: string, value: string): string {
 }
 
 /**
- * Returns the blocks of one entry's header for GNU tar. Long names use GNU's extensions, because GNU tar converts names in POSIX's extensions to the
- * locale's character set.
+ * Returns the blocks of one entry's header for GNU tar.
+ * Long names use GNU's extensions, because GNU tar converts names in POSIX's extensions to the locale's character set.
  */
 export function encodeHeader(header: TarHeader): Buffer[] {
   const blocks: Buffer[] = [];

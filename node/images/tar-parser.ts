@@ -56,7 +56,9 @@ export class TarParser {
     }
   }
 
-  /** Throws if the archive is incomplete. Some archives, such as umoci's, end directly after the last file's content. */
+  /**
+   * Throws if the archive is incomplete. Some archives, such as umoci's, end directly after the last file's content.
+   */
   end(): void {
     if (this.#contentLeft > 0 && this.#contentLeft <= this.#padding) {
       this.#visitor.content(Buffer.alloc(this.#contentLeft));

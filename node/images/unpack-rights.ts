@@ -7,7 +7,10 @@ export type UnpackRights = Pick<LayerRules, 'keepsOwnership' | 'overlayAttribute
 /** The usual number of subordinate ids. Images rarely need more. */
 const mappedIdsMin = 65_536;
 
-/** Finds out whether a process may change the owners of files, and which attributes it may set. Both depend on its user and its user namespace. */
+/**
+ * Finds out whether a process may change the owners of files, and which attributes it may set.
+ * Both depend on its user and its user namespace.
+ */
 export function rightsOf(
   uid = process.getuid?.() ?? -1,
   uidMap = readFileSync('/proc/self/uid_map', 'utf8'),

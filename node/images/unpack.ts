@@ -67,8 +67,8 @@ export interface UnpackedLayer {
 }
 
 /**
- * Unpacks a layer's archive, which may be compressed, into an empty folder for a lower directory of overlayfs. After an error, the folder contains
- * some of the files.
+ * Unpacks a layer's archive, which may be compressed, into an empty folder for a lower directory of overlayfs.
+ * After an error, the folder contains some of the files.
  */
 export async function unpackLayer(source: Readable, folder: string, rules: LayerRules): Promise<UnpackedLayer> {
   const entries = new LayerEntries(rules);

@@ -19,7 +19,10 @@ export interface KubeletOptions {
   /** true if a new node accepts no pods until a cloud controller manager has initialized it */
   readonly waitsForCloud?: boolean;
   readonly runtimeEndpoint: RuntimeEndpoint;
-  /** for `oci`. With `own` (default), pods have a separate network. With `current`, they use the node's, which gets a bridge */
+  /**
+   * for `oci`. With `own` (default), pods have a separate network.
+   * With `current`, they use the node's, which gets a bridge
+   */
   readonly podNetwork?: 'own' | 'current';
   /**
    * For `oci`: simulates pods with missing images until a registry has answered since this time. If absent, pods
@@ -34,9 +37,14 @@ export interface KubeletOptions {
   readonly podsEndWithinMs?: number;
   /** the folder for pods' volumes and logs, and the embedded runtime's state */
   readonly dataDir: string;
-  /** `/var/log`, if the node shows the logs of its pods there in `pods`. The kubelet then keeps links in `containers` */
+  /**
+   * `/var/log`, if the node shows the logs of its pods there in `pods`. The kubelet then keeps links in `containers`
+   */
   readonly nodeLogs?: string;
-  /** the common folder for persistent volumes of this machine's nodes. If absent, they are in `dataDir`, and only this node can use them */
+  /**
+   * the common folder for persistent volumes of this machine's nodes.
+   * If absent, they are in `dataDir`, and only this node can use them
+   */
   readonly sharedVolumesFolder?: string;
   /** names the nodes that share that folder, if other nodes of the cluster share another one */
   readonly sharedVolumesGroup?: string | undefined;

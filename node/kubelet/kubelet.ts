@@ -47,7 +47,7 @@ const volumeRefreshMsDefault = 60_000;
 const heartbeatMsDefault = 10_000;
 const clusterDomainDefault = 'cluster.local';
 
-/** Runs this machine as a node of the cluster. Rejects if the runtime is unreachable. The API server may start later. */
+/** Runs this machine as a node. Rejects if the runtime is unreachable. The API server may start later. */
 export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const surroundings = await findSurroundings(options);
   try {

@@ -56,8 +56,9 @@ export function simulatedPodsText(pods: readonly Pod[]): string | undefined {
 }
 
 /**
- * Lets the first minutes of a cluster work without a network. Until a registry has answered, it finds pods with missing images,
- * which are simulated, and restarts them when the images arrive. After that, pods wait for images like in Kubernetes.
+ * Lets the first minutes of a cluster work without a network. Until a registry has answered, it finds pods with missing
+ * images, which are simulated, and restarts them when the images arrive. After that, pods wait for images like in
+ * Kubernetes.
  */
 export class MissingImages {
   readonly #options: MissingImagesOptions;

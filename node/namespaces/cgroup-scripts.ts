@@ -8,7 +8,8 @@ export const nodesContainer = 'kuorum-nodes';
 const enterCgroups = readFileSync(new URL('./enter-cgroups.sh', import.meta.url), 'utf8');
 
 /**
- * Each node has its own cgroups, because all kubelets use the same names for pods. It sees them at the machine's usual place:
+ * Each node has its own cgroups, because all kubelets use the same names for pods.
+ * It sees them at the machine's usual place:
  *
  *     version 1: /sys/fs/cgroup/memory/kubepods      is /sys/fs/cgroup/memory/kuorum-1f2e/node-1/kubepods of the machine
  *     version 2: processes of the node are in …/kuorum-1f2e/node-1/kuorum-agents, and its pods beside that

@@ -49,12 +49,14 @@ export interface NodeOptions {
 
 const outerName = 'outer';
 const logLinesMax = 3;
-/** The namespaces that are starting, by the folder of their init process. Nodes that start at the same time share them. */
+/**
+ * The namespaces that are starting, by the folder of their init process. Nodes that start at the same time share them.
+ */
 const beginning = new Map<string, Promise<InitProcess>>();
 
 /**
- * The namespaces of a cluster's real nodes: one set around all nodes, and in it one for each node. No other process has to
- * manage them, and they end with their init process.
+ * The namespaces of a cluster's real nodes: one set around all nodes, and in it one for each node.
+ * No other process has to manage them, and they end with their init process.
  */
 export class ClusterNamespaces {
   readonly #options: ClusterNamespacesOptions;
@@ -85,7 +87,10 @@ export class ClusterNamespaces {
     return init;
   }
 
-  /** Runs a shell program in the outer namespaces, unless it already runs. Resolves with its process number in our namespace. */
+  /**
+   * Runs a shell program in the outer namespaces, unless it already runs.
+   * Resolves with its process number in our namespace.
+   */
   async ensureService(name: string, program: string): Promise<number | undefined> {
     const outer = await this.#ensureOuter();
     return outer.runningOf(name) ?? outer.run(name, program);

@@ -5,8 +5,8 @@ import { waysToRoot } from './as-root-of-user.ts';
 const run = promisify(execFile);
 
 /**
- * Runs a command on files of containers' users. An ordinary user needs to be root in a user namespace for that. Without a way to become
- * root, no container had another user.
+ * Runs a command on files of containers' users. An ordinary user needs to be root in a user namespace for that.
+ * Without a way to become root, no container had another user.
  */
 async function runAsRoot(words: readonly string[]): Promise<void> {
   const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(waysToRoot());

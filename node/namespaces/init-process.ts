@@ -19,7 +19,10 @@ export interface Launched {
 export const withArguments = (program: string, args: readonly string[]): string =>
   `set -- ${args.map(shellQuote).join(' ')}\n${program}`;
 
-/** The start of the script of the outermost init process. All processes in the namespaces inherit its mask and variables. */
+/**
+ * The start of the script of the outermost init process.
+ * All processes in the namespaces inherit its mask and variables.
+ */
 export const begin = (): string => `
 set -e
 umask 022
@@ -30,8 +33,8 @@ mount -t proc proc /proc
 ip link set lo up`;
 
 /**
- * The script of the init process in a set of namespaces. It runs the programs whose names it reads from `commands`. The kernel
- * ends their remaining processes. After SIGTERM, it ends together with all processes of the namespaces.
+ * The script of the init process in a set of namespaces. It runs the programs whose names it reads from `commands`.
+ * The kernel ends their remaining processes. After SIGTERM, it ends together with all processes of the namespaces.
  */
 export const serve = readFileSync(new URL('./serve-commands.sh', import.meta.url), 'utf8');
 
@@ -61,7 +64,10 @@ export class InitProcess {
     }
   }
 
-  /** Prepares the folder with the shell program of the init process. A function that returns the program may add files to the folder. */
+  /**
+   * Prepares the folder with the shell program of the init process.
+   * A function that returns the program may add files to the folder.
+   */
   prepare(program: string | (() => string)): void {
     rmSync(this.folder, { recursive: true, force: true });
     makeFolderSync(this.folder, 0o700);
@@ -80,14 +86,19 @@ export class InitProcess {
     writeFileSync(this.#knownFile, JSON.stringify({ pid, started: processStartOf(pid) }));
   }
 
-  /** Returns the process number of a program that `run` started, in this process' namespace. Undefined if it has ended. */
+  /**
+   * Returns the process number of a program that `run` started, in this process' namespace. Undefined if it has ended.
+   */
   runningOf(name: string): number | undefined {
     const { pid } = this;
     const file = join(this.folder, `${name}.pid`);
     return pid !== undefined && existsSync(file) ? childOf(pid, Number(readFileSync(file, 'utf8'))) : undefined;
   }
 
-  /** Starts a shell program as a child, and resolves with its process number in our namespace. Undefined if it has already ended. */
+  /**
+   * Starts a shell program as a child, and resolves with its process number in our namespace.
+   * Undefined if it has already ended.
+   */
   async run(name: string, program: string): Promise<number | undefined> {
     const { pid } = this;
     if (pid === undefined) throw new Error('the init process has ended');

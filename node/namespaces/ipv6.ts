@@ -1,10 +1,13 @@
 import { readFileSync } from 'node:fs';
 
-/** Returns the prefix for a single address. `nodad` skips IPv6's search for another owner, which our own network does not need. */
+/**
+ * Returns the prefix for a single address. `nodad` skips IPv6's search for another owner, which our own network does
+ * not need.
+ */
 export const single = (address: string): string => (address.includes(':') ? `${address}/128 nodad` : `${address}/32`);
 
 /**
- * Shell commands that turn IPv6 on in a network namespace, regardless of the machine's setting. Addresses of links work at once, and
- * router advertisements do not change the routes.
+ * Shell commands that turn IPv6 on in a network namespace, regardless of the machine's setting.
+ * Addresses of links work at once, and router advertisements do not change the routes.
  */
 export const turnOnIpv6 = readFileSync(new URL('./turn-on-ipv6.sh', import.meta.url), 'utf8');

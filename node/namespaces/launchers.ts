@@ -99,7 +99,10 @@ export const machineEntries = (): MachineEntry[] =>
     return { name, isFolder: entry.isDirectory() };
   });
 
-/** On some systems, only certain programs may create user namespaces. There the nodes run in a container that sees the whole machine. */
+/**
+ * On some systems, only certain programs may create user namespaces.
+ * There the nodes run in a container that sees the whole machine.
+ */
 const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => ({
   name: program,
   mountsEach: true,

@@ -58,8 +58,8 @@ function removeEmpty(path: string): void {
 }
 
 /**
- * Removes the empty cgroups of this user's deleted clusters. No other program does that if a cluster's data folder was deleted and its
- * processes were killed. Returns the names of the clusters' cgroups.
+ * Removes the empty cgroups of this user's deleted clusters. No other program does that if a cluster's data folder was
+ * deleted and its processes were killed. Returns the names of the clusters' cgroups.
  *
  * In a container, clusters outside are not visible, so nothing is removed there.
  */

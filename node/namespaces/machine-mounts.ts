@@ -49,7 +49,9 @@ export const mountsToProtect = (mounts: readonly MachineMount[]): MachineMount[]
     return [{ path, options: ['ro', ...words.filter((word) => word !== 'rw')].join(',') }];
   });
 
-/** Returns a path, and the other paths at which bind mounts show the same file. `text` is that of /proc/self/mountinfo. */
+/**
+ * Returns a path, and the other paths at which bind mounts show the same file. `text` is that of /proc/self/mountinfo.
+ */
 export function allPathsOf(path: string, text: string): string[] {
   const mounts = text.split('\n').flatMap((line) => {
     const [, , device, root, at] = line.split(' ');

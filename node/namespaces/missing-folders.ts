@@ -20,7 +20,8 @@ const escaped = (path: string): string =>
 /** Gives `copy` a place for each entry of `parent`, and returns the lines of an fstab that mount the entries there. */
 const placesFor = (parent: string, copy: string): string[] =>
   readdirSync(parent, { withFileTypes: true }).flatMap((entry) => {
-    const [source, place] = [join(parent, entry.name), join(copy, entry.name)];
+    const source = join(parent, entry.name);
+    const place = join(copy, entry.name);
     if (entry.isSymbolicLink()) {
       symlinkSync(readlinkSync(source), place);
       return [];
@@ -31,11 +32,12 @@ const placesFor = (parent: string, copy: string): string[] =>
   });
 
 /**
- * Prepares `folder`, and returns the commands that let those of the `wanted` folders appear that this machine lacks. They run in `folder`,
- * in a mount namespace, and the machine stays unchanged.
+ * Prepares `folder`, and returns the commands that let those of the `wanted` folders appear that this machine lacks.
+ * They run in `folder`, in a mount namespace, and the machine stays unchanged.
  *
- * An overlay adds a folder to its parent. But an overlay does not show mounts below the parent, such as Docker's in /var/lib, and in a user
- * namespace the kernel refuses it for that reason. Such a parent is put together from its entries.
+ * An overlay adds a folder to its parent. But an overlay does not show mounts below the parent, such as Docker's in
+ * /var/lib, and in a user namespace the kernel refuses it for that reason. Such a parent is put together from its
+ * entries.
  */
 export function prepareMissingFolders(
   wanted: readonly string[],
@@ -44,7 +46,8 @@ export function prepareMissingFolders(
 ): string[] {
   const missing = wanted.filter((path) => !existsSync(path) && existsSync(dirname(path)));
   return [...new Set(missing.map(dirname))].flatMap((named, i) => {
-    const [parent, name] = [realpathSync(named), `missing-${i}`];
+    const parent = realpathSync(named);
+    const name = `missing-${i}`;
     const copy = join(folder, name);
     const added = missing.filter((path) => dirname(path) === named).map((path) => join(copy, basename(path)));
     for (const path of [copy, ...added]) {

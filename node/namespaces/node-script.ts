@@ -22,7 +22,10 @@ export interface NodeNamespaces {
   readonly podCidr: string;
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
-  /** addresses of this machine at which the node finds Services: `127.25.43.0/24`; absent: they are the node itself, as all of 127.0.0.0/8 */
+  /**
+   * addresses of this machine at which the node finds Services: `127.25.43.0/24`; absent: they are the node itself, as
+   * all of 127.0.0.0/8
+   */
   readonly machineRange?: string;
   readonly nameserver: string;
   readonly mtu?: number | undefined;
@@ -38,7 +41,9 @@ export const ownFolders: Readonly<Record<string, string>> = {
   '/run': 'run',
 };
 
-/** Lets clients know at once that an address is unused. By default, the kernel tells each of them only once a second. */
+/**
+ * Lets clients know at once that an address is unused. By default, the kernel tells each of them only once a second.
+ */
 export const tellUnreachable = 'echo 0 >/proc/sys/net/ipv4/icmp_ratelimit || :';
 
 /** The other end of each node's link, which needs no address of its own. */
@@ -47,7 +52,10 @@ const gatewayFor = (address: string): string => (address.includes(':') ? 'fe80::
 const linkNode = readFileSync(new URL('./link-node.sh', import.meta.url), 'utf8');
 const prepareNode = readFileSync(new URL('./prepare-node.sh', import.meta.url), 'utf8');
 
-/** Returns the commands for the node's side of its link, and for the routes from the outer network to the node and its pods. */
+/**
+ * Returns the commands for the node's side of its link, and for the routes from the outer network to the node and its
+ * pods.
+ */
 function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: NodeNamespaces): {
   outside: string[];
   inside: string[];
@@ -104,7 +112,8 @@ export function nodeInitScript({ name, cgroup, folder, files, kept, nameserver }
     // log collectors read there
     'mkdir -p /var/lib/kubelet/logs/pods /var/log/pods && mount --bind /var/lib/kubelet/logs/pods /var/log/pods',
     ownCgroups(cgroup, name), // which moves a mount, and so must come before mounts are shared
-    // each mount by itself: what a container mounts for its node (mountPropagation: Bidirectional) appears there, and nowhere else
+    // each mount by itself: what a container mounts for its node (mountPropagation: Bidirectional) appears there, and
+    // nowhere else
     'mount --make-rshared /',
     serve,
   ].join('\n');

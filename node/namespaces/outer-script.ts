@@ -9,7 +9,10 @@ import { tellUnreachable } from './node-script.ts';
 export interface OuterNamespaces {
   /** the folder of the init process */
   readonly folder: string;
-  /** the cluster and its nodes end when this file is deleted. The path is relative to `folder`, because a new cluster may use the same folder */
+  /**
+   * the cluster and its nodes end when this file is deleted.
+   * The path is relative to `folder`, because a new cluster may use the same folder
+   */
   readonly stateFile: string;
   /** the name of the cluster's cgroups */
   readonly cgroup: string;
@@ -27,7 +30,8 @@ export interface OuterNamespaces {
 const checkSeconds = 5;
 
 /**
- * Returns the script of the init process in the outer namespaces. This machine's files are read-only there, except for the folders in `writable`.
+ * Returns the script of the init process in the outer namespaces.
+ * This machine's files are read-only there, except for the folders in `writable`.
  */
 export function outerScript(options: OuterNamespaces): string {
   const { folder, stateFile, cgroup, writable, addMissing, toProtect, apiAddresses, secondsMax } = options;
@@ -52,7 +56,8 @@ export function outerScript(options: OuterNamespaces): string {
     `cd ${shellQuote(folder)}`,
     'export XTABLES_LOCKFILE="$PWD/iptables.lock"', // /run is read-only here
     'set +e',
-    // after an interrupted start, no process may own these namespaces. The next start replaces the folder, which ends them
+    // after an interrupted start, no process may own these namespaces.
+    // The next start replaces the folder, which ends them
     `(while [ -e ${shellQuote(stateFile)} ] && [ -e commands ]; do sleep ${checkSeconds}; done`,
     // no other process is left to do it
     `kill -KILL -1; ${removeCgroups(cgroup)}; kill -TERM 1) &`,

@@ -10,7 +10,10 @@ const run = promisify(execFile);
 
 export type IdRange = Omit<SubordinateLine, 'name'>;
 
-/** Returns a user's subordinate ids. `text` is that of /etc/subuid or /etc/subgid, and `names` are the user's name and number. */
+/**
+ * Returns a user's subordinate ids. `text` is that of /etc/subuid or /etc/subgid, and `names` are the user's name and
+ * number.
+ */
 export function subordinateIds(text: string, names: readonly string[]): readonly IdRange[] | undefined {
   const own = subordinateLines(text).filter(({ name }) => names.includes(name));
   const total = own.reduce((sum, { count }) => sum + count, 0);
@@ -18,8 +21,9 @@ export function subordinateIds(text: string, names: readonly string[]): readonly
 }
 
 /**
- * Maps root inside to the user outside, and all other ids to the user's subordinate ones, like `unshare --map-root-user --map-auto`. The first
- * range loses one id. So a further range of 65,536 begins at a multiple of that number, and a pod can get all of it.
+ * Maps root inside to the user outside, and all other ids to the user's subordinate ones, like `unshare --map-root-user
+ * --map-auto`. The first range loses one id. So a further range of 65,536 begins at a multiple of that number, and a
+ * pod can get all of it.
  */
 export function idMap(own: number, ranges: readonly IdRange[]): [inside: number, outside: number, count: number][] {
   let inside = 1;
@@ -58,7 +62,9 @@ function ownNames(): string[] {
 }
 
 export function ownIds(): OwnIds {
-  const [uid, gid, names] = [process.geteuid!(), process.getegid!(), ownNames()];
+  const uid = process.geteuid!();
+  const gid = process.getegid!();
+  const names = ownNames();
   // some systems give each user such ids, but not the programs that map them
   const files = isInstalled('newuidmap') ? ['/etc/subuid', '/etc/subgid'] : [];
   const [uids, gids] = files.map((path) => subordinateIds(textOf(path), names));

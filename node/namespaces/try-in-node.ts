@@ -11,12 +11,14 @@ const secondsMax = 120;
 const pollMs = 10;
 
 /**
- * Starts a node as a cluster does, runs shell commands in it, and removes it. Resolves with their output, including errors. Rejects with
- * the cause if the node does not start. `visible` are folders of this machine that the commands need.
+ * Starts a node as a cluster does, runs shell commands in it, and removes it. Resolves with their output, including
+ * errors. Rejects with the cause if the node does not start. `visible` are folders of this machine that the commands
+ * need.
  */
 export async function tryInNode(commands: string, visible: readonly string[] = []): Promise<string> {
   const top = realpathSync(mkdtempSync(join(tmpdir(), 'kuorum-try-')));
-  const [stateFile, output] = [join(top, 'state'), join(top, 'output')];
+  const stateFile = join(top, 'state');
+  const output = join(top, 'output');
   const options = { stateFile, writable: [top], visible, apiAddresses: ['10.95.0.1'], secondsMax };
   const namespaces = new ClusterNamespaces({ ...options, folder: join(top, 'ground') });
   try {

@@ -9,8 +9,8 @@ export const isNodePort = (port: number): boolean => port >= 30_000 && port <= 3
 export const ownerAtLocalhost = (service: string): string => `${service} at localhost`;
 
 /**
- * Returns the ports of local load balancers as their status shows them, by owner. The controllers open them only on their own machine. The
- * owners are theirs, so both may ask for a port.
+ * Returns the ports of local load balancers as their status shows them, by owner.
+ * The controllers open them only on their own machine. The owners are theirs, so both may ask for a port.
  */
 export function planBalancerPorts(services: readonly Service[]): Map<string, HostPort[]> {
   const owned = new Map<string, HostPort[]>();

@@ -14,7 +14,10 @@ export interface HostPort {
   readonly address?: string;
   /** TCP by default */
   readonly protocol?: 'UDP';
-  /** the target that the node connects to. The default host is the node itself, with IPv4 if possible, unless `family` says otherwise */
+  /**
+   * the target that the node connects to.
+   * The default host is the node itself, with IPv4 if possible, unless `family` says otherwise
+   */
   readonly to: { readonly host?: string; readonly port: number; readonly family?: 'IPv6' };
 }
 
@@ -69,7 +72,8 @@ interface Problem {
   readonly text: string;
 }
 
-const [atLocalhost, atNodes] = ['127.0.0.1', 'the ExternalIP of each node'];
+const atLocalhost = '127.0.0.1';
+const atNodes = 'the ExternalIP of each node';
 const notSctp: Problem = { reason: 'ProtocolNotSupported', text: 'only TCP and UDP ports open on this machine' };
 
 function problemOf(code: string): Problem {

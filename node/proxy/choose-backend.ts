@@ -32,7 +32,9 @@ class CheckedBackend implements ServiceBackend {
   #works = false;
 
   constructor(attempt: Attempt, log: Log) {
-    [this.#attempt, this.#backend, this.#log] = [attempt, attempt.backend, log];
+    this.#attempt = attempt;
+    this.#backend = attempt.backend;
+    this.#log = log;
   }
 
   async write(changed: readonly string[], state: ServiceState): Promise<void> {

@@ -1,4 +1,7 @@
-/** Chooses the endpoints of a Service for a node: https://kubernetes.io/docs/reference/networking/virtual-ips/#traffic-policies */
+/**
+ * Chooses the endpoints of a Service for a node:
+ * https://kubernetes.io/docs/reference/networking/virtual-ips/#traffic-policies
+ */
 import type { EndpointPlace, NodeView } from './endpoint-places.ts';
 
 export interface ChosenEndpoints {
@@ -14,7 +17,10 @@ function usable(places: readonly EndpointPlace[]): readonly EndpointPlace[] {
   return ready.length > 0 ? ready : places.filter(({ isLeaving }) => isLeaving);
 }
 
-/** Applies topology hints. They count only if every endpoint has one, and one of them names this node or its zone. Otherwise some endpoints would get too much traffic, or none. */
+/**
+ * Applies topology hints. They count only if every endpoint has one, and one of them names this node or its zone.
+ * Otherwise some endpoints would get too much traffic, or none.
+ */
 function hinted(
   places: readonly EndpointPlace[],
   namesOf: (place: EndpointPlace) => readonly string[],

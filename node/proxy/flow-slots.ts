@@ -1,6 +1,6 @@
 /**
- * Spreads UDP flows over endpoints without storing them: the hash of a flow's source chooses a slot, and each slot belongs to one endpoint.
- * If an endpoint disappears, only its slots change, so all other flows keep their endpoints:
+ * Spreads UDP flows over endpoints without storing them: the hash of a flow's source chooses a slot, and each slot
+ * belongs to one endpoint. If an endpoint disappears, only its slots change, so all other flows keep their endpoints:
  *
  *     slot       0  1  2  3  4  5
  *     a, b, c    a  c  b  b  c  a
@@ -36,7 +36,8 @@ export function slotCount(endpoints: number): number {
 export function slotOwners(endpoints: readonly string[], count = slotCount(endpoints.length)): number[] {
   const seeds = endpoints.map(hashOf);
   return Array.from({ length: count }, (_, slot) => {
-    let [best, highest] = [0, -1];
+    let best = 0;
+    let highest = -1;
     for (const [index, seed] of seeds.entries()) {
       const weight = mixed(seed ^ Math.imul(slot + 1, 0x9e3779b1));
       if (weight > highest) [best, highest] = [index, weight];

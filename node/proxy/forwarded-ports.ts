@@ -1,4 +1,7 @@
-/** Forwards traffic in this process if the kernel cannot: listens at Services' addresses and connects to their endpoints. */
+/**
+ * Forwards traffic in this process if the kernel cannot: listens at Services' addresses and connects to their
+ * endpoints.
+ */
 import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { chooseEndpoints } from './choose-endpoints.ts';

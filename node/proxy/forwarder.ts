@@ -127,8 +127,8 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
 }
 
 /**
- * Serves Services without nftables. This is slower, and endpoints see this node as their client. Ports in use by other programs on this node stay with
- * them.
+ * Serves Services without nftables. This is slower, and endpoints see this node as their client.
+ * Ports in use by other programs on this node stay with them.
  */
 export class Forwarder implements ServiceBackend {
   readonly #families: readonly Family[];

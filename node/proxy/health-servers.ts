@@ -1,4 +1,7 @@
-/** Tells load balancers whether this node has endpoints of a Service, on a separate port for each Service with a health check. */
+/**
+ * Tells load balancers whether this node has endpoints of a Service, on a separate port for each Service with a health
+ * check.
+ */
 import { createServer, type Server } from 'node:http';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { Log } from '../../base/log.ts';
@@ -66,7 +69,10 @@ export class HealthServers {
   }
 }
 
-/** Serves `/healthz` at an address such as `0.0.0.0:10256`. Load balancers send traffic to nodes that answer 200. Returns a function that closes it. */
+/**
+ * Serves `/healthz` at an address such as `0.0.0.0:10256`. Load balancers send traffic to nodes that answer 200.
+ * Returns a function that closes it.
+ */
 export async function serveHealth(address: string, started: Promise<void>): Promise<() => void> {
   let isReady = false;
   void started.then(() => (isReady = true));

@@ -46,7 +46,8 @@ export class KernelServices implements ServiceBackend {
 
   constructor(options: KernelServicesOptions) {
     const { families, podCidrs, nodePortAddresses, machineRange, masqueradesAll, run, log } = options;
-    [this.#run, this.#log] = [run, log];
+    this.#run = run;
+    this.#log = log;
     const isOf = (family: Family) => (cidr: string) => cidr.includes(':') === (family === 'IPv6');
     this.#tables = new Map(
       families.map((family) => {

@@ -9,12 +9,16 @@ const zoneLabel = 'topology.kubernetes.io/zone';
 export const zoneOf = (node: Node | undefined): string => node?.metadata?.labels?.[zoneLabel] ?? '';
 
 function contains(cidr: string, address: string): boolean {
-  const [range, ip] = [parseCidr(cidr), parseIp(address)];
+  const range = parseCidr(cidr);
+  const ip = parseIp(address);
   if (range === undefined || ip === undefined || range.ip.length !== ip.length) return false;
   return masked(ip, range.bits).join() === masked(range.ip, range.bits).join();
 }
 
-/** True for our own runtime, which gives simulated pods the upper half of the node's range. Other runtimes simulate none. */
+/**
+ * True for our own runtime, which gives simulated pods the upper half of the node's range.
+ * Other runtimes simulate none.
+ */
 const isOwnRuntime = (version: string): boolean => version.startsWith('kuorum://');
 
 /** True if the endpoint's pod is simulated on that node, so that no process answers. */

@@ -52,7 +52,8 @@ function anyPart(name: string, random: Random): RulePart {
 void t.test('after random changes, the rules equal new ones, and each step is complete', (t) => {
   for (let seed = 1; seed <= 8; seed++) {
     const random = seededRandom(seed);
-    const [book, kernel] = [new RuleBook('ip t'), new NftModel()];
+    const book = new RuleBook('ip t');
+    const kernel = new NftModel();
     const parts = new Map<string, RulePart>();
     for (let change = 0; change < 40; change++) {
       const changed = new Map<string, RulePart | undefined>();
@@ -104,7 +105,8 @@ function anyRules(random: Random): Map<string, RulePart> {
 void t.test('the same for NetworkPolicies', (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = seededRandom(seed);
-    const [book, kernel] = [new RuleBook('ip t'), new NftModel()];
+    const book = new RuleBook('ip t');
+    const kernel = new NftModel();
     let parts = new Map<string, RulePart>();
     for (let change = 0; change < 30; change++) {
       const before = parts;

@@ -11,7 +11,10 @@ import { lacking } from '../../testing/peers.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../kubelet/testing/own-network.ts';
 import { listedRules } from './nftables/listed-rules.ts';
 
-const [servicesCount, changesCount, changesEach, pauseMs] = [50, 500, 90, 60];
+const servicesCount = 50;
+const changesCount = 500;
+const changesEach = 90;
+const pauseMs = 60;
 const last = '10.244.1.200';
 const options = { skip: process.getuid?.() === 0 ? lacking('nft') : 'needs root', timeout: 600_000 };
 

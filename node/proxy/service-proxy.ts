@@ -24,7 +24,10 @@ export interface ServiceProxyOptions {
   /** both by default */
   readonly families?: readonly Family[];
   readonly nodePortAddresses?: readonly string[];
-  /** addresses of the machine around this node that route to Services, also for pods; only rules in the kernel can do that */
+  /**
+   * addresses of the machine around this node that route to Services, also for pods; only rules in the kernel can do
+   * that
+   */
   readonly machineRange?: string;
   /** see `ProxyView` */
   readonly answeredElsewhere?: readonly string[];
@@ -50,7 +53,8 @@ export interface ServiceProxy {
 const serviceNameLabel = 'kubernetes.io/service-name';
 /** Clients of headless Services choose a pod themselves. */
 const notHeadless = '!service.kubernetes.io/headless';
-const [bySlice, byAddress] = ['service', 'address'];
+const bySlice = 'service';
+const byAddress = 'address';
 const unusedWithinMs = 5000;
 const checkMs = 50;
 /** The additional time for the proxies of other nodes. */

@@ -15,7 +15,10 @@ import { ResolverConnection } from '../dns/resolver-connection.ts';
 export interface ClusterRouterOptions {
   /** the folder of the sockets that connect the cluster's nodes with the machine */
   readonly runDir: string;
-  /** the addresses at which nodes and pods reach the API servers, and a nameserver that answers like this machine's resolver; one for each family */
+  /**
+   * the addresses at which nodes and pods reach the API servers, and a nameserver that answers like this machine's
+   * resolver; one for each family
+   */
   readonly apiAddresses: readonly string[];
   readonly apiPort: number;
   /** ports of this machine that pods reach at `apiAddresses` */
@@ -41,8 +44,9 @@ const nowhere: Readonly<Record<IpFamily, readonly string[]>> = {
 const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' : 'IPv4');
 
 /**
- * Connects the network around all nodes, which this process must be in, with the machine. Pods depend only on this process, so they keep the API, names and
- * outside connections while a kubelet is down. If a part fails to start, the log tells what pods lack.
+ * Connects the network around all nodes, which this process must be in, with the machine. Pods depend only on this
+ * process, so they keep the API, names and outside connections while a kubelet is down. If a part fails to start, the
+ * log tells what pods lack.
  */
 export async function startClusterRouter(options: ClusterRouterOptions): Promise<Router> {
   const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;

@@ -86,8 +86,8 @@ function readHead(socket: Socket): Promise<string> {
 }
 
 /**
- * Connects through the proxy at a unix socket. With UDP, the result is a stream of datagrams. `absent` is the error's text if no process
- * listens at the socket.
+ * Connects through the proxy at a unix socket.
+ * With UDP, the result is a stream of datagrams. `absent` is the error's text if no process listens at the socket.
  */
 export async function dialThrough(
   path: string,

@@ -2,7 +2,8 @@
  * Lets one process serve all connections of pods to addresses outside, and read their targets from the sockets.
  *
  * Every address outside the cluster counts as the node's own, so the wanted address is the socket's local one. Node.js
- * cannot read the wanted port (SO_ORIGINAL_DST), so the firewall writes its two bytes into fields that Node.js can read:
+ * cannot read the wanted port (SO_ORIGINAL_DST), so the firewall writes its two bytes into fields that Node.js can
+ * read:
  *
  *     10.244.1.5:40312 → 203.0.113.7:443    443 = 1 · 256 + 187
  *     192.0.2.1:40312  → 203.0.113.7:61627  61627 = 61440 + 187
@@ -17,7 +18,10 @@ import type { Target } from '../../base/net/connect-target.ts';
 export const firstListener = 61_440;
 export const listenerCount = 256;
 
-/** Addresses for documentation (RFC 5737, RFC 3849), which no client has. The last part is the high byte of the wanted port. */
+/**
+ * Addresses for documentation (RFC 5737, RFC 3849), which no client has.
+ * The last part is the high byte of the wanted port.
+ */
 const disguises = {
   IPv4: { start: '192.0.2.', base: 10 },
   IPv6: { start: '2001:db8::', base: 16 },
@@ -96,7 +100,9 @@ table ${nftNames[family].table} kuorum-outward {
 /** The position of the wanted port's low byte, for iptables' u32, which counts from the IP header. */
 const lowByte = { IPv4: '0>>22&0x3C@0&0xFF', IPv6: '40&0xFF' } as const;
 
-/** Returns the same rules for `iptables-restore --noflush` or `ip6tables-restore --noflush`, if nft is not installed. */
+/**
+ * Returns the same rules for `iptables-restore --noflush` or `ip6tables-restore --noflush`, if nft is not installed.
+ */
 export function iptablesRules(family: IpFamily, inside: readonly string[]): string {
   const tcp = (rest: string): string => `-p tcp ${rest}`;
   return [
@@ -122,8 +128,9 @@ export function iptablesRules(family: IpFamily, inside: readonly string[]): stri
 }
 
 /**
- * For `ip -4 -batch` or `ip -6 -batch`. TCP connections to outside networks stay in the node. The kernel answers only from addresses in the table `local`, so their route has to
- * be there. The node's routes to pods come first, and those to other nodes (the default route) are left to the table `main`.
+ * For `ip -4 -batch` or `ip -6 -batch`. TCP connections to outside networks stay in the node. The kernel answers only
+ * from addresses in the table `local`, so their route has to be there. The node's routes to pods come first, and those
+ * to other nodes (the default route) are left to the table `main`.
  */
 export const routesToListener = (inside: readonly string[]): string[] => [
   'rule add pref 1 lookup local suppress_prefixlength 0',

@@ -54,8 +54,8 @@ async function setIptables(family: IpFamily, inside: readonly string[]): Promise
 }
 
 /**
- * Leads TCP connections from this process' network to the listeners of `outward-relay.ts`, except those to `inside`, which are
- * ranges of this family. The error names the missing program or feature.
+ * Leads TCP connections from this process' network to the listeners of `outward-relay.ts`, except those to `inside`,
+ * which are ranges of this family. The error names the missing program or feature.
  */
 export async function leadOutward(family: IpFamily, inside: readonly string[]): Promise<void> {
   const byNft = isInstalled('nft') ? await run('sh', ['-c', nftFromInput], nftRules(family, inside)) : undefined;

@@ -23,8 +23,8 @@ export const firewallListeners = (families: readonly IpFamily[]): Target[] =>
   );
 
 /**
- * Passes connections at `places` to the unix socket of a proxy, which connects to the wanted address from this machine's own
- * network. If that fails, the client's connection is reset.
+ * Passes connections at `places` to the unix socket of a proxy, which connects to the wanted address from this
+ * machine's own network. If that fails, the client's connection is reset.
  */
 export async function startOutwardRelay(proxySocket: string, places: readonly Target[]): Promise<OutwardRelay> {
   const open = new Set<Socket>();

@@ -181,7 +181,9 @@ export class OciContainerRuntime {
     for (const listener of this.#listeners) listener(event);
   }
 
-  /** Stops all containers at the same time, and kills those that still run after `graceMs`. Pods keep their sandboxes. */
+  /**
+   * Stops all containers at the same time, and kills those that still run after `graceMs`. Pods keep their sandboxes.
+   */
   async stopContainers(graceMs: number): Promise<void> {
     await Promise.all([...this.containers.records.values()].map((record) => this.containers.stop(record, graceMs)));
   }

@@ -9,7 +9,10 @@ export async function saveRecord(folder: string, record: object): Promise<void> 
   await writeWhole(join(folder, name), JSON.stringify(record), { isDurable: false });
 }
 
-/** Reads the records in the folders of `parent`. `unfinished` has the folders without a record: the runtime was killed while it made them. */
+/**
+ * Reads the records in the folders of `parent`. `unfinished` has the folders without a record: the runtime was killed
+ * while it made them.
+ */
 export async function loadRecords(parent: string): Promise<{ records: unknown[]; unfinished: string[] }> {
   const records: unknown[] = [];
   const unfinished: string[] = [];

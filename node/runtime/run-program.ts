@@ -30,8 +30,8 @@ interface Waiting {
 }
 
 /**
- * Starts programs through a shell that keeps running. A small process forks much faster than a large one, and each pod needs a dozen
- * programs.
+ * Starts programs through a shell that keeps running.
+ * A small process forks much faster than a large one, and each pod needs a dozen programs.
  */
 class ProgramStarter {
   readonly #waiting = new Map<number, Waiting>();
@@ -98,7 +98,10 @@ class ProgramStarter {
 
 const starter = new ProgramStarter();
 
-/** Runs a program until it ends, and resolves with the beginning of its output. Throws a ProgramError if the exit code is not 0. */
+/**
+ * Runs a program until it ends, and resolves with the beginning of its output.
+ * Throws a ProgramError if the exit code is not 0.
+ */
 export async function runProgram(words: readonly string[], options: ProgramOptions = {}): Promise<string> {
   const { code, output } = await starter.run(words, options);
   if (code !== 0) throw new ProgramError(words[0] ?? '', code, output);

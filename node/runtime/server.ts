@@ -16,8 +16,8 @@ export interface OciRuntimeServer {
 const requestBytesMax = 16 * 1024 * 1024;
 
 /**
- * Serves CRI v1 on a unix socket, for containers that an OCI runtime of this machine runs. Works for root, and for root of an ordinary
- * user's namespaces. A kubelet's own process may open it, and then connects to the socket.
+ * Serves CRI v1 on a unix socket, for containers that an OCI runtime of this machine runs. Works for root, and for root
+ * of an ordinary user's namespaces. A kubelet's own process may open it, and then connects to the socket.
  */
 export async function startOciRuntime(
   endpoint: `unix://${string}`,

@@ -8,8 +8,8 @@ interface Timed {
 }
 
 /**
- * Simulated containers note their start and their coming end by the wall clock, because these times are saved. A `sleep 60` must take a
- * minute also if that clock is set, so their times move with it.
+ * Simulated containers note their start and their coming end by the wall clock, because these times are saved.
+ * A `sleep 60` must take a minute also if that clock is set, so their times move with it.
  */
 export class ContainerTimes {
   readonly #clock: Clock;

@@ -255,7 +255,9 @@ export class EmbeddedRuntime {
     });
   }
 
-  /** Ends the input of a simulated program soon, because users cannot type into it, and it would wait without an end. */
+  /**
+   * Ends the input of a simulated program soon, because users cannot type into it, and it would wait without an end.
+   */
   endInput(id: string): void {
     const container = this.container(id);
     if (container.state !== containerState.running || !container.config.stdin || container.ending) return;

@@ -28,8 +28,8 @@ export interface SimulatedProcess {
 }
 
 /**
- * The kubelet sets this annotation on the sandbox of a pod that it simulates for a reason other than the user's wish. The log
- * of each container begins with the reason.
+ * The kubelet sets this annotation on the sandbox of a pod that it simulates for a reason other than the user's wish.
+ * The log of each container begins with the reason.
  */
 export const simulatedBecauseAnnotation = 'kuorum.dev/simulated-because';
 /** True if the annotations of a pod or sandbox request simulation on a node with real containers. */
@@ -148,7 +148,10 @@ const shellImages = new Set(
   'busybox alpine bash ubuntu debian fedora centos rockylinux almalinux amazonlinux archlinux'.split(' '),
 );
 
-/** Guesses an image's own command from its name: a shell for `docker.io/library/busybox:1.36`. Returns [] if it is unknown. */
+/**
+ * Guesses an image's own command from its name: a shell for `docker.io/library/busybox:1.36`.
+ * Returns [] if it is unknown.
+ */
 export function ownCommandOf(image: string): string[] {
   const name = baseName(image).replace(/[:@].*$/, '');
   if (shellImages.has(name)) return ['sh'];

@@ -12,8 +12,8 @@ const readyAtOnce = (container: Container): Container => ({
 });
 
 /**
- * Returns a simulated pod without delays of probes and hooks, whose init containers and Jobs end at once. A pod with the annotation
- * `kuorum.dev/simulate` keeps its own times.
+ * Returns a simulated pod without delays of probes and hooks, whose init containers and Jobs end at once.
+ * A pod with the annotation `kuorum.dev/simulate` keeps its own times.
  */
 export function withoutDelays(pod: Pod): Pod {
   const { metadata, spec } = pod;

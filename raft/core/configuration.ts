@@ -2,8 +2,8 @@ import type { JointVoters } from './quorum/joint.ts';
 import type { ConfState, NodeId } from './types.ts';
 
 /**
- * The members of a group. Invariants: no member is a voter of the incoming set and a learner at once; `learnersNext` are voters of
- * the outgoing set that become learners when the joint configuration is left.
+ * The members of a group. Invariants: no member is a voter of the incoming set and a learner at once; `learnersNext`
+ * are voters of the outgoing set that become learners when the joint configuration is left.
  */
 export interface Configuration extends JointVoters {
   readonly learners: ReadonlySet<NodeId>;

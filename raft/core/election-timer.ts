@@ -6,17 +6,20 @@ export type CampaignReason = 'election timeout' | 'peer connection closed';
 const earlyAttemptsMax = 8;
 /** Quick retries after a campaign that an election timeout started and that failed. */
 const retriesAfterTimeout = 3;
-/** The distance in steps between two members' early campaigns, so the first has its pre-votes before the second asks. */
+/**
+ * The distance in steps between two members' early campaigns, so the first has its pre-votes before the second asks.
+ */
 const stepsPerRank = 3;
 /** The delay between retries doubles up to 2^this steps. */
 const backoffMax = 4;
 
 /**
  * When to campaign. Counts ticks since the last sign of a leader against a timeout drawn from
- * [electionTicks, 1.5 * electionTicks) (section 5.2; repetitions are what ends a split vote here, so the spread need not
- * be wide), and beside it a countdown that a closed connection starts: a process that was killed closes its connections at
- * once, so there is no need to wait. Members count down from their rank instead of by chance: no vote is split as long
- * as a pre-vote is quicker than a few steps. A step is a tick, or finer where the driver calls `tickEarly` in between.
+ * [electionTicks, 1.5 * electionTicks) (section 5.2; repetitions are what ends a split vote here, so the spread need
+ * not be wide), and beside it a countdown that a closed connection starts: a process that was killed closes its
+ * connections at once, so there is no need to wait. Members count down from their rank instead of by chance: no vote is
+ * split as long as a pre-vote is quicker than a few steps. A step is a tick, or finer where the driver calls
+ * `tickEarly` in between.
  */
 export class ElectionTimer {
   elapsed = 0;
@@ -119,7 +122,9 @@ export class ElectionTimer {
     return this.#reason;
   }
 
-  /** Lease of the leader last heard: within the shortest timeout no member votes for another (thesis, section 4.2.3). */
+  /**
+   * Lease of the leader last heard: within the shortest timeout no member votes for another (thesis, section 4.2.3).
+   */
   get withinLease(): boolean {
     return this.elapsed < this.#electionTicks;
   }

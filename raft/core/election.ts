@@ -50,7 +50,9 @@ function campaign(raft: Raft, kind: Campaign): void {
   if (raft.closedLeader !== '') raft.tracker.recordVote(raft.closedLeader, false);
 }
 
-/** A member answers itself to learn when its vote is on disk. A candidate's own vote counts only then, like all others. */
+/**
+ * A member answers itself to learn when its vote is on disk. A candidate's own vote counts only then, like all others.
+ */
 function saveVote(raft: Raft): void {
   raft.isSavingVote = true;
   raft.timer.awaitElection();
@@ -85,8 +87,8 @@ export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Messag
 }
 
 /**
- * A candidate still counts votes after its timeout, while it asks for pre-votes, so a disk may be slower than any timeout.
- * It cannot lead a term twice: leading, following and a restart all clear its own vote from the count.
+ * A candidate still counts votes after its timeout, while it asks for pre-votes, so a disk may be slower than any
+ * timeout. It cannot lead a term twice: leading, following and a restart all clear its own vote from the count.
  */
 export function handleVoteResponse(raft: Raft, { from, reject }: Message): void {
   if (from === raft.id && raft.isSavingVote) {
@@ -99,7 +101,10 @@ export function handleVoteResponse(raft: Raft, { from, reject }: Message): void 
   else if (result === 'lost') lose(raft);
 }
 
-/** Sections 5.2 and 5.4.1. Learners answer too, because a configuration that they do not know yet may have made them voters. */
+/**
+ * Sections 5.2 and 5.4.1.
+ * Learners answer too, because a configuration that they do not know yet may have made them voters.
+ */
 export function handleVoteRequest(raft: Raft, message: Message): void {
   const isPreVote = message.type === 'pre-vote';
   // The election under way may need our vote. Any answer would help to end it before that vote arrives.
@@ -123,7 +128,9 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   noteCandidacy(raft, message);
 }
 
-/** Two members that ask for pre-votes at the same time would split the vote, so the one with the higher id withdraws. */
+/**
+ * Two members that ask for pre-votes at the same time would split the vote, so the one with the higher id withdraws.
+ */
 function yieldTo(raft: Raft, other: NodeId): void {
   raft.timer.yieldEarly();
   const withdraws = raft.role === 'pre-candidate' && other < raft.id && !raft.tracker.hasVoted(raft.id);
@@ -142,8 +149,8 @@ function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
 }
 
 /**
- * Vote requests and refusals carry the sender's commit index, which holds in any term. Some groups can elect a leader only
- * because of it, since a member uses a new configuration only once it knows that the entry is committed:
+ * Vote requests and refusals carry the sender's commit index, which holds in any term. Some groups can elect a leader
+ * only because of it, since a member uses a new configuration only once it knows that the entry is committed:
  * - a removed member that missed its removal stops asking for votes;
  * - a leader that removed itself may still be counted as a voter, and refuses because its log is longer (in the thesis,
  *   section 4.2.2, such a leader continues to lead);

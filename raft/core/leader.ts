@@ -17,7 +17,8 @@ export function handleAppendResponse(raft: Raft, message: Message): void {
 }
 
 /**
- * Finds the next entry to probe. The follower has skipped entries that cannot match ours; we skip those that cannot match its own.
+ * Finds the next entry to probe.
+ * The follower has skipped entries that cannot match ours; we skip those that cannot match its own.
  *
  *     index     1 2 3 4 5 6 7 8 9
  *     leader    1 3 3 3 5 5 5 5 5      append after (9, t5) is refused
@@ -105,8 +106,8 @@ export function tickLeader(raft: Raft): void {
 }
 
 /**
- * Counts a tick for each follower that lacks entries. True if those that answer heartbeats but receive no appends could elect
- * a leader by themselves. A follower with a slow disk does receive them, so it does not count.
+ * Counts a tick for each follower that lacks entries. True if those that answer heartbeats but receive no appends could
+ * elect a leader by themselves. A follower with a slow disk does receive them, so it does not count.
  */
 function starvesQuorum({ id: own, tracker, log, stalls }: Raft): boolean {
   const isStarved = (peer: Progress | undefined): boolean => (peer?.starvedTicks ?? 0) >= stalls.starvedTicksMax;
@@ -131,8 +132,8 @@ function hasHeardQuorum({ id: own, tracker }: Raft): boolean {
 }
 
 /**
- * A leader at rest does ahead of time what its ticks would soon do. It checks the quorum only if that has answered, so it never steps
- * down earlier.
+ * A leader at rest does ahead of time what its ticks would soon do.
+ * It checks the quorum only if that has answered, so it never steps down earlier.
  */
 export function heartbeatAhead(raft: Raft): void {
   const { heartbeatTicks } = raft.config;

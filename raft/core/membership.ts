@@ -20,7 +20,8 @@ export function applyConfChange(raft: Raft, change: ConfChange): ConfState {
   raft.tracker.switchTo(configuration, raft.log.lastIndex);
   if (raft.role === 'leader') adaptLeader(raft);
   else if (raft.role !== 'follower' && !raft.tracker.isVoter(raft.id)) {
-    // Else it might win by the votes of a configuration that it is no part of, and lead without being able to do anything.
+    // Else it might win by the votes of a configuration that it is no part of, and lead without being able to do
+    // anything.
     becomeFollower(raft, raft.term, '', 'no voter any more');
   }
   return confStateOf(configuration);
@@ -44,7 +45,9 @@ function adaptLeader(raft: Raft): void {
   if (raft.leadTransferee !== '' && !raft.tracker.isVoter(raft.leadTransferee)) abortTransfer(raft);
 }
 
-/** The state machine got this far: what waited for that may continue. A joint configuration with auto-leave is left now. */
+/**
+ * The state machine got this far: what waited for that may continue. A joint configuration with auto-leave is left now.
+ */
 export function appliedTo(raft: Raft, index: number): void {
   raft.log.appliedTo(index);
   if (raft.campaignOnceApplied) handleTimeoutNow(raft);

@@ -68,7 +68,9 @@ export class MemoryStorage implements LogStorage {
     return this.#snapshot;
   }
 
-  /** Appends, dropping what was there from the first new entry's index on. Entries that are cut off already are ignored. */
+  /**
+   * Appends, dropping what was there from the first new entry's index on. Entries that are cut off already are ignored.
+   */
   append(entries: readonly Entry[]): void {
     const base = this.#entries[0]!.index;
     const fresh = entries[0] && entries[0].index <= base ? entries.filter((entry) => entry.index > base) : entries;

@@ -5,7 +5,9 @@ import { CheckedGroup } from './testing/checked-group.ts';
 const heartbeatTicks = 10;
 const electionTicks = 100;
 
-/** Ticks from the death of a group's leader to a leader among the others that has committed, all having seen the close. */
+/**
+ * Ticks from the death of a group's leader to a leader among the others that has committed, all having seen the close.
+ */
 function ticksWithoutLeader(seed: number, size: number): number {
   const group = new CheckedGroup(seededRandom(seed), size, 0, { heartbeatTicks, electionTicks });
   group.member('1').node.campaign('test');
@@ -32,7 +34,8 @@ for (const size of [3, 5]) {
     `after a leader of ${size} is killed another leads within three heartbeats, in the median within one`,
     (t) => {
       const ticks = Array.from({ length: 300 }, (_, seed) => ticksWithoutLeader(seed, size)).sort((a, b) => a - b);
-      const [median, worst] = [ticks[150]!, ticks.at(-1)!];
+      const median = ticks[150]!;
+      const worst = ticks.at(-1)!;
       t.ok(median <= heartbeatTicks, `median ${median} ticks`);
       t.ok(worst <= 3 * heartbeatTicks, `worst ${worst} ticks`);
       t.end();

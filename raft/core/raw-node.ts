@@ -200,8 +200,8 @@ export class RawNode implements RawNodeApi {
     return {
       softState: softStateChanged ? softState : undefined,
       hardState: sameHardState(hardState, before) ? undefined : hardState,
-      // Losing just the commit index is harmless: a restarted member learns it again. Only the commit of a configuration
-      // must be on disk, because the members that know of it may be removed by then.
+      // Losing just the commit index is harmless: a restarted member learns it again.
+      // Only the commit of a configuration must be on disk, because the members that know of it may be removed by then.
       mustSync:
         entries.length > 0 ||
         snapshot !== undefined ||

@@ -45,7 +45,10 @@ export function hearLeader(raft: Raft, leader: NodeId): void {
   raft.setLeader(leader, heardLeaderReason);
 }
 
-/** Keeps term and vote, because a pre-vote is not binding (thesis, section 9.6). A candidate also keeps the votes that it has. */
+/**
+ * Keeps term and vote, because a pre-vote is not binding (thesis, section 9.6).
+ * A candidate also keeps the votes that it has.
+ */
 export function becomePreCandidate(raft: Raft, reason: string): void {
   assert(raft.role !== 'leader', 'a leader cannot become pre-candidate');
   raft.role = 'pre-candidate';

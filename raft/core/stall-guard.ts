@@ -2,13 +2,15 @@
 const stalledTimeouts = 2;
 /** It then leaves the elections of this many timeouts to the others. */
 const abstainedTimeouts = 5;
-/** Links may only be slow. So each further time within `rememberedTimeouts`, it waits twice as long, up to 2^this times. */
+/**
+ * Links may only be slow. So each further time within `rememberedTimeouts`, it waits twice as long, up to 2^this times.
+ */
 const doublingsMax = 4;
 const rememberedTimeouts = 60;
 
 /**
- * The memory of a member that stepped down because its heartbeats arrived and its appends did not, as on a link that loses large packets.
- * Check-quorum does not notice that, and the followers would never campaign.
+ * The memory of a member that stepped down because its heartbeats arrived and its appends did not, as on a link that
+ * loses large packets. Check-quorum does not notice that, and the followers would never campaign.
  */
 export class StallGuard {
   readonly #electionTicks: number;

@@ -94,7 +94,8 @@ function admitHigherTerm(raft: Raft, message: Message): boolean {
   const isPreVote = message.type === 'pre-vote';
   if (isPreVote || message.type === 'vote') {
     if (raft.holdsLease && !overridesLeases(message)) {
-      // We still hear the leader, so no candidate may disturb it (section 6, last part). The sender of a pre-vote gets an answer at once.
+      // We still hear the leader, so no candidate may disturb it (section 6, last part).
+      // The sender of a pre-vote gets an answer at once.
       if (isPreVote) rejectVote(raft, message);
       return false;
     }
@@ -115,7 +116,8 @@ function answerLowerTerm(raft: Raft, message: Message): void {
     // With pre-vote, members do not raise their term to find out ours, so we must tell them.
     rejectVote(raft, message);
   } else if (message.type === 'app' || message.type === 'heartbeat') {
-    // An outdated leader steps down when it learns our term. If leases block our votes, this answer is its only way to learn.
+    // An outdated leader steps down when it learns our term.
+    // If leases block our votes, this answer is its only way to learn.
     if (raft.config.preVote || raft.config.checkQuorum) {
       raft.outbox.send({ type: 'app-resp', to: message.from, term: raft.term, index: 0 });
     }

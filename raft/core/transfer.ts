@@ -3,9 +3,9 @@ import { sendAppend } from './sending.ts';
 import type { Message, NodeId, Refusal } from './types.ts';
 
 /**
- * Leadership transfer (thesis, section 3.10): bring the target up to date, then tell it to campaign at once. Proposals are
- * refused meanwhile. It ends when the target's higher term arrives, or after an election timeout. It does not need our own disk,
- * so a leader can hand over because its disk is stuck.
+ * Leadership transfer (thesis, section 3.10): bring the target up to date, then tell it to campaign at once. Proposals
+ * are refused meanwhile. It ends when the target's higher term arrives, or after an election timeout. It does not need
+ * our own disk, so a leader can hand over because its disk is stuck.
  */
 export function handleTransferAsLeader(raft: Raft, message: Message): Refusal | undefined {
   // the target and, after a space, the reason

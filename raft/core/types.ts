@@ -53,7 +53,9 @@ export interface ConfChangeSingle {
   readonly id: NodeId;
 }
 
-/** etcd's ConfChangeV2. `data` is opaque context (the member's URLs). An empty `changes` leaves a joint configuration. */
+/**
+ * etcd's ConfChangeV2. `data` is opaque context (the member's URLs). An empty `changes` leaves a joint configuration.
+ */
 export interface ConfChange {
   readonly transition: 'auto' | 'joint-implicit' | 'joint-explicit';
   readonly changes: readonly ConfChangeSingle[];
@@ -83,7 +85,9 @@ export interface Message {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: Term;
-  /** `app`: index and term of the entry before `entries`; `vote`: of the last entry; `app-resp`: the acknowledged index */
+  /**
+   * `app`: index and term of the entry before `entries`; `vote`: of the last entry; `app-resp`: the acknowledged index
+   */
   readonly index?: LogIndex;
   readonly logTerm?: Term;
   readonly entries?: readonly Entry[];
@@ -95,8 +99,9 @@ export interface Message {
   /** `app-resp` with `reject`: the follower's hint where logs may agree (with its term in `logTerm`) */
   readonly rejectHint?: LogIndex;
   /**
-   * `read-index` and its answer: the request's identity; `heartbeat` and its answer: the leader's round for reads. `vote`: the reason,
-   * for people; a leadership transfer overrides leases. `transfer-leader`: target and reason, with a space between; `timeout-now`: the reason.
+   * `read-index` and its answer: the request's identity; `heartbeat` and its answer: the leader's round for reads.
+   * `vote`: the reason, for people; a leadership transfer overrides leases. `transfer-leader`: target and reason, with
+   * a space between; `timeout-now`: the reason.
    */
   readonly context?: string;
   /** `snap`: describes the snapshot; the driver sends its data */
@@ -127,8 +132,8 @@ export interface LeaderChange {
 
 /**
  * The driver's work, in this order. Readys may overlap (the next may be taken while the disk works on this one), but
- * their writes reach the disk in the order of the Readys, and `afterAppend` of one waits for the writes of it and of all
- * before it, also where it has none of its own.
+ * their writes reach the disk in the order of the Readys, and `afterAppend` of one waits for the writes of it and of
+ * all before it, also where it has none of its own.
  *
  * 1. send `messages` at once (a leader's appends and heartbeats may leave before its own disk has finished);
  * 2. make `snapshot` durable, then `entries` and `hardState` in one write (fsync when `mustSync`);
@@ -193,13 +198,16 @@ export interface RaftConfig {
    */
   readonly disableConfChangeValidation?: boolean;
   /**
-   * The leader sends a new commit index with its next entries, or when the driver calls `tellCommit`. Under load this saves
-   * half of the messages. Followers hear at once of their own proposals and of configuration changes.
+   * The leader sends a new commit index with its next entries, or when the driver calls `tellCommit`. Under load this
+   * saves half of the messages. Followers hear at once of their own proposals and of configuration changes.
    */
   readonly lazyCommit?: boolean;
 }
 
-/** The reason for dropping a request. A leader may also drop a request that a follower passed on, without telling the reason. */
+/**
+ * The reason for dropping a request.
+ * A leader may also drop a request that a follower passed on, without telling the reason.
+ */
 export type Refusal =
   | 'no-leader'
   /** there is a leader, and `disableProposalForwarding` is set */
@@ -251,11 +259,14 @@ export interface RawNodeApi {
   tick(): void;
   /** the next tick that can have an effect if nothing else happens before: 1 or more ticks from now */
   readonly ticksAtRest: number;
-  /** Between ticks, when the driver is awake anyway: a leader at rest sends its next heartbeat now. A driver need not call it. */
+  /**
+   * Between ticks, when the driver is awake anyway: a leader at rest sends its next heartbeat now.
+   * A driver need not call it.
+   */
   heartbeatAhead(): void;
   /**
-   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call brings the early
-   * campaigns nearer that `peerClosed` starts, and retries of failed campaigns.
+   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call brings the
+   * early campaigns nearer that `peerClosed` starts, and retries of failed campaigns.
    */
   tickEarly(): void;
   readonly isElectingEarly: boolean;
@@ -263,11 +274,14 @@ export interface RawNodeApi {
   step(message: Message): void;
   campaign(reason: string): void;
   /**
-   * Tells that the connection to `peer` closed. Followers of that peer start an early pre-vote after a few ticks. Call it
-   * after `step` for the last message from that connection. It has no effect without preVote and checkQuorum.
+   * Tells that the connection to `peer` closed. Followers of that peer start an early pre-vote after a few ticks.
+   * Call it after `step` for the last message from that connection. It has no effect without preVote and checkQuorum.
    */
   peerClosed(peer: NodeId): void;
-  /** 'dropped' without a leader, during a leadership transfer, or if the uncommitted tail is full; `refusal` tells the reason */
+  /**
+   * 'dropped' without a leader, during a leadership transfer, or if the uncommitted tail is full; `refusal` tells the
+   * reason
+   */
   propose(data: Uint8Array): 'accepted' | 'dropped';
   /** also 'dropped' while another change is not applied yet, or if the change is unsafe */
   proposeConfChange(change: ConfChange): 'accepted' | 'dropped';
@@ -282,7 +296,9 @@ export interface RawNodeApi {
   tellCommit(): void;
   /** 'dropped' without a leader, or if too many reads wait */
   readIndex(context: string): 'accepted' | 'dropped';
-  /** Works even while our own disk is stuck, because only the target's log counts. Gives up after an election timeout. */
+  /**
+   * Works even while our own disk is stuck, because only the target's log counts. Gives up after an election timeout.
+   */
   transferLeadership(to: NodeId, reason?: string): void;
   /** The voter that answers and has the longest log; '' if there is none, or if we do not lead. */
   bestSuccessor(): NodeId;
@@ -295,9 +311,9 @@ export interface RawNodeApi {
   /** Takes the next work. You may take several before the first is durable. */
   ready(): Ready;
   /**
-   * The entries of a Ready are durable in our own log (and readable through LogStorage); index and term are those of its
-   * last entry. Call it once for every Ready with entries, in their order, even if one fdatasync covered
-   * several of them.
+   * The entries of a Ready are durable in our own log (and readable through LogStorage); index and term are those of
+   * its last entry. Call it once for every Ready with entries, in their order, even if one fdatasync covered several of
+   * them.
    */
   appended(index: LogIndex, term: Term): void;
   /** the state machine has restored the snapshot at `index`, it is durable, and LogStorage begins after it */

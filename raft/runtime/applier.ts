@@ -28,7 +28,9 @@ export class Applier {
   readonly #host: ApplierHost;
   #queue: Entry[] = [];
   #applied: LogIndex;
-  /** the last entry that the machine got; it does not get those that change no state, such as a new leader's empty one */
+  /**
+   * the last entry that the machine got; it does not get those that change no state, such as a new leader's empty one
+   */
   #lastGiven: LogIndex;
   #busy: Promise<void> | undefined;
   #stopped = false;

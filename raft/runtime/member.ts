@@ -269,7 +269,10 @@ export class RaftMember implements RaftNode, TransportEvents {
     return this.#exchange.receive(offer, chunks);
   }
 
-  /** Calls the core, and then runs a turn if there is work. An error means a broken invariant or a lost log, so the node stops. */
+  /**
+   * Calls the core, and then runs a turn if there is work.
+   * An error means a broken invariant or a lost log, so the node stops.
+   */
   #enter(action: () => void): void {
     this.#attempt(action);
     this.#wakeIfReady();

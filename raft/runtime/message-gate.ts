@@ -48,9 +48,9 @@ export class MessageGate {
   }
 
   /**
-   * A leader asks its state machine before it appends a configuration change. The core accepts no change while an earlier one is
-   * not applied. So the machine has seen all earlier changes, and its answer still holds when it applies this one. On
-   * followers the message passes, and the leader will ask.
+   * A leader asks its state machine before it appends a configuration change. The core accepts no change while an
+   * earlier one is not applied. So the machine has seen all earlier changes, and its answer still holds when it applies
+   * this one. On followers the message passes, and the leader will ask.
    */
   #machineAdmits({ entries = [] }: Message): boolean {
     const { raw, machine } = this.#host;

@@ -3,7 +3,10 @@ import type { LeaderHistory } from './leadership/leader-history.ts';
 import type { NodeStatus } from './types.ts';
 import type { Wal } from './wal/wal.ts';
 
-/** No spreads here: each request calls this several times, and an object with a fixed shape is ten times as fast to create. */
+/**
+ * No spreads here: each request calls this several times, and an object with a fixed shape is ten times as fast to
+ * create.
+ */
 export function nodeStatus(
   raft: RaftStatus,
   applied: LogIndex,

@@ -33,7 +33,8 @@ class StillClock implements Clock {
     const endMs = this.ms + ms;
     this.ms += lateMs;
     for (;;) {
-      const [timer, beat] = [this.#timer, this.#beat];
+      const timer = this.#timer;
+      const beat = this.#beat;
       const nextMs = Math.min(timer?.atMs ?? Infinity, beat?.atMs ?? Infinity);
       if (nextMs > endMs) break;
       this.ms = Math.max(this.ms, nextMs);

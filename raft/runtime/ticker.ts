@@ -3,15 +3,19 @@ import type { Clock } from '../../base/clock.ts';
 /** Ticks per heartbeat. Enough for random timeouts to differ, and for early elections to be early. */
 export const ticksPerHeartbeat = 4;
 /**
- * The longest rest of the timer, as a share of the time that counts as a pause. We notice a pause because the timer fires late. A shorter
- * pause adds at most a rest and a heartbeat to a follower's count. With the time since the last heartbeat, that is less than an election timeout.
+ * The longest rest of the timer, as a share of the time that counts as a pause. We notice a pause because the timer
+ * fires late. A shorter pause adds at most a rest and a heartbeat to a follower's count. With the time since the last
+ * heartbeat, that is less than an election timeout.
  */
 const restShareMax = 1 / 2;
 
 /** Periodic work of the whole machine meets at the multiples of this: see base/time/beat.ts. */
 const sharedMs = 500;
 
-/** From one heartbeat to the next of a group at rest, at shared instants; undefined: election timeouts are too short for them. */
+/**
+ * From one heartbeat to the next of a group at rest, at shared instants; undefined: election timeouts are too short for
+ * them.
+ */
 export function restingBeatMs(electionMs: number): number | undefined {
   const beatMs = Math.floor(electionMs / 2 / sharedMs) * sharedMs;
   return beatMs > 0 ? beatMs : undefined;
@@ -28,14 +32,17 @@ export interface TickerOptions {
   readonly ticksAtRest: () => number;
   /** true while some work needs each tick on time; read after each tick */
   readonly isBusy: () => boolean;
-  /** The process wakes this often for other periodic work, and an idle member does its own work then. Undefined: it uses its timer alone. */
+  /**
+   * The process wakes this often for other periodic work, and an idle member does its own work then.
+   * Undefined: it uses its timer alone.
+   */
   readonly beatMs?: number | undefined;
   readonly onBeat?: () => void;
 }
 
 /**
- * Counts ticks by the clock. The timer fires when a tick has an effect, and then also runs the earlier ones. `catchUp` does
- * the same before each message, so the core sees ticks and messages in the order of their times.
+ * Counts ticks by the clock. The timer fires when a tick has an effect, and then also runs the earlier ones. `catchUp`
+ * does the same before each message, so the core sees ticks and messages in the order of their times.
  *
  *     ticks      | | | | | | | | | | | |
  *     timer              x       x       x       a busy leader sends a heartbeat every four ticks

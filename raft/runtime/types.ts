@@ -11,13 +11,14 @@ export interface StateMachine {
   readonly durableIndex: LogIndex;
   /**
    * Called in log order with entries that are committed and durable here; synchronous and deterministic.
-   * `data` is the proposal. Empty entries of new leaders are left out, and no batch is empty. If it returns a promise, no further entry is
-   * applied until that settles, for example because the machine's buffer is full.
+   * `data` is the proposal. Empty entries of new leaders are left out, and no batch is empty. If it returns a promise,
+   * no further entry is applied until that settles, for example because the machine's buffer is full.
    */
   apply(entries: readonly AppliedEntry[]): void | Promise<void>;
   /**
    * A leader calls this before it appends a change, after all earlier changes are applied. False refuses the change.
-   * An admitted change is applied, unless it is lost with its leader. The change's identity shows if it was proposed twice.
+   * An admitted change is applied, unless it is lost with its leader.
+   * The change's identity shows if it was proposed twice.
    */
   admitsConfChange?(change: ConfChange): boolean;
   /** A configuration change was applied; `data` is the change's context. */
@@ -118,7 +119,10 @@ export interface NodeStatus extends RaftStatus {
 /** Thrown by propose and readIndex. A client decides by `kind` if it may retry. */
 export class RaftUnavailableError extends Error {
   override name = 'RaftUnavailableError';
-  /** 'no-leader': nothing was proposed. 'leader-changed', 'timeout', 'stopped': the outcome is unknown. 'too-many': refused by a bound. */
+  /**
+   * 'no-leader': nothing was proposed. 'leader-changed', 'timeout', 'stopped': the outcome is unknown. 'too-many':
+   * refused by a bound.
+   */
   readonly kind: 'no-leader' | 'leader-changed' | 'timeout' | 'stopped' | 'too-many';
   constructor(kind: RaftUnavailableError['kind'], message: string) {
     super(message);
@@ -136,8 +140,8 @@ export interface RaftNode {
   propose(data: Uint8Array): void;
   proposeConfChange(change: ConfChange): void;
   /**
-   * Makes reads linearizable: resolves once this member's state machine has applied everything that was committed before the
-   * call. Calls that wait together share one round of heartbeats.
+   * Makes reads linearizable: resolves once this member's state machine has applied everything that was committed
+   * before the call. Calls that wait together share one round of heartbeats.
    */
   readBarrier(timeoutMs?: number): Promise<LogIndex>;
   /** resolves when `to` leads; '' lets the leader choose. The change of leader is recorded with `reason` */

@@ -80,8 +80,8 @@ const crashInDiskOperation: Fault = onMember(
 );
 
 /**
- * Cuts a member off until it needs a snapshot. The next member that gets one loses power while it stores or restores the
- * snapshot, which some do slowly.
+ * Cuts a member off until it needs a snapshot.
+ * The next member that gets one loses power while it stores or restores the snapshot, which some do slowly.
  */
 const crashAmidSnapshot: Fault = (env, planned) => {
   const { pick, strength } = planned;
@@ -115,8 +115,8 @@ function oneWay(pairs: (env: FaultEnv, planned: PlannedFault) => readonly (reado
 }
 
 /**
- * Breaks all connections of the leader at once. The others elect a new one while the old one still believes that it leads. The
- * checkers look at its answers in this time.
+ * Breaks all connections of the leader at once. The others elect a new one while the old one still believes that it
+ * leads. The checkers look at its answers in this time.
  */
 const leaderReset: Fault = (env, { pick }) => {
   const leader = env.leader(pick);
@@ -179,7 +179,7 @@ const restartInARow: Fault = (env, { pick, atMs, untilMs }) => {
   return nothing;
 };
 
-/** Flips a bit on the disk of a member that is down. It hits only a minority of the voters, because a majority must keep its data. */
+/** Flips a bit on the disk of a member that is down. Hits only a minority, because a majority must keep its data. */
 function bitFlip(match: RegExp): Fault {
   return (env, { pick }) => {
     const minority = Math.floor((env.voters.length - 1) / 2);

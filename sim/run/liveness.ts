@@ -63,7 +63,9 @@ const describeMember = (member: SimMember): string => {
 };
 const describeAll = ({ env }: LivenessParts): string => env.members.map(describeMember).join('; ');
 
-/** True if the list of members is known. The first call requests it, and later calls do so again if there was no answer. */
+/**
+ * True if the list of members is known. The first call requests it, and later calls do so again if there was no answer.
+ */
 function settles(parts: LivenessParts): boolean {
   if (parts.settled === undefined) {
     parts.settled = 'asked';
@@ -105,7 +107,10 @@ export function eachAnswers(parts: LivenessParts, members: readonly SimMember[],
   );
 }
 
-/** Checks that there is a leader, that every client makes progress, and that the members become equal. Returns false at a violation. */
+/**
+ * Checks that there is a leader, that every client makes progress, and that the members become equal.
+ * Returns false at a violation.
+ */
 export function checkLiveness(parts: LivenessParts): boolean {
   const { sim, env, clients, bounds } = parts;
   const fromMs = sim.nowMs;
@@ -169,7 +174,10 @@ export function checkLeases(parts: LivenessParts): boolean {
   );
 }
 
-/** Checks that the members become equal after the last write. Leases may still end, so it waits for a moment at which all are equal. */
+/**
+ * Checks that the members become equal after the last write.
+ * Leases may still end, so it waits for a moment at which all are equal.
+ */
 export function checkConvergence(parts: LivenessParts): boolean {
   const { env, sim, watchers, bounds } = parts;
   const equal = (): boolean => {

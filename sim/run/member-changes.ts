@@ -112,7 +112,9 @@ export function addMember(env: FaultEnv): (() => void) | undefined {
   return nothing;
 }
 
-/** Chooses the member to remove. A member that may never come back goes first, because otherwise too few would remain. */
+/**
+ * Chooses the member to remove. A member that may never come back goes first, because otherwise too few would remain.
+ */
 function victim(env: FaultEnv, pick: number): SimMember | undefined {
   const [rotten] = env.rotten;
   return rotten === undefined ? env.any(pick, env.members) : env.sim.cluster.members[rotten];

@@ -61,7 +61,10 @@ export class Progress {
     return `${this.line()}, in ${elapsedS().toFixed(1)} s`;
   }
 
-  /** Writes the summary, also during a run: after an interruption, `--from <next>` continues. `file` is the argument of `--summary`. */
+  /**
+   * Writes the summary, also during a run: after an interruption, `--from <next>` continues. `file` is the argument of
+   * `--summary`.
+   */
   writeSummary(file: string): void {
     const { from, run } = this.#options;
     const cpuS = this.#cpuS();

@@ -51,8 +51,8 @@ const between = (random: Random, least: number, most: number): number => least +
 const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)]!;
 
 /**
- * Draws a different configuration for each seed ("swarm testing"). A run without some features tests the others more, and some
- * bugs show only if a feature is absent.
+ * Draws a different configuration for each seed ("swarm testing").
+ * A run without some features tests the others more, and some bugs show only if a feature is absent.
  */
 export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
   const random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ 0x5eed);

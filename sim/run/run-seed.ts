@@ -36,7 +36,10 @@ export interface RunResult {
   readonly happened: readonly PlannedFault[];
 }
 
-/** Revisions order nearly all operations. The search takes half as long as a run, so only one seed in ten searches a long history. */
+/**
+ * Revisions order nearly all operations.
+ * The search takes half as long as a run, so only one seed in ten searches a long history.
+ */
 const searchOperationsMax = (seed: number): number => (seed % 10 === 0 ? 2_000 : 150);
 const answerMaxUnits = 30_000_000;
 const messageTypesCounted: ReadonlySet<string> = new Set(['snap', 'timeout-now']);

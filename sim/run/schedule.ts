@@ -1,6 +1,9 @@
 import type { Random } from '../../base/random.ts';
 
-/** A planned fault with its time and its random numbers. They are drawn in advance, so that it stays the same if others are left out. */
+/**
+ * A planned fault with its time and its random numbers.
+ * They are drawn in advance, so that it stays the same if others are left out.
+ */
 export interface PlannedFault {
   /** the fault's place in the original schedule, which identifies it */
   readonly id: number;

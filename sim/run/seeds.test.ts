@@ -19,11 +19,13 @@ void t.test('seeds run without a violation, and faults have effects', async (t) 
 void t.test('a repeated seed has the same steps', async (t) => {
   for (const seed of ['3', '8']) {
     const argv = ['--seed', seed, '--seconds', '10', '--trace'];
-    const [first, second] = [await sim(...argv), await sim(...argv)];
+    const first = await sim(...argv);
+    const second = await sim(...argv);
     t.ok(first.output.length > 10_000, `seed ${seed} writes ${first.output.length} characters`);
     t.ok(first.output === second.output, 'the same ones twice');
     const json = ['--seed', seed, '--seconds', '10', '--json'];
-    const [traced, plain] = [await sim(...json), await sim('--jobs', '2', ...json)];
+    const traced = await sim(...json);
+    const plain = await sim('--jobs', '2', ...json);
     t.strictSame(
       resultsOf(traced.output).map(({ fingerprint }) => fingerprint),
       resultsOf(plain.output).map(({ fingerprint }) => fingerprint),

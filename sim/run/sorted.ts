@@ -15,7 +15,8 @@ export function isSorted(kvs: readonly WireKv[], { sortOrder, sortTarget }: Sort
   const field = fields[sortTarget]!;
   return kvs.every((kv, i) => {
     if (i === 0) return true;
-    const [before, now] = [field(kvs[i - 1]!), field(kv)];
+    const before = field(kvs[i - 1]!);
+    const now = field(kv);
     return sortOrder === descending ? before >= now : before <= now;
   });
 }

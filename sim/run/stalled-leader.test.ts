@@ -1,4 +1,7 @@
-/** The rule: a leader whose appends reach no majority steps down, and one that only waits for disks or for a minority does not. */
+/**
+ * The rule: a leader whose appends reach no majority steps down, and one that only waits for disks or for a minority
+ * does not.
+ */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
 import { inMacroTask } from '../simulator/testing/settle.ts';
@@ -6,7 +9,10 @@ import type { SimMember, Simulator } from '../simulator/types.ts';
 
 const seeds = Array.from({ length: 10 }, (_, i) => i + 1);
 
-/** Begins the fault, and writes 3 kB through a follower. Returns how long that took, and how often the term changed within 20 s. */
+/**
+ * Begins the fault, and writes 3 kB through a follower.
+ * Returns how long that took, and how often the term changed within 20 s.
+ */
 const writeDuring = (seed: number, fault: (sim: Simulator, leader: SimMember, others: SimMember[]) => void) =>
   inMacroTask(() => {
     const members = seed % 2 === 0 ? 3 : 5;

@@ -34,7 +34,10 @@ async function lock({ parts, client, place, member, lease }: Asking, name: strin
   return () => client.call(place, '/v3lockpb.Lock/Unlock', { key });
 }
 
-/** Wins an election. The answer has the revision at which the candidate joined the queue, so it then asks for the leader at a later revision. */
+/**
+ * Wins an election. The answer has the revision at which the candidate joined the queue, so it then asks for the leader
+ * at a later revision.
+ */
 async function election({ parts, client, place, member, lease }: Asking, name: string): Promise<Give> {
   const call = <Answer>(method: string, body: object): Promise<Answer> =>
     client.call<Answer>(place, `/v3electionpb.Election/${method}`, body, { timeoutMs: answerTimeoutMs });
@@ -51,8 +54,8 @@ async function election({ parts, client, place, member, lease }: Asking, name: s
 const services = { lock, election } as const;
 
 /**
- * Takes a lock or wins an election through a member's service, holds it for a moment, and releases it. The history contains
- * the writes that the service may do (a key under that name, and its deletion), but not whether it did them.
+ * Takes a lock or wins an election through a member's service, holds it for a moment, and releases it. The history
+ * contains the writes that the service may do (a key under that name, and its deletion), but not whether it did them.
  */
 export async function takeLock(
   parts: WorkloadParts,

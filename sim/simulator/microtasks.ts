@@ -17,8 +17,8 @@ export function drainMicrotasks(): void {
 }
 
 /**
- * Throws a CannotDrainError if `drainMicrotasks` would leave jobs behind. That happens on a runtime without the function, and
- * inside a promise job (such as an async function after an `await`), in which V8 runs no further jobs.
+ * Throws a CannotDrainError if `drainMicrotasks` would leave jobs behind. That happens on a runtime without the
+ * function, and inside a promise job (such as an async function after an `await`), in which V8 runs no further jobs.
  */
 export function assertDrains(): void {
   if (drain === undefined) {

@@ -31,7 +31,8 @@ void t.test('a fast clock has early timers, and measures longer times', (t) => {
 
 void t.test('a jump moves the wall clock and nothing else', (t) => {
   const { control, clock } = machine();
-  const [wall, monotonic] = [clock.nowMs(), clock.monotonicMs()];
+  const wall = clock.nowMs();
+  const monotonic = clock.monotonicMs();
   control.jump(-60_000);
   t.equal(clock.nowMs() - wall, -60_000);
   t.equal(clock.monotonicMs(), monotonic);

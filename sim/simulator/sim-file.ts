@@ -94,8 +94,8 @@ export class SimFile {
   }
 
   /**
-   * Called if a sync fails. The system then takes the pages for clean and never writes them again, so a later sync does not
-   * cover them (as Linux does since "fsyncgate"). The durable content is like that after a crash.
+   * Called if a sync fails. The system then takes the pages for clean and never writes them again, so a later sync does
+   * not cover them (as Linux does since "fsyncgate"). The durable content is like that after a crash.
    */
   syncFailed(mark: number, random: Random, from = 0): void {
     survive(this.#durable, this.#take(mark, from), 'scattered', random);
@@ -117,8 +117,8 @@ export class SimFile {
   }
 
   /**
-   * Takes the changes up to the mark, from `from` on. A sync writes whole pages, so it also takes the parts of earlier changes in
-   * the first page. (If the changes are not consecutive appends, it takes all earlier ones.)
+   * Takes the changes up to the mark, from `from` on. A sync writes whole pages, so it also takes the parts of earlier
+   * changes in the first page. (If the changes are not consecutive appends, it takes all earlier ones.)
    */
   #take(mark: number, from = 0): Change[] {
     const until = countBelow(this.#unsynced, mark);
@@ -140,7 +140,8 @@ export class SimFile {
 /** Returns the part of a write between two offsets of the file. */
 function partOf(change: Write, from: number, to: number): Write[] {
   const { number, offset, bytes, size } = change;
-  const [start, end] = [Math.max(offset, from), Math.min(offset + bytes.length, to)];
+  const start = Math.max(offset, from);
+  const end = Math.min(offset + bytes.length, to);
   if (start >= end) return [];
   return [
     {
@@ -170,7 +171,10 @@ function survive(durable: Extent, changes: readonly Change[], fate: UnsyncedFate
   else scatter(durable, changes, random);
 }
 
-/** Keeps the first changes, and a part of the next one. Old data is overwritten in whole sectors, so there the part ends at a sector. */
+/**
+ * Keeps the first changes, and a part of the next one.
+ * Old data is overwritten in whole sectors, so there the part ends at a sector.
+ */
 function tear(durable: Extent, changes: readonly Change[], random: Random): void {
   const whole = random.below(changes.length + 1);
   for (const change of changes.slice(0, whole)) apply(durable, change);

@@ -96,7 +96,9 @@ export class SimTransport implements PeerTransport {
     if (this.#peers.get(message.to)?.[laneOf(message)].send(seen) !== true) this.events.onUnreachable(message.to);
   }
 
-  /** Copies the entries' array, as the wire does, because it belongs to the core. The entries themselves never change. */
+  /**
+   * Copies the entries' array, as the wire does, because it belongs to the core. The entries themselves never change.
+   */
   #copied(message: Message): Message {
     if (this.network.encode) return decodeMessages(encodeMessages([message]))[0]!;
     if (message.entries === undefined) return message;

@@ -63,7 +63,10 @@ export interface Simulator {
   readonly seed: number;
   readonly nowMs: number;
   readonly nowUs: number;
-  /** returns a random stream for the workload or the nemesis. The simulator's parts have their own, so a further draw changes nothing else */
+  /**
+   * returns a random stream for the workload or the nemesis.
+   * The simulator's parts have their own, so a further draw changes nothing else
+   */
   random(name: string): Random;
   /** runs `action` after the delay, independently of all members. Returns a function that cancels it */
   after(delayMs: number, action: () => void): () => void;
@@ -71,7 +74,9 @@ export interface Simulator {
   sleep(delayMs: number): Promise<void>;
   /** runs all events up to that time. At a failure it stops early and returns false */
   runFor(durationMs: number): boolean;
-  /** runs until `condition` is true, the simulator fails, or `limitMs` has passed. Returns true if the condition is true */
+  /**
+   * runs until `condition` is true, the simulator fails, or `limitMs` has passed. Returns true if the condition is true
+   */
   runUntil(condition: () => boolean, limitMs: number): boolean;
   /** runs one event. Returns false if there is none, or if the simulator has failed */
   step(): boolean;
@@ -96,7 +101,9 @@ export interface SimFailure {
   readonly error: Error;
 }
 
-/** A 'starting' member opens its files. A 'failed' one ended itself with `error`, and must be crashed or started again. */
+/**
+ * A 'starting' member opens its files. A 'failed' one ended itself with `error`, and must be crashed or started again.
+ */
 export type MemberLife = 'down' | 'starting' | 'running' | 'stopping' | 'failed';
 
 export interface SimMember {
@@ -134,13 +141,16 @@ export interface SimCluster {
   /** like SIGSTOP; `resume` is like SIGCONT */
   pause(place: Place): void;
   resume(place: Place): void;
-  /** adds a member with an empty disk, which can join with its option `initialCluster`. Returns its place, and does not start it */
+  /**
+   * adds a member with an empty disk, which can join with its option `initialCluster`.
+   * Returns its place, and does not start it
+   */
   addMember(options?: Partial<EtcdMemberOptions>): Place;
   /** empties the disk of a member that is down */
   wipe(place: Place): void;
   /**
-   * Returns the content of a running member's store. Two members with equal revision and compactRevision must have the same
-   * hash. With equal appliedIndex, all fields must be equal. This reads the whole store.
+   * Returns the content of a running member's store. Two members with equal revision and compactRevision must have the
+   * same hash. With equal appliedIndex, all fields must be equal. This reads the whole store.
    */
   stateOf(place: Place): StoreState | undefined;
 }
@@ -181,13 +191,16 @@ export interface SimDiskControl {
   setStuck(stuck: boolean): void;
   /** while true, writes fail with ENOSPC */
   setFull(full: boolean): void;
-  /** sets the chance that an operation fails; 0 heals. A member may end itself after such errors, so that counts as expected */
+  /**
+   * sets the chance that an operation fails; 0 heals.
+   * A member may end itself after such errors, so that counts as expected
+   */
   setErrors(chances: { readonly write?: number; readonly sync?: number; readonly read?: number }): void;
   /** sets the chance that a write is incomplete */
   setShortWrites(chance: number): void;
   /**
-   * Runs `action` (such as a crash) during or right after the `count`-th operation of that kind from now on, because durability
-   * depends on these moments. There is one trap at a time. Returns a function that removes it.
+   * Runs `action` (such as a crash) during or right after the `count`-th operation of that kind from now on, because
+   * durability depends on these moments. There is one trap at a time. Returns a function that removes it.
    */
   trap(operation: DiskOperation, count: number, action: () => void): () => void;
   /** Flips one bit in a file of a member that is down. Returns the file's path, or undefined if no file matches. */
@@ -205,7 +218,9 @@ export interface LinkFaults {
   /** the shortest latency of a frame. Most take up to about the mean, and a few far longer */
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
-  /** the chance that a frame is lost once. It and all later ones then arrive after a retransmission (200 ms and more) */
+  /**
+   * the chance that a frame is lost once. It and all later ones then arrive after a retransmission (200 ms and more)
+   */
   readonly loss: number;
   /** the chance that a frame breaks its connection */
   readonly breaks: number;
@@ -229,7 +244,10 @@ export interface SimNetworkControl {
   /** blocks one direction. Messages wait in buffers, and arrive late or are lost with their connection */
   block(from: Endpoint, to: Endpoint): void;
   unblock(from: Endpoint, to: Endpoint): void;
-  /** blocks all links between two groups, or with `oneWay` only those from the first to the second. Others still reach both groups */
+  /**
+   * blocks all links between two groups, or with `oneWay` only those from the first to the second.
+   * Others still reach both groups
+   */
   partition(a: readonly Endpoint[], b: readonly Endpoint[], options?: { readonly oneWay?: boolean }): void;
   /** holds all frames of a link for a while, and then delivers them in order */
   clog(from: Place, to: Place, forMs: number): void;
@@ -244,7 +262,10 @@ export interface SimNetworkControl {
 
 /** The error of a failed call. */
 export interface SimCallError extends Error {
-  /** a gRPC code, see wire/grpc/server.ts: 14 (unavailable) for broken and refused connections, 4 for the client's time-out */
+  /**
+   * a gRPC code, see wire/grpc/server.ts: 14 (unavailable) for broken and refused connections, 4 for the client's
+   * time-out
+   */
   readonly code: number;
   /** false if the request certainly never reached a handler */
   readonly sent: boolean;

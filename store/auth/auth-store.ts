@@ -39,8 +39,8 @@ function isRange({ key, rangeEnd }: Pick<Permission, 'key' | 'rangeEnd'>): boole
 }
 
 /**
- * Users, roles and permissions. They are part of the replicated state, so results depend only on the order of the calls.
- * Each change of users or roles creates a new revision, which reveals requests that were authenticated before.
+ * Users, roles and permissions. They are part of the replicated state, so results depend only on the order of the
+ * calls. Each change of users or roles creates a new revision, which reveals requests that were authenticated before.
  *
  * Methods that change something first make etcd's checks in etcd's order, and throw an AuthError if one fails, before
  * they change anything. https://etcd.io/docs/latest/learning/design-auth-v3/

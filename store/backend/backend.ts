@@ -17,7 +17,9 @@ export interface Backend {
    * there is an error or a crash, the old content stays.
    */
   replace(entries: AsyncIterable<readonly BackendEntry[]>): Promise<void>;
-  /** frees the space of overwritten data, without blocking reads and writes; absent if the backend needs no such step */
+  /**
+   * frees the space of overwritten data, without blocking reads and writes; absent if the backend needs no such step
+   */
   compact?(): Promise<void>;
   /** the space on disk, including overwritten data that is not cleaned up yet */
   sizeBytes(): Promise<number>;

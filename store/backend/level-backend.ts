@@ -129,7 +129,8 @@ const isFormatKey = (key: Uint8Array): boolean => key[0] === formatKey[0] && Buf
 
 async function fill(db: Db, entries: AsyncIterable<readonly BackendEntry[]>): Promise<void> {
   // we fill one batch while LevelDB's thread writes the other
-  let [filling, writing] = [rawBatch(db), rawBatch(db)];
+  let filling = rawBatch(db);
+  let writing = rawBatch(db);
   let written = Promise.resolve();
   let bytes = 0;
   const flush = async (): Promise<void> => {
@@ -208,7 +209,8 @@ export class LevelBackend implements Backend {
 
   /**
    * LevelDB closes a log without syncing it. After a power failure, the end of that log could be missing while the next
-   * exists. Then data would be lost, but not the index that says it is applied. So we close each log right after a sync.
+   * exists. Then data would be lost, but not the index that says it is applied.
+   * So we close each log right after a sync.
    */
   async #write(ops: readonly WriteOp[]): Promise<void> {
     if (this.#logBytes > logBytesMax) {

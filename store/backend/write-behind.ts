@@ -5,7 +5,9 @@ import { latin1Of } from '../../base/text/latin1.ts';
 import type { Backend, WriteOp } from './backend.ts';
 
 export interface WriteBehindOptions {
-  /** returns the records that describe the state at `index`, the last commit; they are written together with the data */
+  /**
+   * returns the records that describe the state at `index`, the last commit; they are written together with the data
+   */
   readonly closing: (index: number) => readonly WriteOp[];
   /** called when everything up to `index` is on disk */
   readonly onDurable: (index: number) => void;
@@ -102,7 +104,9 @@ export class WriteBehind {
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;
   }
 
-  /** Assigns the staged writes to `index`. If the buffer is full, returns a promise; wait for it before you continue. */
+  /**
+   * Assigns the staged writes to `index`. If the buffer is full, returns a promise; wait for it before you continue.
+   */
   commit(index: number): void | Promise<void> {
     this.#committed = index;
     const staged = this.#staged;

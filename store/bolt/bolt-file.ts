@@ -22,8 +22,8 @@ const top: Place = { from: undefined, below: undefined, depth: 0 };
 
 /**
  * Reads a bbolt database and checks each page: it has the expected number, its elements lie
- * within it, keys are in order, and no page is used twice. Otherwise it throws BoltFileError with the offset. It blocks while it reads, so use it in
- * commands, not in a server.
+ * within it, keys are in order, and no page is used twice. Otherwise it throws BoltFileError with the offset.
+ * It blocks while it reads, so use it in commands, not in a server.
  */
 export class BoltFile {
   readonly #source: PageSource;

@@ -9,9 +9,9 @@
  *     meta      | magic u32 | version u32 | page size u32 | flags u32 | root page u64 | sequence u64 |
  *               | freelist page u64 | pages in use u64 | transaction u64 | FNV-1a of all before it u64 |
  *
- * `pos` counts from the element itself to its key; the value follows the key. A bucket is an entry of the root tree whose
- * value is its root page and its sequence, both u64. A bucket that is small enough has root page 0, and its only leaf page
- * (with its own header of 16 bytes) follows in the value.
+ * `pos` counts from the element itself to its key; the value follows the key. A bucket is an entry of the root tree
+ * whose value is its root page and its sequence, both u64. A bucket that is small enough has root page 0, and its only
+ * leaf page (with its own header of 16 bytes) follows in the value.
  *
  * A file with the buckets `key` (three entries of 2,000 bytes) and `meta` (one of 3 bytes):
  *

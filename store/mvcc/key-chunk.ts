@@ -100,7 +100,8 @@ export class KeyChunk {
     upper.#count = this.#count - place;
     this.#count = place;
     for (const half of [this, upper]) {
-      const [first, last] = [half.#nameAt(0), half.#nameAt(half.#count - 1)];
+      const first = half.#nameAt(0);
+      const last = half.#nameAt(half.#count - 1);
       half.#frame(first.slice(0, commonLength(first, last)));
     }
     upper.live = this.live === this.#count + upper.#count ? upper.#count : upper.countLive(0, upper.#count);
@@ -136,7 +137,8 @@ export class KeyChunk {
   }
 
   #resize(room: number): void {
-    const [ids, heads] = [this.#ids, this.#heads];
+    const ids = this.#ids;
+    const heads = this.#heads;
     this.#ids = new Uint32Array(room);
     this.#heads = new Uint32Array(room);
     this.#ids.set(ids);

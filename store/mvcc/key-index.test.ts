@@ -94,7 +94,8 @@ void t.test('keys are found, listed and counted like in a plain map', (t) => {
       model.delete(one);
     }
     if (i % 300 !== 0) continue;
-    const [start, end] = [name(), random.below(4) === 0 ? undefined : name()];
+    const start = name();
+    const end = random.below(4) === 0 ? undefined : name();
     const inside = [...model.keys()].filter((key) => key >= start && (end === undefined || key < end)).sort();
     const live = inside.filter((key) => model.get(key));
     if (keys.range(start, end).join() !== inside.join()) t.strictSame(keys.range(start, end), inside, `step ${i}`);

@@ -10,8 +10,8 @@ import type { Keeper, Position, RecordLog } from './record-log.ts';
 const splitRest = 32;
 
 /**
- * All keys in order, as a list of sorted chunks. A table finds single keys; ranges and counts use whole chunks. The log links the
- * records of each key. A tombstone (version 0) ends a generation:
+ * All keys in order, as a list of sorted chunks. A table finds single keys; ranges and counts use whole chunks.
+ * The log links the records of each key. A tombstone (version 0) ends a generation:
  *
  *     put x (rev 2), put x (3), delete x (5), put x (8):
  *     modRevision   2  3  5  8

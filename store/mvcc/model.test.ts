@@ -92,7 +92,8 @@ void t.test('the store agrees with a naive model at every revision that can be r
         ['a', 'z'],
         [from, 'l'],
       ] as const) {
-        const [is, should] = [list(store, a, z, at), model.list(a, z, at)];
+        const is = list(store, a, z, at);
+        const should = model.list(a, z, at);
         if (is.join() !== should.join()) t.strictSame(is, should, `seed ${seed}, step ${i}, revision ${at}`);
       }
       if (store.compactRevision > 1) {

@@ -160,8 +160,8 @@ export class MvccStore {
   }
 
   /**
-   * Cleans up after a compaction, about `budget` changes at a time, so that it never blocks other work for long. Only keys
-   * that changed up to the compaction revision can have old records, and the history names these keys.
+   * Cleans up after a compaction, about `budget` changes at a time, so that it never blocks other work for long.
+   * Only keys that changed up to the compaction revision can have old records, and the history names these keys.
    */
   compactStep(budget: number): void {
     let left = budget;
@@ -317,14 +317,19 @@ export class MvccStore {
     this.#log.settleBefore(firstRevision);
   }
 
-  /** Data from etcd may lack the compaction revision: etcd drops its deletions, and a bumped revision has no records. */
+  /**
+   * Data from etcd may lack the compaction revision: etcd drops its deletions, and a bumped revision has no records.
+   */
   #bridgeCompaction(): void {
     const { firstRevision, lastRevision } = this.#history;
     if (firstRevision !== this.#compactRevision || lastRevision >= firstRevision) return;
     this.#history.append(firstRevision);
   }
 
-  /** Drops all records that are unreadable after the compaction: for each key all but the newest, and that too if it is an older tombstone. */
+  /**
+   * Drops all records that are unreadable after the compaction: for each key all but the newest, and that too if it is
+   * an older tombstone.
+   */
   #finishCompaction(): void {
     const log = this.#log;
     const ended: Position[] = [];

@@ -58,7 +58,10 @@ export interface Readable {
   readonly log: RecordLog;
 }
 
-/** Finds up to `limit` values of [start, end) as of `at`. The count covers all of them if `counted`, otherwise only those found. */
+/**
+ * Finds up to `limit` values of [start, end) as of `at`.
+ * The count covers all of them if `counted`, otherwise only those found.
+ */
 export function collect(
   index: KeyIndex,
   bounds: ReturnType<typeof keyRange>,
@@ -90,8 +93,8 @@ export function collect(
 }
 
 /**
- * Implements etcd's Range. `count` covers all keys in the range, regardless of limit and filters. `more` tells if the limit
- * cut off results. The limit applies after filtering and sorting.
+ * Implements etcd's Range. `count` covers all keys in the range, regardless of limit and filters. `more` tells if the
+ * limit cut off results. The limit applies after filtering and sorting.
  */
 export function readRange({ index, log }: Readable, r: RangeRequest, at: ReadPoint, headRevision: number): RangeResult {
   const bounds = keyRange(r.key, r.rangeEnd);

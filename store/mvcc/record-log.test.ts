@@ -84,7 +84,8 @@ class Held {
 /** The example of record-log.ts. */
 function example(): { log: RecordLog; x: Held; y: Held } {
   const log = new RecordLog(pairs);
-  const [x, y] = [new Held(log, 'x'), new Held(log, 'y')];
+  const x = new Held(log, 'x');
+  const y = new Held(log, 'y');
   x.put(2);
   y.put(3);
   x.put(4);
@@ -122,7 +123,8 @@ void t.test(
 
 void t.test('an old record moves, so that its neighbours’ memory becomes free', (t) => {
   const log = new RecordLog({ slotsMin: 8, slotsMax: 8, bytesMin: 64, bytesMax: 64 });
-  const [old, hot] = [new Held(log, 'a'), new Held(log, 'b')];
+  const old = new Held(log, 'a');
+  const hot = new Held(log, 'b');
   old.put(2, 'v');
   for (let revision = 3; revision < 12; revision++) hot.put(revision);
   while (hot.positions.length > 1) hot.dropOldest();

@@ -5,8 +5,8 @@ import type { KeyName } from './key-name.ts';
 import type { StoredValue } from './types.ts';
 
 /**
- * The position of a record: segment × 4096 + slot, a small integer. It is valid until the record is dropped or moved; the log tells the
- * `Keeper` about moves.
+ * The position of a record: segment × 4096 + slot, a small integer.
+ * It is valid until the record is dropped or moved; the log tells the `Keeper` about moves.
  */
 export type Position = number;
 export const noPosition: Position = -1;
@@ -70,7 +70,10 @@ export class RecordLog {
     this.#limits = limits;
   }
 
-  /** Copies a record, which must not be older than the last one. `previous` is the newest record with the same key, or -1. */
+  /**
+   * Copies a record, which must not be older than the last one. `previous` is the newest record with the same key, or
+   * -1.
+   */
   append(record: StoredValue, previous: Position): Position {
     const bytes = record.key.length + record.value.length;
     const history = this.#history;

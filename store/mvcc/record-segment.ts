@@ -194,7 +194,9 @@ export class RecordSegment {
     };
   }
 
-  /** the first slot of `revision` or a later one; `count` if all are older. Requires records in the order of revisions. */
+  /**
+   * the first slot of `revision` or a later one; `count` if all are older. Requires records in the order of revisions.
+   */
   firstFrom(revision: number): number {
     let low = 0;
     let high = this.#count;

@@ -1,6 +1,6 @@
 /**
- * Requests and results of the store. They have the shapes of etcd's messages (wire/proto/etcd-types.ts), so they need no
- * conversion.
+ * Requests and results of the store.
+ * They have the shapes of etcd's messages (wire/proto/etcd-types.ts), so they need no conversion.
  */
 
 export interface KeyValue {

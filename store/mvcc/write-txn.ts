@@ -155,7 +155,10 @@ interface TxnPlan {
   readonly nested: readonly (TxnPlan | undefined)[];
 }
 
-/** Throws if the revision is compacted or in the future. 0 is the current one; the compaction revision itself is readable. */
+/**
+ * Throws if the revision is compacted or in the future. 0 is the current one; the compaction revision itself is
+ * readable.
+ */
 export function checkRevision(base: Pick<TxnBase, 'revision' | 'compactRevision'>, revision: number): void {
   if (revision <= 0) return;
   if (revision > base.revision) throw new MvccError('future-revision');

@@ -75,7 +75,8 @@ void t.test(
 );
 
 void t.test('with TLS, the server needs a certificate of the client’s authority for its address', async (t) => {
-  const [authority, other] = [await TestCa.make('CN=ours'), await TestCa.make('CN=other')];
+  const authority = await TestCa.make('CN=ours');
+  const other = await TestCa.make('CN=other');
   const server = await serveGrpc({ urls: ['https://0.0.0.0:0'], methods, tls: await authority.tlsFor('server') });
   t.teardown(() => server.close());
   const echo = async (host: string, from: typeof authority): Promise<Uint8Array> => {

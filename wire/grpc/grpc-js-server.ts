@@ -115,8 +115,8 @@ async function* single(value: unknown): AsyncIterable<unknown> {
 }
 
 /**
- * Yields the client's messages; ends without an error when the call is cancelled. The plain iterator would destroy the stream when the
- * client half-closes or the handler stops reading, before all answers are sent.
+ * Yields the client's messages; ends without an error when the call is cancelled. The plain iterator would destroy the
+ * stream when the client half-closes or the handler stops reading, before all answers are sent.
  */
 async function* received(call: grpc.ServerDuplexStream<unknown, unknown>): AsyncIterable<unknown> {
   try {

@@ -130,8 +130,10 @@ void t.test('large messages of several calls arrive in different turns', async (
 
 void t.test('open calls end with the server or their caller, and later ones are refused', async (t) => {
   const { port, close } = await opened();
-  const [one, other] = [port.connect(caller), port.connect(caller)];
-  const [heardByOne, heardByOther] = [listener(), listener()];
+  const one = port.connect(caller);
+  const other = port.connect(caller);
+  const heardByOne = listener();
+  const heardByOther = listener();
   one.stream('/Shout', {}, heardByOne);
   other.stream('/Shout', {}, heardByOther);
   const waiting = t.rejects(one.unary('/Wait', bytes(''), 60_000), { code: grpcCode.unavailable, message: /was cut/ });

@@ -239,7 +239,10 @@ class InProcessCalls {
   }
 }
 
-/** Gives callers in the server's process access to its methods. `serve` replaces the function that serves remote clients. */
+/**
+ * Gives callers in the server's process access to its methods. `serve` replaces the function that serves remote
+ * clients.
+ */
 export class InProcessPort {
   readonly #serve: (options: GrpcServerOptions) => Promise<GrpcServer>;
   readonly #callers = new Set<InProcessCalls>();

@@ -130,7 +130,9 @@ export class PortMux {
     return server;
   }
 
-  /** Detects the protocol by the first bytes: HTTP/1.1 starts with a method and a path; everything else must be HTTP/2. */
+  /**
+   * Detects the protocol by the first bytes: HTTP/1.1 starts with a method and a path; everything else must be HTTP/2.
+   */
   #accept(socket: Socket): void {
     if (this.#isCut) {
       socket.destroy();

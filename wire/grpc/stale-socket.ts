@@ -1,7 +1,10 @@
 import { unlink } from 'node:fs/promises';
 import { createConnection } from 'node:net';
 
-/** Deletes a socket file that a killed process has left, because we could not listen there. Keeps it if a process answers on it. */
+/**
+ * Deletes a socket file that a killed process has left, because we could not listen there.
+ * Keeps it if a process answers on it.
+ */
 export async function removeStaleSocket(path: string): Promise<void> {
   const code = await new Promise<string | undefined>((resolve) => {
     const probe = createConnection(path);

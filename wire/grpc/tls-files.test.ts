@@ -100,7 +100,8 @@ for (const [name, serve] of [
   ['grpc-js', serveGrpcJs],
 ] as const) {
   const setUp = async (t: Teardown, more: { crl?: string; commonNames?: string[] } = {}) => {
-    const [authority, files] = [await TestCa.make('CN=ca'), new Files(t)];
+    const authority = await TestCa.make('CN=ca');
+    const files = new Files(t);
     const { log, errors } = recordingLog();
     const paths = { ...files.pair(await authority.tlsFor('first')), ca: files.write('ca.crt', authority.cert) };
     const tls = await tlsFromFiles(
@@ -150,7 +151,8 @@ for (const [name, serve] of [
 
   void t.test(`${name}: an authority that is replaced decides about new clients`, async (t) => {
     const { authority, files, port } = await setUp(t);
-    const [other, own] = [await TestCa.make('CN=other'), await authority.tlsFor('client')];
+    const other = await TestCa.make('CN=other');
+    const own = await authority.tlsFor('client');
     const stranger = await other.tlsFor('client');
     t.equal(await ask(port, authority, own), 'hello');
     t.match(await ask(port, authority, stranger), /UNAVAILABLE/);
@@ -175,7 +177,8 @@ for (const [name, serve] of [
       crl: await list([]),
       commonNames: ['client', 'late'],
     });
-    const [own, someone] = [await authority.tlsFor('client'), await authority.tlsFor('someone')];
+    const own = await authority.tlsFor('client');
+    const someone = await authority.tlsFor('someone');
     const expired = await authority.tlsFor('late', { days: [-2, -1] });
     t.equal(await ask(port, authority, own), 'hello');
     t.match(await ask(port, authority, expired), /UNAVAILABLE/);
@@ -194,7 +197,8 @@ for (const [name, serve] of [
 void t.test('files of openssl are readable: an RSA certificate and a list in DER', async (t) => {
   const files = new Files(t);
   const openssl = (...args: string[]): void => void execFileSync('openssl', args, { stdio: 'ignore' });
-  const [key, cert] = [files.path('o.key'), files.path('o.crt')];
+  const key = files.path('o.key');
+  const cert = files.path('o.crt');
   try {
     openssl(
       'req',
@@ -234,7 +238,8 @@ void t.test('files of openssl are readable: an RSA certificate and a list in DER
 
 void t.test('unusable files are refused by name at the start', async (t) => {
   const files = new Files(t);
-  const [one, two] = [await (await TestCa.make('CN=a')).tlsFor('a'), await (await TestCa.make('CN=b')).tlsFor('b')];
+  const one = await (await TestCa.make('CN=a')).tlsFor('a');
+  const two = await (await TestCa.make('CN=b')).tlsFor('b');
   const { cert, key } = files.pair({ cert: one.cert, key: two.key });
   await t.rejects(tlsFromFiles({ cert, key }, silentLog), {
     message: /tls\.crt with the key .*tls\.key: the key is not/,

@@ -16,7 +16,10 @@ export interface TlsPem {
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface TlsSettings extends TlsPem {
-  /** returns the current texts for each new connection: the same object until something changes. Without it, the fields above are used */
+  /**
+   * returns the current texts for each new connection: the same object until something changes.
+   * Without it, the fields above are used
+   */
   readonly current?: (() => TlsPem) | undefined;
   readonly minVersion?: TlsVersion | undefined;
   readonly maxVersion?: TlsVersion | undefined;
@@ -65,7 +68,10 @@ export const clientTls = (tls: TlsSettings): ClientTls => ({
 
 export const pemTls = (pem: ClientPem): ClientTls => ({ context: sharedContext(pem) });
 
-/** Returns the context for a client's next connection. It is cached, because parsing certificates takes longer than connecting. */
+/**
+ * Returns the context for a client's next connection.
+ * It is cached, because parsing certificates takes longer than connecting.
+ */
 function clientContext(tls: TlsSettings): SecureContext {
   const pem = pemNow(tls);
   const known = clientContexts.get(tls);

@@ -63,7 +63,9 @@ export interface ConnectionOptions<Stream extends ServedStream, Head> extends An
   readonly streams: StreamTable<Stream, Head>;
   readonly readHead: ReadHead<Head>;
   readonly nowMs: () => number;
-  /** only on the client side, which opens the streams (`nextStreamId`): called when the server accepts no more of them */
+  /**
+   * only on the client side, which opens the streams (`nextStreamId`): called when the server accepts no more of them
+   */
   readonly onGoAway?: (lastStreamId: number) => void;
 }
 

@@ -6,7 +6,10 @@ const entriesMax = 0x7e - staticTableLength;
 /** fields that most requests of a connection share */
 const shared: ReadonlySet<string> = new Set([':authority', 'accept', 'authorization', 'content-type', 'user-agent']);
 
-/** Encodes the fields of requests. Those that most requests share go to the peer's table, and take one byte from then on. */
+/**
+ * Encodes the fields of requests.
+ * Those that most requests share go to the peer's table, and take one byte from then on.
+ */
 export class FieldTable {
   /** by name and value, the number of the entry in the order in which they were added */
   readonly #entries = new Map<string, number>();

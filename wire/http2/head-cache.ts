@@ -23,7 +23,10 @@ export class DecodedBlock<Head> {
   }
 }
 
-/** Caches header blocks, because most requests of a connection use the same few. Their meaning changes only with the table. */
+/**
+ * Caches header blocks, because most requests of a connection use the same few.
+ * Their meaning changes only with the table.
+ */
 export class HeadCache<Head> {
   readonly #decoder: HpackDecoder;
   readonly #read: ReadHead<Head>;

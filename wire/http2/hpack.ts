@@ -35,7 +35,9 @@ interface TableEntry {
 /** name, value, name, value, ... in the order of the block */
 export type HeaderFields = readonly string[];
 
-/** Decodes header blocks. Each direction of a connection needs its own decoder, because blocks depend on earlier ones. */
+/**
+ * Decodes header blocks. Each direction of a connection needs its own decoder, because blocks depend on earlier ones.
+ */
 export class HpackDecoder {
   readonly #listBytesMax: number;
   /** the newest entry is last */
@@ -157,7 +159,9 @@ export type HeaderField = readonly [name: string, value: string];
 
 // We build blocks as text with one character per byte, and convert it to bytes once.
 
-/** Encodes a field as a literal that is not added to the table, without Huffman. For constant blocks and unique values. */
+/**
+ * Encodes a field as a literal that is not added to the table, without Huffman. For constant blocks and unique values.
+ */
 export const literalField = (name: string, value: string): Buffer => Buffer.from(literalText(name, value), 'latin1');
 
 /** Encodes a field as a literal that is added to the peer's table. */

@@ -1,6 +1,6 @@
 /**
- * The Huffman code of HPACK (RFC 7541, appendix B). It is canonical: shorter codes come first, and codes of the same length are
- * in the order of their symbols. So the lengths define all codes.
+ * The Huffman code of HPACK (RFC 7541, appendix B). It is canonical: shorter codes come first, and codes of the same
+ * length are in the order of their symbols. So the lengths define all codes.
  */
 const eos = 256;
 
@@ -61,8 +61,9 @@ function insert(root: Node, code: number, bits: number, symbol: number): void {
 }
 
 /**
- * Tables to decode four bits at a time: `steps[state * 16 + bits]` has the next state in the upper half and, in the lower, the completed
- * symbol plus one. There is at most one, because codes have at least five bits. -1 means an invalid code.
+ * Tables to decode four bits at a time: `steps[state * 16 + bits]` has the next state in the upper half and, in the
+ * lower, the completed symbol plus one. There is at most one, because codes have at least five bits. -1 means an
+ * invalid code.
  */
 function decoderTables(): { steps: Int32Array; mayEnd: readonly boolean[] } {
   const states: Node[] = [codeTree()];

@@ -6,9 +6,9 @@ const keptMax = 4;
 const free: Buffer[] = [];
 
 /**
- * Joins the parts for an encrypted connection in a reusable buffer. Node.js would copy them into new memory each time, and collect
- * garbage after a few megabytes, which takes a third of the time of large lists. Returns
- * false if the amount is too small or too large for that, or if the connection still has unwritten data.
+ * Joins the parts for an encrypted connection in a reusable buffer. Node.js would copy them into new memory each time,
+ * and collect garbage after a few megabytes, which takes a third of the time of large lists. Returns false if the
+ * amount is too small or too large for that, or if the connection still has unwritten data.
  */
 export function writeMerged(socket: Socket, parts: readonly Buffer[], bytes: number): boolean {
   // so a slow reader occupies only one buffer

@@ -13,7 +13,10 @@ export interface SendWindowsOptions<Stream> {
   readonly socketHasRoom: () => boolean;
 }
 
-/** The flow-control windows of the connection and its streams, with the answers that wait for them (RFC 9113, section 5.2). */
+/**
+ * The flow-control windows of the connection and its streams, with the answers that wait for them (RFC 9113, section
+ * 5.2).
+ */
 export class SendWindows<Stream extends SendingStream> {
   readonly #options: SendWindowsOptions<Stream>;
   readonly #waiting = new Set<Stream>();
@@ -42,7 +45,10 @@ export class SendWindows<Stream extends SendingStream> {
     return this.#wentOut;
   }
 
-  /** Takes window for one frame. Returns false without taking any if there is too little, or if other data waits before it. */
+  /**
+   * Takes window for one frame.
+   * Returns false without taking any if there is too little, or if other data waits before it.
+   */
   take(stream: Stream, bytes: number): boolean {
     const hasRoom =
       bytes <= defaultFrameBytes &&

@@ -3,7 +3,9 @@ import { WaitingWriters } from './waiting-writers.ts';
 /** writers must wait while more than this is unsent */
 const highBytes = 256 * 1024;
 
-/** The sending half of a stream: its window, the data that waits for it, and the writers that wait until that is sent. */
+/**
+ * The sending half of a stream: its window, the data that waits for it, and the writers that wait until that is sent.
+ */
 export class SendingStream {
   readonly id: number;
   /** the flow-control window of the stream */

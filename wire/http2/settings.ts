@@ -17,7 +17,9 @@ export const announced = (server: Announced): readonly (readonly [id: number, va
   [setting.maxHeaderListSize, server.headerListBytesMax],
 ];
 
-/** Reads the settings that affect how we send to a peer; undefined for an acknowledgement. Throws if they are invalid. */
+/**
+ * Reads the settings that affect how we send to a peer; undefined for an acknowledgement. Throws if they are invalid.
+ */
 export function checkedSettings(streamId: number, flags: number, payload: Buffer) {
   if (streamId !== 0) throw protocolError('SETTINGS belong to the connection');
   const isAck = (flags & frameFlag.ack) !== 0;

@@ -3,8 +3,8 @@ import { criStats } from './cri-stats.ts';
 
 /**
  * The Container Runtime Interface, runtime.v1, as far as the kubelet and the embedded runtime speak it. Fields that
- * neither uses (Windows, metrics) are left out: proto3 lets a peer send or miss them. 64-bit integers are read as numbers. So times lose
- * some hundred nanoseconds, which no code here needs.
+ * neither uses (Windows, metrics) are left out: proto3 lets a peer send or miss them. 64-bit integers are read as
+ * numbers. So times lose some hundred nanoseconds, which no code here needs.
  */
 export const criProto = `
 syntax = "proto3";

@@ -78,7 +78,10 @@ message HealthListRequest {}
 message HealthListResponse { map<string, HealthCheckResponse> statuses = 1; }
 `;
 
-/** https://github.com/grpc/grpc-proto/blob/master/grpc/reflection/v1/reflection.proto; v1alpha is the same under its older name */
+/**
+ * https://github.com/grpc/grpc-proto/blob/master/grpc/reflection/v1/reflection.proto; v1alpha is the same under its
+ * older name
+ */
 const reflection = (version: 'v1' | 'v1alpha'): string => `
 syntax = "proto3";
 package grpc.reflection.${version};

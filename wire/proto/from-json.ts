@@ -1,7 +1,7 @@
 /**
  * Reads a message from JSON as protobuf maps it (https://protobuf.dev/programming-guides/json/): fields by their proto
- * name or in lowerCamel, bytes in base64, 64-bit integers as strings or numbers, enums by name or number. Unknown fields
- * are ignored. Errors have the texts of Go's protojson, which clients of etcd's gateway know.
+ * name or in lowerCamel, bytes in base64, 64-bit integers as strings or numbers, enums by name or number.
+ * Unknown fields are ignored. Errors have the texts of Go's protojson, which clients of etcd's gateway know.
  */
 import protobuf from 'protobufjs';
 import { JsonCursor } from '../../base/text/json-cursor.ts';

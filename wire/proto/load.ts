@@ -113,7 +113,10 @@ function typeName(field: protobuf.FieldBase): string {
   return name.slice(1);
 }
 
-/** The variable for another message's codec in generated code. It is set on first use, because messages can contain each other. */
+/**
+ * The variable for another message's codec in generated code.
+ * It is set on first use, because messages can contain each other.
+ */
 const slotOf = (field: protobuf.FieldBase): string => `$${typeName(field).replaceAll('.', '_')}`;
 const nested = (field: protobuf.FieldBase): string =>
   `(${slotOf(field)} ??= types.get(${JSON.stringify(typeName(field))}))`;

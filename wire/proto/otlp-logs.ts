@@ -1,4 +1,7 @@
-/** The messages with which programs send logs to an OpenTelemetry Collector: https://github.com/open-telemetry/opentelemetry-proto */
+/**
+ * The messages with which programs send logs to an OpenTelemetry Collector:
+ * https://github.com/open-telemetry/opentelemetry-proto
+ */
 export const otlpLogsProto = `
 syntax = "proto3";
 package opentelemetry;

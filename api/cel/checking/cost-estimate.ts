@@ -118,8 +118,8 @@ class Estimator {
   }
 
   /**
-   * cel-go drops the first step of a path, which is a variable's name. For a value that the expression creates, there is
-   * no name, so its first step leads to the root.
+   * cel-go drops the first step of a path, which is a variable's name.
+   * For a value that the expression creates, there is no name, so its first step leads to the root.
    */
   #below(place: Place, stepDown: (shape: Shape | undefined) => Shape | undefined): Place {
     return { shape: place === undefined ? this.#root : stepDown(place.shape) };
@@ -215,7 +215,8 @@ class Estimator {
   }
 
   #unionOfEntries(left: Expr, right: Expr): Entries | undefined {
-    const [a, b] = [this.#entriesOf(left), this.#entriesOf(right)];
+    const a = this.#entriesOf(left);
+    const b = this.#entriesOf(right);
     return a && b && { kind: a.kind, key: unionOf(a.key, b.key), value: unionOf(a.value, b.value) };
   }
 

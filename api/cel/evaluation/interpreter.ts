@@ -145,7 +145,9 @@ class Planner {
       case '_||_':
         return { step: logical(plan(0).step, plan(1).step, true) };
       case '_?_:_': {
-        const [condition, yes, no] = [plan(0).step, partOf(plan(1)), partOf(plan(2))];
+        const condition = plan(0).step;
+        const yes = partOf(plan(1));
+        const no = partOf(plan(2));
         return pathPlan((frame) => (asBool(condition(frame)) ? yes(frame) : no(frame)), 0);
       }
       case '@not_strictly_false': {
@@ -174,7 +176,8 @@ class Planner {
     const parts = elements.map(({ value, optional }) => ({ plan: this.plan(value, scope), optional }));
     if (parts.every(({ plan, optional }) => plan.constant !== undefined && !optional)) {
       const values = parts.map(({ plan }) => plan.constant!);
-      // The backing has an extra element, so that appending copies the list instead of changing the one that all runs share.
+      // The backing has an extra element, so that appending copies the list instead of changing the one that all runs
+      // share.
       return constantPlan(new ArrayList([...values, null], values.length));
     }
     const steps = parts.map(({ plan, optional }) => ({ step: plan.step, optional }));

@@ -37,7 +37,9 @@ export interface CheckResult {
   readonly error: string;
 }
 
-/** Returns the result synchronously. It may throw another error than EvaluationError to run the expression again later. */
+/**
+ * Returns the result synchronously. It may throw another error than EvaluationError to run the expression again later.
+ */
 export type Authorize = (check: Check) => CheckResult;
 
 /** Represents all five types of the library, with the parts of the check so far. */

@@ -33,7 +33,8 @@ const normalize = (text: string): string => {
   const [major = '', rest] = parts;
   const [minor, patch] = rest === undefined ? [undefined, undefined] : rest.split(/\.(.*)/s);
   const bare = (part: string): string => part.replace(/^0+(?=\d)/, '');
-  const [tailMajor, tailMinor] = [major.replace(/^\d*/, ''), minor?.replace(/^\d*/, '') ?? ''];
+  const tailMajor = major.replace(/^\d*/, '');
+  const tailMinor = minor?.replace(/^\d*/, '') ?? '';
   // missing numbers are zero, but they must be there before a prerelease
   if (patch === undefined && (tailMajor !== '' || tailMinor !== ''))
     throw new EvaluationError('Short version cannot contain PreRelease/Build meta data');

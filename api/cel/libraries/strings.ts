@@ -110,7 +110,8 @@ const isSpace = (character: string | undefined): boolean =>
 
 /** Uses a loop, because a regular expression takes quadratic time for texts with much white space inside. */
 function trim(text: string): string {
-  let [start, end] = [0, text.length];
+  let start = 0;
+  let end = text.length;
   while (isSpace(text[start])) start++;
   while (end > start && isSpace(text[end - 1])) end--;
   return text.slice(start, end);

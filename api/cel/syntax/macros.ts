@@ -190,7 +190,10 @@ const optional = (macro: CallNode, wrap: boolean): Expansion => {
   return { expr: call('_?_:_', method(target, 'hasValue'), present, call('optional.none')) };
 };
 
-/** `list.sortBy(x, f(x))` sorts by the results of f. A loop without iterations names the list, because the expansion uses it twice. */
+/**
+ * `list.sortBy(x, f(x))` sorts by the results of f.
+ * A loop without iterations names the list, because the expansion uses it twice.
+ */
 const sortBy = (macro: CallNode): Expansion => {
   const { method } = maker(macro.offset);
   const name = '@__sortBy_input__';

@@ -36,7 +36,8 @@ const validateVersion = (path: string, apiVersion: string): FieldError[] => {
     return [invalid(path, apiVersion, `unexpected GroupVersion string: ${apiVersion}`)];
   }
   const slash = apiVersion.indexOf('/');
-  const [group, version] = [apiVersion.slice(0, Math.max(slash, 0)), apiVersion.slice(slash + 1)];
+  const group = apiVersion.slice(0, Math.max(slash, 0));
+  const version = apiVersion.slice(slash + 1);
   const joined = (problems: readonly string[], value: string): FieldError[] =>
     problems.length > 0 ? [invalid(path, value, problems.join(','))] : [];
   return [

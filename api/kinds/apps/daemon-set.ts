@@ -37,7 +37,8 @@ function validateRollingUpdate(spec: DaemonSetSpec): FieldError[] {
     errors.push(invalid(`${at}.${key}`, value, 'must not be greater than 100%'));
   }
   const { maxUnavailable, maxSurge } = rolling;
-  const [noneAway, noneMore] = [isZeroIntOrPercent(maxUnavailable), isZeroIntOrPercent(maxSurge)];
+  const noneAway = isZeroIntOrPercent(maxUnavailable);
+  const noneMore = isZeroIntOrPercent(maxSurge);
   if (!noneAway && !noneMore) {
     const why = 'may not be set when maxUnavailable is non-zero';
     errors.push(invalid(`${at}.maxSurge`, maxSurge ?? 0, why));
@@ -78,7 +79,8 @@ const validateDaemonSet = (set: DaemonSet): FieldError[] => [
 ];
 
 function validateDaemonSetUpdate(set: DaemonSet, old: DaemonSet): FieldError[] {
-  const [now, before] = [specOf(set).selector, specOf(old).selector];
+  const now = specOf(set).selector;
+  const before = specOf(old).selector;
   return [
     ...validateObjectMetaUpdate(set.metadata, old.metadata),
     ...validateImmutable(now, before, 'spec.selector'),

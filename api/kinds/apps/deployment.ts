@@ -62,7 +62,8 @@ const validateDeployment = (deployment: Deployment): FieldError[] => [
 ];
 
 function validateDeploymentUpdate(deployment: Deployment, old: Deployment): FieldError[] {
-  const [now, before] = [specOf(deployment).selector, specOf(old).selector];
+  const now = specOf(deployment).selector;
+  const before = specOf(old).selector;
   return [
     ...validateObjectMetaUpdate(deployment.metadata, old.metadata),
     ...validateSpec(specOf(deployment)),

@@ -29,7 +29,8 @@ const validateReplicaSet = (replicaSet: ReplicaSet): FieldError[] => [
 ];
 
 function validateReplicaSetUpdate(replicaSet: ReplicaSet, old: ReplicaSet): FieldError[] {
-  const [now, before] = [specOf(replicaSet).selector, specOf(old).selector];
+  const now = specOf(replicaSet).selector;
+  const before = specOf(old).selector;
   return [
     ...validateObjectMetaUpdate(replicaSet.metadata, old.metadata),
     ...validateSpec(specOf(replicaSet)),

@@ -119,7 +119,8 @@ const validateStatefulSet = (set: StatefulSet): FieldError[] => [
 const fixed = ['volumeClaimTemplates', 'serviceName', 'podManagementPolicy'] as const;
 
 function validateStatefulSetUpdate(set: StatefulSet, oldSet: StatefulSet): FieldError[] {
-  const [spec, old] = [specOf(set), specOf(oldSet)];
+  const spec = specOf(set);
+  const old = specOf(oldSet);
   return [
     ...validateObjectMetaUpdate(set.metadata, oldSet.metadata),
     ...validateSpec(spec, false),

@@ -77,7 +77,8 @@ function validateObject({ describedObject, metric, target }: Partial<ObjectMetri
 
 function validateExternal({ metric, target }: Partial<ExternalMetricSource>, path: string): FieldError[] {
   const errors = [...validateIdentifier(metric, `${path}.metric`), ...validateTarget(target, `${path}.target`)];
-  const [hasValue, hasAverage] = [target?.value !== undefined, target?.averageValue !== undefined];
+  const hasValue = target?.value !== undefined;
+  const hasAverage = target?.averageValue !== undefined;
   if (!hasValue && !hasAverage) {
     errors.push(
       required(`${path}.target.averageValue`, 'must set either a target value for metric or a per-pod target'),
@@ -99,7 +100,8 @@ function validatePods({ metric, target }: Partial<PodsMetricSource>, path: strin
 
 function validateShare(target: Partial<MetricTarget> | undefined, path: string): FieldError[] {
   const errors = validateTarget(target, path);
-  const [hasShare, hasAverage] = [target?.averageUtilization !== undefined, target?.averageValue !== undefined];
+  const hasShare = target?.averageUtilization !== undefined;
+  const hasAverage = target?.averageValue !== undefined;
   if (!hasShare && !hasAverage) {
     errors.push(required(`${path}.averageUtilization`, 'must set either a target raw value or a target utilization'));
   }

@@ -27,7 +27,8 @@ function intervalOf(text: string, completions: number): Interval {
 /** The number of indexes, or the problem with the text. */
 export function countIndexes(text: string, completions: number): number | string {
   if (text === '') return 0;
-  let [total, previous] = [0, -1];
+  let total = 0;
+  let previous = -1;
   try {
     for (const part of text.split(',')) {
       const [first, last] = intervalOf(part, completions);

@@ -23,7 +23,8 @@ interface Change {
 }
 
 function changeOf(job: Job, old: Job): Change {
-  const [status, before] = [job.status ?? {}, old.status ?? {}];
+  const status = job.status ?? {};
+  const before = old.status ?? {};
   return {
     job,
     old,
@@ -120,7 +121,8 @@ function validateIndexes({ job, status, wrote }: Change): FieldError[] {
     const found = countIndexes(text, completions ?? 0);
     if (typeof found === 'string') errors.push(invalid(at(key), text, `error parsing ${key}: ${found}`));
   };
-  const [completedWritten, failedWritten] = [wrote('completedIndexes'), wrote('failedIndexes')];
+  const completedWritten = wrote('completedIndexes');
+  const failedWritten = wrote('failedIndexes');
   if (completedWritten && completions !== undefined) parsed('completedIndexes', completedIndexes);
   if (failedWritten && completions !== undefined && backoffLimitPerIndex !== undefined && failedIndexes !== undefined) {
     parsed('failedIndexes', failedIndexes);
@@ -193,7 +195,8 @@ function validateBackwards({ job, old, status, before, wrote }: Change): FieldEr
     const why = 'field is immutable for unsuspended job once set';
     errors.push(invalid(at('startTime'), status.startTime ?? null, why));
   }
-  const [met, metBefore] = [jobHolds(job, 'SuccessCriteriaMet'), jobHolds(old, 'SuccessCriteriaMet')];
+  const met = jobHolds(job, 'SuccessCriteriaMet');
+  const metBefore = jobHolds(old, 'SuccessCriteriaMet');
   if (metBefore && !met) errors.push(wrongConditions('cannot disable the SuccessCriteriaMet=True condition'));
   if (jobHolds(old, 'Complete') && !metBefore && met) {
     errors.push(wrongConditions('cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions'));

@@ -108,7 +108,8 @@ function validateTemplateUpdate(job: Job, old: Job): FieldError[] {
   }
   const same = withPlacementOf(before, now);
   for (const key of ['containers', 'initContainers'] as const) {
-    const [list, others] = [now.spec?.[key] ?? [], same.spec?.[key] ?? []];
+    const list = now.spec?.[key] ?? [];
+    const others = same.spec?.[key] ?? [];
     if (list.length !== others.length) continue;
     for (const [i, container] of others.entries()) {
       if (container.name === list[i]?.name) container.resources = list[i]?.resources;
@@ -129,7 +130,8 @@ function validateCompletionsUpdate(spec: JobSpec, old: JobSpec): FieldError[] {
 const fixed = ['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const;
 
 export function validateJobUpdate(job: Job, oldJob: Job): FieldError[] {
-  const [spec, old] = [specOf(job), specOf(oldJob)];
+  const spec = specOf(job);
+  const old = specOf(oldJob);
   return [
     ...validateObjectMetaUpdate(job.metadata, oldJob.metadata),
     ...validateSpec(spec, 'spec'),

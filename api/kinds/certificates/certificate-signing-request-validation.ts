@@ -142,7 +142,8 @@ function conditionErrors(request: CertificateSigningRequest, old: CertificateSig
     .map((type) => forbidden(at, `updates may not remove a condition of type "${type}"`));
   if (rights.approval) return errors;
   for (const type of approvals) {
-    const [after, before] = [ofType(request, type), ofType(old, type)];
+    const after = ofType(request, type);
+    const before = ofType(old, type);
     if (after.length > before.length) {
       errors.push(forbidden(at, `updates may not add a condition of type "${type}"`));
     } else if (after.length === before.length && !semanticEqual(after, before)) {
@@ -158,7 +159,8 @@ export function validateRequestUpdate(
   rights: Rights,
 ): FieldError[] {
   const errors = [...validateRequest(request, old), ...conditionErrors(request, old, rights)];
-  const [after, before] = [request.status?.certificate ?? '', old.status?.certificate ?? ''];
+  const after = request.status?.certificate ?? '';
+  const before = old.status?.certificate ?? '';
   if (after !== before && !rights.certificate) {
     errors.push(forbidden('status.certificate', 'updates may not set certificate content'));
   } else if (after !== before && certificateProblem(after) !== undefined && certificateProblem(before) === undefined) {

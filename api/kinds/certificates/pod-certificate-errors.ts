@@ -74,7 +74,8 @@ async function readChain(chain: string): Promise<X509Certificate[] | string> {
 }
 
 const sameBytes = (a: ArrayBuffer, b: ArrayBuffer): boolean => {
-  const [left, right] = [new Uint8Array(a), new Uint8Array(b)];
+  const left = new Uint8Array(a);
+  const right = new Uint8Array(b);
   return left.length === right.length && left.every((byte, i) => byte === right[i]);
 };
 
@@ -91,7 +92,9 @@ function timeErrors({ spec, status }: PodCertificateRequest, leaf: X509Certifica
       : [required('status.beginRefreshAt', 'must be present and in the range [notbefore+10min, notafter-10min]')]),
   ];
   if (!notBefore || !notAfter || !beginRefreshAt) return missing;
-  const [start, end, refresh] = [msOf(notBefore), msOf(notAfter), msOf(beginRefreshAt)];
+  const start = msOf(notBefore);
+  const end = msOf(notAfter);
+  const refresh = msOf(beginRefreshAt);
   const lifetime = leaf.notAfter.getTime() - leaf.notBefore.getTime();
   const most = spec.maxExpirationSeconds ?? 0;
   const shownLifetime = lifetime * 1e6; // in nanoseconds
@@ -148,8 +151,8 @@ async function wantedKey({
 }
 
 /**
- * The errors of a certificate that a signer issues: it belongs to the key of the `stored` request, and its times are those of the
- * status.
+ * The errors of a certificate that a signer issues: it belongs to the key of the `stored` request, and its times are
+ * those of the status.
  */
 export async function issuedErrors(
   request: PodCertificateRequest,

@@ -83,7 +83,8 @@ void t.test('a signer that uses v1 issues a certificate for the older form of a 
   };
   const made = await server.admin.request('POST', olderPath, { body: { metadata: { name: 'r' }, spec } });
   t.equal(made.status, 201, made.text);
-  const [start, end] = [new Date(Math.floor(Date.now() / 1000) * 1000), new Date(Date.now() + 7_200_000)];
+  const start = new Date(Math.floor(Date.now() / 1000) * 1000);
+  const end = new Date(Date.now() + 7_200_000);
   const issue = async (keys: webcrypto.CryptoKeyPair, copies: number) => {
     const certificateChain = (await certificateFor(keys, start, end)).concat('\n').repeat(copies);
     const conditions = [

@@ -14,7 +14,8 @@ const validateVersion = (path: string, text = ''): FieldError[] =>
 
 function validateSpec({ spec }: LeaseCandidate): FieldError[] {
   const { leaseName, binaryVersion, emulationVersion, strategy } = spec ?? {};
-  const [binary, emulated] = [semverOf(binaryVersion), semverOf(emulationVersion)];
+  const binary = semverOf(binaryVersion);
+  const emulated = semverOf(emulationVersion);
   const errors = [
     ...requiredText('spec.leaseName', leaseName),
     ...validateVersion('spec.emulationVersion', emulationVersion),

@@ -36,9 +36,11 @@ function validateRatio(name: string, limit: LimitRangeItem, path: string): Field
   const ratio = parseQuantity(text);
   const errors: FieldError[] = [];
   if (compareQuantities(ratio, quantityOf(1n)) < 0) errors.push(invalid(at, text, `ratio ${text} is less than 1`));
-  const [min, max] = [limit.min?.[name], limit.max?.[name]];
+  const min = limit.min?.[name];
+  const max = limit.max?.[name];
   if (min === undefined || max === undefined) return errors;
-  const [low, high] = [parseQuantity(min), parseQuantity(max)];
+  const low = parseQuantity(min);
+  const high = parseQuantity(max);
   const fits = [ratio, low, high].every((quantity) => unitsOf(quantity) < milliMax);
   const asked = fits ? Number(millisOf(ratio)) / 1000 : Number(unitsOf(ratio));
   const most = fits ? Number(millisOf(high)) / Number(millisOf(low)) : Number(unitsOf(high)) / Number(unitsOf(low));
@@ -51,7 +53,8 @@ function validateRatio(name: string, limit: LimitRangeItem, path: string): Field
 /** How the bounds of one resource stand to each other. */
 function validateOrder(name: string, limit: LimitRangeItem, path: string): FieldError[] {
   const ofPod = limit.type === 'Pod';
-  const [min, max] = [limit.min?.[name], limit.max?.[name]];
+  const min = limit.min?.[name];
+  const max = limit.max?.[name];
   const usual = ofPod ? undefined : limit.default?.[name];
   const request = ofPod ? undefined : limit.defaultRequest?.[name];
   const errors: FieldError[] = [];

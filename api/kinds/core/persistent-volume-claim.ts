@@ -31,7 +31,8 @@ function withoutAllowedChanges(
   claim: PersistentVolumeClaim,
   old: PersistentVolumeClaim,
 ): [now: PersistentVolumeClaimSpec, before: PersistentVolumeClaimSpec] {
-  const [now, before] = [clone(claim.spec ?? {}), clone(old.spec ?? {})];
+  const now = clone(claim.spec ?? {});
+  const before = clone(old.spec ?? {});
   if (!before.volumeName) before.volumeName = now.volumeName;
   const annotated = old.metadata?.annotations?.[classAnnotation];
   const named = now.storageClassName;
@@ -82,7 +83,8 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
     errors.push(forbidden('spec', why));
   }
-  const [mode, modeBefore] = [claim.spec?.volumeMode, old.spec?.volumeMode];
+  const mode = claim.spec?.volumeMode;
+  const modeBefore = old.spec?.volumeMode;
   return [
     ...errors,
     ...validateSize(claim, old),

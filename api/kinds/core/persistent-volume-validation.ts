@@ -164,7 +164,8 @@ function sourceOf(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Record
 }
 
 export function validatePersistentVolumeUpdate(volume: PersistentVolume, oldVolume: PersistentVolume): FieldError[] {
-  const [spec, old] = [volume.spec ?? {}, oldVolume.spec ?? {}];
+  const spec = volume.spec ?? {};
+  const old = oldVolume.spec ?? {};
   const errors = validatePersistentVolume(volume);
   if (!semanticEqual(sourceOf(spec, old), sourceOf(old, old))) {
     const why = 'spec.persistentvolumesource is immutable after creation';

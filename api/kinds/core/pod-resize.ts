@@ -12,7 +12,8 @@ type Quantities = Record<string, string> | undefined;
 
 function validateOrder(spec: PodSpec, old: PodSpec): FieldError[] {
   return (['containers', 'initContainers'] as const).flatMap((list) => {
-    const [now, before] = [spec[list] ?? [], old[list] ?? []];
+    const now = spec[list] ?? [];
+    const before = old[list] ?? [];
     if (now.length !== before.length) {
       return [forbidden(`spec.${list}`, `${list} may not be added or removed on resize`)];
     }
@@ -53,7 +54,8 @@ const sameContainer = (now: Container, before: Container): boolean => {
 
 function validateContainers(spec: PodSpec, old: PodSpec): FieldError[] {
   const errors: FieldError[] = [];
-  const [starting, startingBefore] = [spec.initContainers ?? [], old.initContainers ?? []];
+  const starting = spec.initContainers ?? [];
+  const startingBefore = old.initContainers ?? [];
   for (const [i, before] of startingBefore.entries()) {
     errors.push(...validateRemoved(starting[i], before, `spec.initContainers[${i}].resources`));
   }
@@ -82,7 +84,8 @@ const hasResources = ({ spec }: Pod): boolean =>
   Object.keys({ ...spec?.resources?.requests, ...spec?.resources?.limits }).length > 0;
 
 export function validatePodResize(pod: Pod, oldPod: Pod): FieldError[] {
-  const [spec, old] = [pod.spec, oldPod.spec];
+  const spec = pod.spec;
+  const old = oldPod.spec;
   if (spec === undefined || old === undefined) return [];
   if (oldPod.metadata?.annotations?.[mirrorAnnotation] !== undefined) {
     return [forbidden('<nil>', 'static pods cannot be resized')];

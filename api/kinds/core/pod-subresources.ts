@@ -26,7 +26,8 @@ function withResources(now: Container[] | undefined, before: Container[] | undef
 
 /** `/resize` takes the resources of containers and of the pod from the body. */
 export function takeResources(object: Pod, old: Pod, { features }: WriteContext): void {
-  const [spec, before] = [specOf(object), specOf(old)];
+  const spec = specOf(object);
+  const before = specOf(old);
   const length = (list: readonly unknown[] | undefined): number => list?.length ?? 0;
   const sameLength =
     length(spec.containers) === length(before.containers) &&

@@ -75,7 +75,8 @@ const updatable = [
 
 function validateDeadline(spec: PodSpec, old: PodSpec): FieldError[] {
   const at = 'spec.activeDeadlineSeconds';
-  const [now, before] = [spec.activeDeadlineSeconds, old.activeDeadlineSeconds];
+  const now = spec.activeDeadlineSeconds;
+  const before = old.activeDeadlineSeconds;
   if (now === undefined) {
     const why = 'must not update from a positive integer to nil value';
     return before === undefined ? [] : [invalid(at, null, why)];
@@ -165,7 +166,8 @@ function withoutAllowedChanges(spec: PodSpec, old: PodSpec): PodSpec {
 /** First field that differs, as a hint: a real server prints a diff of the whole spec here. */
 function firstDifference(a: unknown, b: unknown, path = 'spec'): string {
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return path;
-  const [left, right] = [a as Record<string, unknown>, b as Record<string, unknown>];
+  const left = a as Record<string, unknown>;
+  const right = b as Record<string, unknown>;
   const key = [...new Set([...Object.keys(left), ...Object.keys(right)])].find(
     (k) => !semanticEqual(left[k], right[k]),
   );
@@ -174,7 +176,8 @@ function firstDifference(a: unknown, b: unknown, path = 'spec'): string {
 }
 
 export function validatePodUpdate(pod: Pod, oldPod: Pod): FieldError[] {
-  const [spec, old] = [pod.spec ?? empty, oldPod.spec ?? empty];
+  const spec = pod.spec ?? empty;
+  const old = oldPod.spec ?? empty;
   const errors = [
     ...validateObjectMetaUpdate(pod.metadata, oldPod.metadata),
     ...withoutMetadata(validatePod(pod)),
@@ -260,7 +263,8 @@ function validateTransitions(
 const ownConditions = new Set(['PodScheduled', 'Ready', 'Initialized']);
 
 export function validatePodStatusUpdate(pod: Pod, oldPod: Pod): FieldError[] {
-  const [status, old] = [pod.status ?? {}, oldPod.status ?? {}];
+  const status = pod.status ?? {};
+  const old = oldPod.status ?? {};
   const errors = [
     ...validateObjectMetaUpdate(pod.metadata, oldPod.metadata),
     ...each(status.conditions, 'status.conditions', (condition, at) =>

@@ -111,7 +111,8 @@ const validateResourceQuota = (quota: ResourceQuota): FieldError[] => [
 ];
 
 function validateResourceQuotaUpdate(quota: ResourceQuota, old: ResourceQuota): FieldError[] {
-  const [now, before] = [new Set(quota.spec?.scopes), new Set(old.spec?.scopes)];
+  const now = new Set(quota.spec?.scopes);
+  const before = new Set(old.spec?.scopes);
   const same = now.size === before.size && [...now].every((scope) => before.has(scope));
   return [
     ...validateObjectMetaUpdate(quota.metadata, old.metadata),

@@ -79,7 +79,8 @@ function validateListUpdate(
 
 export function validateClusterIpsUpdate(spec: ServiceSpec, old: ServiceSpec): FieldError[] {
   if (spec.type === 'ExternalName' || old.type === 'ExternalName') return [];
-  const [now, before] = [isHeadless(spec), isHeadless(old)];
+  const now = isHeadless(spec);
+  const before = isHeadless(old);
   const errors =
     now && before ? [] : validateListUpdate(spec.clusterIPs ?? [], old.clusterIPs ?? [], spec, 'clusterIPs');
   if (now || before) return errors;

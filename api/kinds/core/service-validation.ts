@@ -67,7 +67,9 @@ function validatePort(port: ServicePort, at: string, many: boolean, names: Set<s
 }
 
 function validatePorts(spec: ServiceSpec): FieldError[] {
-  const [names, nodePorts, ports] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const names = new Set<string>();
+  const nodePorts = new Set<string>();
+  const ports = new Set<string>();
   const many = (spec.ports?.length ?? 0) > 1;
   const errors = each(spec.ports, 'spec.ports', (port, at) => validatePort(port, at, many, names));
   if (spec.type === 'ClusterIP') {
@@ -189,7 +191,8 @@ export const validateService = (service: Service): FieldError[] => [
 ];
 
 export function validateServiceUpdate(service: Service, oldService: Service): FieldError[] {
-  const [spec, old] = [specOf(service), specOf(oldService)];
+  const spec = specOf(service);
+  const old = specOf(oldService);
   const errors = [
     ...validateObjectMetaUpdate(service.metadata, oldService.metadata),
     ...validateClusterIpsUpdate(spec, old),

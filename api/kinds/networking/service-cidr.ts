@@ -24,7 +24,8 @@ function validateCidrs({ spec }: ServiceCIDR): FieldError[] {
 
 /** An update may only add a range of the other family. */
 function validateCidrsUpdate(cidr: ServiceCIDR, old: ServiceCIDR): FieldError[] {
-  const [after, before] = [cidr.spec?.cidrs ?? [], old.spec?.cidrs ?? []];
+  const after = cidr.spec?.cidrs ?? [];
+  const before = old.spec?.cidrs ?? [];
   const at = 'spec.cidrs';
   if (after.length !== before.length && !(before.length === 1 && after.length === 2)) {
     return [invalid(at, after, fieldImmutable)];

@@ -52,7 +52,8 @@ export const deviceTaintRule = kind<DeviceTaintRule>({
   },
   // tolerations for a time count from the last change of the effect
   prepareForUpdate(object, old, { nowMs }) {
-    const [taint, before] = [object.spec?.taint, old.spec?.taint];
+    const taint = object.spec?.taint;
+    const before = old.spec?.taint;
     if (taint && taint.effect !== before?.effect && taint.timeAdded === before?.timeAdded) {
       taint.timeAdded = rfc3339(nowMs);
     }

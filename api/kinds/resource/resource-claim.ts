@@ -83,7 +83,8 @@ const allocatedIds = ({ status }: ResourceClaim): Set<string> =>
 /** Drops what drivers have reported about the devices that an update frees. */
 function dropFreedDevices(claim: ResourceClaim, old: ResourceClaim): void {
   if (claim.status?.devices === undefined) return;
-  const [before, now] = [allocatedIds(old), allocatedIds(claim)];
+  const before = allocatedIds(old);
+  const now = allocatedIds(claim);
   const kept = claim.status.devices.filter((device) => now.has(deviceId(device)) || !before.has(deviceId(device)));
   if (kept.length > 0) claim.status.devices = kept;
   else delete claim.status.devices;

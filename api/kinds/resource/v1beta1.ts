@@ -1,4 +1,6 @@
-/** resource.k8s.io/v1beta1: devices have their properties in `basic`, and requests have those of `exactly` themselves. */
+/**
+ * resource.k8s.io/v1beta1: devices have their properties in `basic`, and requests have those of `exactly` themselves.
+ */
 import type * as V1 from '../../types/resource-v1.ts';
 import type * as Beta from '../../types/resource-v1beta1.ts';
 import { unstableForm, type UnstableForm } from '../unstable-kind.ts';

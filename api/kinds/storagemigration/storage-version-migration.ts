@@ -11,7 +11,8 @@ function validateMigration({ metadata, spec }: StorageVersionMigration): FieldEr
   const { group = '', resource = '' } = spec?.resource ?? {};
   const at = 'spec.resource';
   const errors = validateObjectMeta(metadata, false, nameIsDnsSubdomain);
-  const [badResource, badGroup] = [isDns1035Label(resource), group === '' ? [] : isDns1123Subdomain(group)];
+  const badResource = isDns1035Label(resource);
+  const badGroup = group === '' ? [] : isDns1123Subdomain(group);
   if (resource === '') errors.push(required(`${at}.resource`, 'resource is required to be set'));
   else if (badResource.length > 0) errors.push(invalid(`${at}.resource`, resource, badResource.join(',')));
   if (badGroup.length > 0) errors.push(invalid(`${at}.group`, group, badGroup.join(',')));

@@ -18,8 +18,8 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
 }
 
 /**
- * Puts the objects of files before those of the API. Only the former have a say in changes of policies and webhooks: those of the
- * API could keep everybody from repairing them.
+ * Puts the objects of files before those of the API. Only the former have a say in changes of policies and webhooks:
+ * those of the API could keep everybody from repairing them.
  */
 export function hookSource(store: ObjectStore, manifests: (() => AdmissionManifests) | undefined): HookSource {
   if (manifests === undefined) return (request) => (isExempt(request) ? undefined : store);

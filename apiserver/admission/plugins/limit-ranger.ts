@@ -30,7 +30,8 @@ interface Amounts {
 }
 
 function minProblem(type: string, name: string, bound: Quantity, { requests, limits }: Amounts): string {
-  const [request, limit] = [requests.get(name), limits.get(name)];
+  const request = requests.get(name);
+  const limit = limits.get(name);
   const [requested = 0n, limited = 0n, least = 0n] = comparable(request, limit, bound);
   const head = `minimum ${name} usage per ${type} is ${formatQuantity(bound)}`;
   if (request === undefined) return `${head}.  No request is specified`;
@@ -40,7 +41,8 @@ function minProblem(type: string, name: string, bound: Quantity, { requests, lim
 }
 
 function maxProblem(type: string, name: string, bound: Quantity, { requests, limits }: Amounts): string {
-  const [request, limit] = [requests.get(name), limits.get(name)];
+  const request = requests.get(name);
+  const limit = limits.get(name);
   const [requested = 0n, limited = 0n, most = 0n] = comparable(request, limit, bound);
   const head = `maximum ${name} usage per ${type} is ${formatQuantity(bound)}`;
   if (limit === undefined) return `${head}.  No limit is specified`;
@@ -59,7 +61,8 @@ function maxRequestProblem(type: string, name: string, bound: Quantity, { reques
 }
 
 function ratioProblem(type: string, name: string, bound: Quantity, { requests, limits }: Amounts): string {
-  const [request, limit] = [requests.get(name), limits.get(name)];
+  const request = requests.get(name);
+  const limit = limits.get(name);
   const [requested = 0n, limited = 0n] = comparable(request, limit, bound);
   const head = `${name} max limit to request ratio per ${type} is ${formatQuantity(bound)}`;
   if (requested === 0n) return `${head}, but no request is specified or request is 0`;

@@ -35,7 +35,10 @@ function ownerQuestion({ apiVersion, kind, name }: OwnerReference, namespace: st
   return question({ group, version, resource: info.resource, namespace: scope, name });
 }
 
-/** Setting an owner needs the permission to delete the object. Blocking the owner's deletion needs the permission to finalize the owner. */
+/**
+ * Setting an owner needs the permission to delete the object.
+ * Blocking the owner's deletion needs the permission to finalize the owner.
+ */
 export const ownerReferencesPermissionEnforcement = (authorizer: Authorizer): AdmissionPlugin => ({
   name: 'OwnerReferencesPermissionEnforcement',
   async validate(request) {

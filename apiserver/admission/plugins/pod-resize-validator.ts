@@ -14,9 +14,11 @@ function refusalOf(pod: Pod, nodeName: string, node: Node | undefined): { why: s
     const why = `pod resize is only supported on linux nodes, node "${nodeName}" is "${os}"`;
     return { why, cause: 'UnsupportedPlatform' };
   }
-  const [requests, allocatable] = [podRequests(pod), amountsOf(node.status?.allocatable)];
+  const requests = podRequests(pod);
+  const allocatable = amountsOf(node.status?.allocatable);
   const lacks = ['cpu', 'memory'].flatMap((name) => {
-    const [requested, available] = [requests[name] ?? 0, allocatable[name] ?? 0];
+    const requested = requests[name] ?? 0;
+    const available = allocatable[name] ?? 0;
     return requested > available ? [`${name}, requested: ${requested}, allocatable: ${available}`] : [];
   });
   if (lacks.length === 0) return undefined;

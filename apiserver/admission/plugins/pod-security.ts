@@ -70,7 +70,8 @@ const templates: Readonly<Record<string, (object: KubeObject) => PodTemplateSpec
 function isSignificant(pod: Pod, old: Pod): boolean {
   const lists = ['containers', 'initContainers'] as const;
   for (const list of lists) {
-    const [now = [], before = []] = [pod.spec?.[list], old.spec?.[list]];
+    const now = pod.spec?.[list] ?? [];
+    const before = old.spec?.[list] ?? [];
     if (now.length !== before.length || now.some(({ image }, i) => image !== before[i]?.image)) return true;
   }
   return (pod.spec?.ephemeralContainers ?? []).some(({ name, image }) => {

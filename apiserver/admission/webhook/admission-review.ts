@@ -106,7 +106,8 @@ export const readReview = (review: Review, answer: unknown, mutating: boolean): 
   if (version === 'v1') {
     const own = textOf(response['uid']);
     if (own !== uid) throw invalid(`expected response.uid="${uid}", got ${JSON.stringify(own)}`);
-    const [apiVersion, kind] = [textOf(json['apiVersion']), textOf(json['kind'])];
+    const apiVersion = textOf(json['apiVersion']);
+    const kind = textOf(json['kind']);
     if (apiVersion !== `${group}/v1` || kind !== 'AdmissionReview') {
       const got = `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`;
       throw invalid(`expected webhook response of ${group}/v1, Kind=AdmissionReview, got ${got}`);

@@ -95,8 +95,8 @@ const ask = async (
 };
 
 /**
- * Calls a webhook. Returns undefined if the call failed and failurePolicy ignores that. Throws a StatusError if the request must not
- * continue.
+ * Calls a webhook. Returns undefined if the call failed and failurePolicy ignores that.
+ * Throws a StatusError if the request must not continue.
  */
 export const invokeWebhook = async (
   webhook: Webhook,

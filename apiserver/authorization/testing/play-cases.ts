@@ -33,7 +33,9 @@ export function casesOf(seed: number): { policy: KubeObject[]; cases: Case[] } {
 const tokenOf = (client: string, seed: number): string =>
   client === 'admin' ? client : `${seed}-${client.replaceAll(':', '-')}`;
 
-/** Returns a file for --token-auth-file. Each seed has its own uids, because Kubernetes caches impersonations by user. */
+/**
+ * Returns a file for --token-auth-file. Each seed has its own uids, because Kubernetes caches impersonations by user.
+ */
 export function tokenFile(seeds: readonly number[]): string {
   const linesOf = (seed: number): string[] =>
     Object.entries(clients).map(([name, groups]) => `${tokenOf(name, seed)},${name},${seed},"${groups.join(',')}"`);
@@ -102,7 +104,9 @@ export class CasePlayer {
     return verdicts;
   }
 
-  /** Authorizers follow each kind in order. So they have the policy once a later role and a later binding are in effect. */
+  /**
+   * Authorizers follow each kind in order. So they have the policy once a later role and a later binding are in effect.
+   */
   async #awaitCaches(namespace: string, seed: number): Promise<void> {
     const kind = namespace === '' ? 'ClusterRole' : 'Role';
     const mark = `mark-${kind}-${seed}`;

@@ -1,4 +1,6 @@
-/** Generates roles and bindings from few words, so that rules and requests often meet, and often just miss each other. */
+/**
+ * Generates roles and bindings from few words, so that rules and requests often meet, and often just miss each other.
+ */
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { PolicyRule, Subject } from '../../../api/types/rbac-v1.ts';
 import type { Random } from '../../../base/random.ts';

@@ -21,7 +21,9 @@ export interface TestProxyPlace {
 
 /** Starts an HTTP CONNECT proxy. */
 export async function startConnectProxy({ socketPath, tls }: TestProxyPlace = {}): Promise<TestProxy> {
-  const [asked, routes, open] = [[] as string[], new Map<string, number>(), new Set<Duplex>()];
+  const asked = [] as string[];
+  const routes = new Map<string, number>();
+  const open = new Set<Duplex>();
   const server: Server =
     tls === undefined ? createServer() : createTlsServer({ ...tls, requestCert: true, rejectUnauthorized: true });
   server.on('connection', (socket: Socket) => {

@@ -30,7 +30,9 @@ function sendSuccess({ ctx, entry }: ResourceRequest, form: Form, code: number, 
   sendAny(ctx, code, successStatus(details) as unknown as KubeObject, { ...form, as: 'object' });
 }
 
-/** Deletes an object that cannot be read, for users who may. Finalizers, admission and other objects have no say in it. */
+/**
+ * Deletes an object that cannot be read, for users who may. Finalizers, admission and other objects have no say in it.
+ */
 async function removeUnreadable(request: ResourceRequest, options: DeleteOptions, form: Form): Promise<void> {
   const { ctx, entry, storage, services } = request;
   ctx.audit?.annotate('apiserver.k8s.io/unsafe-delete-ignore-read-error', '');

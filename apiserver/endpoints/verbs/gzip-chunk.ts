@@ -20,7 +20,10 @@ function storedBlock(bytes: Uint8Array): Buffer {
   return Buffer.concat([head, bytes]);
 }
 
-/** Makes a gzip file of its own of each chunk, as kube-apiserver does: the client can read it at once, and nothing stays in memory. */
+/**
+ * Makes a gzip file of its own of each chunk, as kube-apiserver does: the client can read it at once, and nothing stays
+ * in memory.
+ */
 export function gzipChunk(chunk: Uint8Array): Buffer | Promise<Buffer> {
   const trailer = Buffer.alloc(trailerBytes);
   trailer.writeUInt32LE(crc32(chunk), 0);

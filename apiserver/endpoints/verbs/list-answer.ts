@@ -16,7 +16,10 @@ import { jsonParts, partBytes } from './json-parts.ts';
 import type { Form } from '../negotiation.ts';
 import { presented } from '../../objects/stored-version.ts';
 
-/** Longer lists are sent while they are encoded. All their parts together would make V8 collect its whole heap several times. */
+/**
+ * Longer lists are sent while they are encoded.
+ * All their parts together would make V8 collect its whole heap several times.
+ */
 const wholeBytesMax = 32 * 1024 * 1024;
 /** the amount that may wait for a client */
 const waitingBytesMax = 4 * partBytes;

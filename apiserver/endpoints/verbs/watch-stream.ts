@@ -2,7 +2,9 @@ import { ownTurn } from '../../../base/time/slices.ts';
 import type { ReplyStream } from '../../request/reply.ts';
 import { largeBytes } from '../../storage/large-bytes.ts';
 
-/** The most frames that may wait for a client. Above that, its watch ends, and the client resumes from its last version. */
+/**
+ * The most frames that may wait for a client. Above that, its watch ends, and the client resumes from its last version.
+ */
 const watchQueueFramesMax = 10_000;
 /** The most bytes of the objects in the waiting frames. */
 const watchQueueBytesMax = 64 * 1024 * 1024;

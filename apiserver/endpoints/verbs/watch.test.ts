@@ -136,7 +136,8 @@ void t.test('watch', async (t) => {
       const { json } = await admin.request('GET', `${path}?${query}`);
       const [event] = await frames(admin, `resourceVersion=0&${query}`, 1);
       const [item] = json['items'] as { metadata?: { name?: string } }[];
-      const [listed, seen] = [item?.metadata, event?.object.metadata];
+      const listed = item?.metadata;
+      const seen = event?.object.metadata;
       t.ok(listed?.name !== undefined && seen?.name !== undefined, 'both show an object');
       return [listed, seen].map((metadata) => metadata !== undefined && 'managedFields' in metadata);
     };

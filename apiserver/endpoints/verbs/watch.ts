@@ -53,8 +53,8 @@ export async function watch(request: ResourceRequest): Promise<void> {
 }
 
 /**
- * Returns undefined if the watch has ended with an error. Long-lived objects must not refer to `Start`: neither the frame of
- * `watch`, nor the closures of `run`. Otherwise every watch would keep all initial objects in memory.
+ * Returns undefined if the watch has ended with an error. Long-lived objects must not refer to `Start`: neither the
+ * frame of `watch`, nor the closures of `run`. Otherwise every watch would keep all initial objects in memory.
  */
 function begin(
   request: ResourceRequest,

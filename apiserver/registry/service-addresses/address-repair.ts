@@ -13,8 +13,8 @@ export interface AddressRepair {
 }
 
 /**
- * Finds Services whose address is not reserved, so that another one could get it, and reservations without a Service. Both come from people who
- * change IPAddresses, or from other API servers that stopped half-way.
+ * Finds Services whose address is not reserved, so that another one could get it, and reservations without a Service.
+ * Both come from people who change IPAddresses, or from other API servers that stopped half-way.
  */
 export function planRepairs(
   services: readonly Service[],

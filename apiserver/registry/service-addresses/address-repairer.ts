@@ -26,7 +26,10 @@ export interface AddressRepairerOptions {
   readonly log: Log;
 }
 
-/** Keeps the reserved addresses as the Services have them, also if somebody deletes an IPAddress. Every API server does so. */
+/**
+ * Keeps the reserved addresses as the Services have them, also if somebody deletes an IPAddress.
+ * Every API server does so.
+ */
 export function startAddressRepairer(options: AddressRepairerOptions): () => void {
   const { client, storages, clock = systemClock, log } = options;
   const services = storages.of(service).store.cache;

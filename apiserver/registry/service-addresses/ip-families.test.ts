@@ -4,7 +4,8 @@ import { settleIpFamilies } from './ip-families.ts';
 
 const service = (spec: ServiceSpec): Service => ({ metadata: { name: 'web' }, spec: { type: 'ClusterIP', ...spec } });
 const selector = { app: 'web' };
-const [v4, v6] = ['10.96.0.9', 'fd00:10:96::9'];
+const v4 = '10.96.0.9';
+const v6 = 'fd00:10:96::9';
 const both = ['IPv4', 'IPv6'];
 const single: ServiceSpec = {
   selector,

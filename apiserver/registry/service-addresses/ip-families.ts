@@ -66,7 +66,8 @@ const isLeftAlone = (spec: ServiceSpec, before: ServiceSpec | undefined): boolea
   same(spec.ipFamilies, before.ipFamilies);
 
 /**
- * Adds the policy and families. `served` are the families of the cluster's ranges, the default first. Throws if the Service requests others.
+ * Adds the policy and families. `served` are the families of the cluster's ranges, the default first.
+ * Throws if the Service requests others.
  */
 export function settleIpFamilies(service: Service, old: Service | undefined, served: readonly string[]): void {
   const { spec } = service;

@@ -60,8 +60,8 @@ const needsHealthCheck = (service: Service | undefined): boolean =>
   service?.spec?.type === 'LoadBalancer' && service.spec.externalTrafficPolicy === 'Local';
 
 /**
- * Allocates cluster IPs and node ports. Each one in use is a key of the store. The transaction that writes or deletes the Service
- * also writes or deletes the key, so two API servers never allocate the same value, and none is lost.
+ * Allocates cluster IPs and node ports. Each one in use is a key of the store. The transaction that writes or deletes
+ * the Service also writes or deletes the key, so two API servers never allocate the same value, and none is lost.
  *
  *     /registry/ipaddresses/10.96.0.10      an IPAddress object, as in kube-apiserver
  *     /registry/servicenodeports/30080      the name of the Service

@@ -44,7 +44,10 @@ export class ServiceRange {
   }
 }
 
-/** One range, or one for each family, and those that ServiceCIDRs add. Services without a wish for a family use the first. */
+/**
+ * One range, or one for each family, and those that ServiceCIDRs add.
+ * Services without a wish for a family use the first.
+ */
 export class ServiceRanges {
   readonly primary: ServiceRange;
   readonly #all: readonly ServiceRange[];

@@ -119,7 +119,8 @@ function providerErrors(provider: unknown, at: string): FieldError[] {
 
 function ruleErrors(rule: unknown, at: string): FieldError[] {
   const { resources, providers } = isObject(rule) ? rule : {};
-  const [names, list] = [listOf(resources).map(textOf), listOf(providers)];
+  const names = listOf(resources).map(textOf);
+  const list = listOf(providers);
   const errors: FieldError[] = [];
   const resourcesAt = `${at}.resources`;
   const providersAt = `${at}.providers`;

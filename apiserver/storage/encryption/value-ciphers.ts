@@ -2,7 +2,9 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa';
 
-/** `at` is the value's key in the store. Some ciphers authenticate it, so that a value cannot be moved to another key. */
+/**
+ * `at` is the value's key in the store. Some ciphers authenticate it, so that a value cannot be moved to another key.
+ */
 export interface ValueCipher {
   seal(plain: Uint8Array, at: string): Uint8Array;
   /** decrypts a value; throws if it was encrypted with another key, or changed */
@@ -10,8 +12,11 @@ export interface ValueCipher {
 }
 
 const tooShort = 'the stored data was shorter than the required size';
-const [gcmNonceBytes, gcmTagBytes, cbcBlockBytes] = [12, 16, 16];
-const [boxNonceBytes, boxTagBytes] = [24, 16];
+const gcmNonceBytes = 12;
+const gcmTagBytes = 16;
+const cbcBlockBytes = 16;
+const boxNonceBytes = 24;
+const boxTagBytes = 16;
 
 /** Nonce, ciphertext and tag. It also authenticates the key in the store. */
 export function aesGcm(key: Uint8Array): ValueCipher {

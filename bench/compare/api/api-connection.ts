@@ -14,7 +14,10 @@ export interface ClientPair {
   readonly key: string | Buffer;
 }
 
-/** One HTTP/2 connection to an API server, with a token or a client certificate. Like h2load, it does not check the server's certificate. */
+/**
+ * One HTTP/2 connection to an API server, with a token or a client certificate.
+ * Like h2load, it does not check the server's certificate.
+ */
 export class ApiConnection {
   readonly #session: ClientHttp2Session;
   readonly #token: string | undefined;

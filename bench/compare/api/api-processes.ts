@@ -59,7 +59,9 @@ async function writeFlags(folder: string, etcdServers: readonly string[]): Promi
   ];
 }
 
-/** API servers on a store of three members, each in its own process. All programs are ours, or all are the real ones. */
+/**
+ * API servers on a store of three members, each in its own process. All programs are ours, or all are the real ones.
+ */
 export class ApiProcesses {
   readonly store: StoreProcesses;
   readonly servers: ApiServerProcess[] = [];

@@ -108,7 +108,9 @@ async function change(writer: ApiConnection, path: string, setting: Watching, wa
   return total - first;
 }
 
-/** `path` points to the ConfigMaps of an existing namespace. The benchmark creates one object for each watcher there. */
+/**
+ * `path` points to the ConfigMaps of an existing namespace. The benchmark creates one object for each watcher there.
+ */
 export async function measureWatchers(url: string, path: string, setting: Watching): Promise<Figures> {
   const writer = new ApiConnection(url, token);
   const watchers = new Watchers(url, path);

@@ -1,6 +1,7 @@
 /**
- * `kuorum apiserver` on a three-member `kuorum etcd`, beside the real kube-apiserver on a three-member etcd, on this machine,
- * taking turns, with default settings. The load comes from h2load (nghttp2-client) over TLS with a token, and the watches from our own client.
+ * `kuorum apiserver` on a three-member `kuorum etcd`, beside the real kube-apiserver on a three-member etcd, on this
+ * machine, taking turns, with default settings. The load comes from h2load (nghttp2-client) over TLS with a token, and
+ * the watches from our own client.
  *
  *   npm run bench -- api [--rounds 3] [--only PART-OF-NAME ...] [--objects 12000] [--quick]
  *                         [--minutes 8]   begins no round after this time

@@ -21,11 +21,15 @@ export interface LoadRequest {
   readonly status: number;
 }
 
-/** Repeats one request with h2load (nghttp2-client), and returns the calls a second. Throws if an answer has another status. */
+/**
+ * Repeats one request with h2load (nghttp2-client), and returns the calls a second.
+ * Throws if an answer has another status.
+ */
 export async function loadRequest({ url, headers, body, status }: LoadRequest, load: Load): Promise<number> {
   const { connections, streamsPerConnection, calls } = load;
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-h2load-'));
-  const [bodyFile, log] = [join(folder, 'body'), join(folder, 'log')];
+  const bodyFile = join(folder, 'body');
+  const log = join(folder, 'log');
   try {
     if (body !== undefined) writeFileSync(bodyFile, body);
     const { stdout } = await run('h2load', [
@@ -42,7 +46,8 @@ export async function loadRequest({ url, headers, body, status }: LoadRequest, l
       .map((row) => row.split('\t').map(Number));
     const succeeded = rows.filter((row) => row[1] === status).length;
     if (succeeded !== calls) throw new Error(`${url}: ${calls - succeeded} of ${calls} calls failed\n${stdout}`);
-    const [[from = 0] = [], [at = 0, , took = 0] = []] = [rows[0], rows.at(-1)];
+    const [from = 0] = rows[0] ?? [];
+    const [at = 0, , took = 0] = rows.at(-1) ?? [];
     return (calls * 1e6) / (at + took - from);
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -1,7 +1,7 @@
 /**
- * Measures failover like failover.ts, but for a whole cluster of three replicas that `kuorum up` starts. Two clients write
- * ConfigMaps through the balancer, while the benchmark kills or pauses the replica that leads the store. Run:
- * npm run bench -- failover-api [--kills 20] [--mode kill|pause]
+ * Measures failover like failover.ts, but for a whole cluster of three replicas that `kuorum up` starts. Two clients
+ * write ConfigMaps through the balancer, while the benchmark kills or pauses the replica that leads the store. Run: npm
+ * run bench -- failover-api [--kills 20] [--mode kill|pause]
  *
  * Prints a line for each try and a summary, and writes bench/results/failover-api-<mode>.json.
  */

@@ -2,7 +2,8 @@
  * Measures the CPU time and wake-ups of each process of an idle default cluster (three replicas, two nodes),
  * some time after its start:
  *
- *   npm run bench -- idle [--starts 1] [--seconds 60] [--settle 30] [--replicas 3] [--nodes 2] [--runtime auto] [--save]
+ *   npm run bench -- idle [--starts 1] [--seconds 60] [--settle 30] [--replicas 3] [--nodes 2] [--runtime auto]
+ *   [--save]
  *
  * Percentages refer to one core. A wake-up is a voluntary context switch of a thread, which had nothing to
  * do and was then woken.

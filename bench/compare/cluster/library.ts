@@ -1,6 +1,6 @@
 /**
- * Measures `startCluster()`, which users call in tests: the time until it resolves, the CPU time of the cluster until then, and the
- * time of `stop()`:
+ * Measures `startCluster()`, which users call in tests: the time until it resolves, the CPU time of the cluster until
+ * then, and the time of `stop()`:
  *
  *   npm run bench -- library [--rounds 10] [--nodes 1]
  *
@@ -19,7 +19,9 @@ const { values: flags } = parseArgs({
 });
 const { startCluster } = createRequire(import.meta.url)('../../../dist/library.cjs') as typeof library;
 
-const [starts, cpu, stops]: [number[], number[], number[]] = [[], [], []];
+const starts: number[] = [];
+const cpu: number[] = [];
+const stops: number[] = [];
 for (let round = 0; round < Number(flags.rounds); round++) {
   const others = new Set(childrenOf(process.pid));
   const beganMs = systemClock.monotonicMs();

@@ -5,7 +5,9 @@ import type { ClientPair } from '../api/api-connection.ts';
 /** The distance between the ports of the replicas' API servers. */
 const portStep = 10;
 
-/** The own lateness is the CPU time of the event loop's own work, which does not depend on other work on the machine. */
+/**
+ * The own lateness is the CPU time of the event loop's own work, which does not depend on other work on the machine.
+ */
 export const latenessMetrics = { 'own lateness': delayNames[1], lateness: delayNames[0] };
 
 /** Maps each bucket's bound to how often the lateness was below it, for all replicas together. */
@@ -29,7 +31,8 @@ export async function latenessOf(metric: string, port: number, replicas: number,
 
 /** Returns the bound of the highest bucket that has grown, in milliseconds. */
 export function worstMs(before: Buckets, after: Buckets): number {
-  let [below, found] = [0, 0];
+  let below = 0;
+  let found = 0;
   for (const [bound, count] of after) {
     const grown = count - (before.get(bound) ?? 0);
     if (grown > below) found = bound;

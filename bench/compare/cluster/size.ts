@@ -1,9 +1,11 @@
 /**
- * Measures a cluster of three replicas at two sizes, to see whether time and memory grow faster than the number of objects:
+ * Measures a cluster of three replicas at two sizes, to see whether time and memory grow faster than the number of
+ * objects:
  *
  *   npm run bench -- size [--nodes 500] [--times 10] [--save]
  *
- * For each simulated node there are six pods and eighteen ConfigMaps. Prints the figures of both sizes, and the second divided by the first.
+ * For each simulated node there are six pods and eighteen ConfigMaps.
+ * Prints the figures of both sizes, and the second divided by the first.
  */
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';
@@ -118,7 +120,8 @@ async function measure(nodes: number): Promise<Figures> {
 }
 
 const rounded = (value: number): number => Number(value.toPrecision(3));
-const [nodes, times] = [Number(flags.nodes), Number(flags.times)];
+const nodes = Number(flags.nodes);
+const times = Number(flags.times);
 const small = await measure(nodes);
 const large = await measure(nodes * times);
 const table = Object.fromEntries(

@@ -1,11 +1,12 @@
 /**
- * Measures `kuorum up`: the CPU time of each process until the cluster is ready, first with an empty folder (it makes certificates and first
- * objects) and then with the existing data, and the memory some seconds later. --objects adds a start with that many ConfigMaps:
+ * Measures `kuorum up`: the CPU time of each process until the cluster is ready, first with an empty folder (it makes
+ * certificates and first objects) and then with the existing data, and the memory some seconds later. --objects adds a
+ * start with that many ConfigMaps:
  *
  *   npm run bench -- start [--rounds 3] [--objects 12000] [--runtime simulated|auto] [--save]
  *
- * Prints medians of the rounds. --save writes bench/results/start.json. Other work on the machine changes the elapsed time,
- * but hardly the CPU time.
+ * Prints medians of the rounds. --save writes bench/results/start.json.
+ * Other work on the machine changes the elapsed time, but hardly the CPU time.
  */
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';

@@ -1,12 +1,14 @@
 /**
- * Measures our controllers and scheduler, and after them the real ones, on the same API server of ours with simulated nodes:
- * a Deployment grows from 0 pods, it is updated, a namespace full of objects is deleted, and a node fails.
+ * Measures our controllers and scheduler, and after them the real ones, on the same API server of ours with simulated
+ * nodes: a Deployment grows from 0 pods, it is updated, a namespace full of objects is deleted, and a node fails.
  *
- *   npm run bench -- controllers [--nodes 1000] [--pods 3000] [--objects 10000] [--lost 100] [--whole] [--limited] [--save]
+ *   npm run bench -- controllers [--nodes 1000] [--pods 3000] [--objects 10000] [--lost 100] [--whole] [--limited]
+ *   [--save]
  *
- * With --whole, the real ones work on a real kube-apiserver and etcd, and CPU time and memory are those of the whole control planes.
- * The real ones send only 20 requests per second by default, which would take an hour here, so they run without that limit. --limited measures
- * them with it, too. It needs kube-controller-manager and kube-scheduler (npm run peers).
+ * With --whole, the real ones work on a real kube-apiserver and etcd, and CPU time and memory are those of the whole
+ * control planes. The real ones send only 20 requests per second by default, which would take an hour here, so they run
+ * without that limit. --limited measures them with it, too. It needs kube-controller-manager and kube-scheduler (npm
+ * run peers).
  */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

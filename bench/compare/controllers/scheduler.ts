@@ -1,9 +1,11 @@
 /**
- * Measures how many pods per second get a node, first from our scheduler and then from the real kube-scheduler, with the same API server of ours.
+ * Measures how many pods per second get a node, first from our scheduler and then from the real kube-scheduler, with
+ * the same API server of ours.
  *
  *   npm run bench -- scheduler [--nodes 1000] [--pods 900] [--kinds plain,spread,anti] [--save]
  *
- * The real one sends only 50 requests per second by default, so it also runs without that limit. kube-scheduler must be in PATH.
+ * The real one sends only 50 requests per second by default, so it also runs without that limit. kube-scheduler must be
+ * in PATH.
  */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

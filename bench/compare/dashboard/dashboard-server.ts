@@ -1,6 +1,6 @@
 /**
- * An API server with many pods, for bench/compare/dashboard.ts, which gets the kubeconfig. Ends with that process. Most pods are copies of a few,
- * written into the store, because to create each by a request would take minutes.
+ * An API server with many pods, for bench/compare/dashboard.ts, which gets the kubeconfig. Ends with that process.
+ * Most pods are copies of a few, written into the store, because to create each by a request would take minutes.
  */
 import { randomUUID } from 'node:crypto';
 import { MemoryEtcd } from '../../../apiserver/storage/memory-etcd.ts';

@@ -1,6 +1,6 @@
 /**
- * Measures `kuorum dashboard` in a browser, with many pods: `npm run bench -- dashboard [pods] [runs]`. Each time is the shortest of all runs,
- * because other programs on the machine only make them longer.
+ * Measures `kuorum dashboard` in a browser, with many pods: `npm run bench -- dashboard [pods] [runs]`.
+ * Each time is the shortest of all runs, because other programs on the machine only make them longer.
  */
 import { fork, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -35,7 +35,10 @@ async function startDashboard(kubeconfig: string): Promise<{ dashboard: ChildPro
 const goTo = (route: string): string => `location.hash = '${route}'`;
 const hasRows = "document.querySelector('tbody tr[data-uid]')";
 
-/** The steps of a user, in order: a name, the action in the page, and an expression that is true once the page shows the result. */
+/**
+ * The steps of a user, in order: a name, the action in the page, and an expression that is true once the page shows the
+ * result.
+ */
 const steps: readonly (readonly [what: string, action: string, isThere: string])[] = [
   ['the first rows of all pods', goTo('/list/pods'), hasRows],
   ['the whole list', '', "!/so far$/.test(document.querySelector('.count')?.textContent)"],
@@ -63,7 +66,10 @@ async function takeSteps(page: Page): Promise<void> {
   for (const [what, action, isThere] of steps) note(what, await timeInPage(page, action, isThere));
 }
 
-/** Returns a page in a browser that has seen nothing. `first` there resolves with the milliseconds until its first title. */
+/**
+ * Returns a page in a browser that has seen nothing. `first` there resolves with the milliseconds until its first
+ * title.
+ */
 async function newPage(browser: Browser): Promise<Page> {
   const page = await (await browser.newContext({ viewport })).newPage();
   await page.addInitScript(`${probeScript} globalThis.first = shown(() => document.querySelector('h1'))`);

@@ -1,6 +1,9 @@
 import type { Browser, Page } from 'playwright-core';
 
-/** Defines `shown(isThere)`, which resolves when the page has drawn something. `isThere` runs after each change of the page. */
+/**
+ * Defines `shown(isThere)`, which resolves when the page has drawn something. `isThere` runs after each change of the
+ * page.
+ */
 export const probeScript = `
 globalThis.shown = (isThere) => new Promise((resolve) => {
   const look = () => {
@@ -30,7 +33,10 @@ interface TraceEvent {
   readonly tdur?: number;
 }
 
-/** Returns the CPU time in milliseconds of the longest task in which the page could not react. A clock would also count other programs. */
+/**
+ * Returns the CPU time in milliseconds of the longest task in which the page could not react.
+ * A clock would also count other programs.
+ */
 export async function longestTaskMs(browser: Browser, page: Page, work: () => Promise<unknown>): Promise<number> {
   await browser.startTracing(page, { categories: ['toplevel'] });
   await work();

@@ -81,7 +81,9 @@ export class EnvtestPlane {
 
   /** Resolves with the address of the API. */
   async start(): Promise<string> {
-    const [etcdPort, peerPort, port] = [await freePort(), await freePort(), await freePort()];
+    const etcdPort = await freePort();
+    const peerPort = await freePort();
+    const port = await freePort();
     const etcdUrl = `http://127.0.0.1:${etcdPort}`;
     await this.#launch(
       this.#programs.etcd,

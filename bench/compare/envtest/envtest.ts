@@ -1,6 +1,6 @@
 /**
- * Starts and stops an API server with its etcd the way controller-runtime's envtest does: `kuorum envtest` beside the real kube-apiserver and etcd, taking
- * turns. Also measures `startCluster()` of the package's library.
+ * Starts and stops an API server with its etcd the way controller-runtime's envtest does: `kuorum envtest` beside the
+ * real kube-apiserver and etcd, taking turns. Also measures `startCluster()` of the package's library.
  *
  *   npm run bench -- envtest [--rounds 5] [--save]
  *
@@ -28,7 +28,8 @@ const { values: flags } = parseArgs({
   options: { rounds: { type: 'string', default: '5' }, save: { type: 'boolean', default: false } },
 });
 const assets = fileURLToPath(new URL('../../../bin/envtest', import.meta.url));
-const [apiserver, etcd] = [findPeer('kube-apiserver'), findPeer('etcd-3.6') ?? findPeer('etcd')];
+const apiserver = findPeer('kube-apiserver');
+const etcd = findPeer('etcd-3.6') ?? findPeer('etcd');
 if (apiserver === undefined || etcd === undefined) {
   throw new Error('there is no kube-apiserver or no etcd to compare with: npm run peers');
 }
@@ -49,7 +50,8 @@ function endedSeconds(): number {
 async function round(side: 'kuorum' | 'real', folder: string, files: PlaneFiles, results: Results): Promise<void> {
   const plane = new EnvtestPlane(sides[side], join(folder, side), files);
   try {
-    const [startMs, before] = [systemClock.monotonicMs(), endedSeconds()];
+    const startMs = systemClock.monotonicMs();
+    const before = endedSeconds();
     await plane.start();
     const readyMs = systemClock.monotonicMs();
     const cpu = endedSeconds() - before + plane.cpuSeconds();

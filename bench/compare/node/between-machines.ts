@@ -1,6 +1,6 @@
 /**
- * Measures pods of two machines beside the bare network between them, and how long writes stop when the leader's machine goes silent.
- * The three machines are namespaces of this one, and share its cores.
+ * Measures pods of two machines beside the bare network between them, and how long writes stop when the leader's
+ * machine goes silent. The three machines are namespaces of this one, and share its cores.
  *
  *   npm run bench -- network --machines [--vxlan] [--seconds 5] [--turns 5] [--save]
  */
@@ -56,7 +56,8 @@ const write = () => new Promise((done) =>
 (async () => {
   while (!(await write()));
   require('fs').writeFileSync('writes', '');
-  let [last, longest] = [performance.now(), 0];
+  let last = performance.now();
+  let longest = 0;
   for (const end = last + 6000; last < end; await new Promise((done) => setTimeout(done, 10))) {
     if (await write()) [last, longest] = [performance.now(), Math.max(longest, performance.now() - last)];
   }

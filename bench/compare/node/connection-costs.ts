@@ -1,6 +1,6 @@
 /**
- * Measures the cost of new connections through the firewall rules of several proxies. The proxies take short turns, and only CPU time counts, so other
- * work on the machine hardly changes the result.
+ * Measures the cost of new connections through the firewall rules of several proxies.
+ * The proxies take short turns, and only CPU time counts, so other work on the machine hardly changes the result.
  */
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

@@ -56,7 +56,9 @@ async function untilKnown(name: string): Promise<void> {
   }
 }
 
-/** Measures the memory that names add to a process with other work, such as `boundary`: MB after a garbage collection. */
+/**
+ * Measures the memory that names add to a process with other work, such as `boundary`: MB after a garbage collection.
+ */
 async function memoryOfNames(kubeconfig: string, names: readonly string[]): Promise<number> {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
@@ -90,7 +92,8 @@ export async function measureNameservers(run: NameserverRun): Promise<Record<str
     return {};
   }
   const names = services.map((name) => `${name}.default.svc.cluster.local`);
-  const [queries, config] = [join(folder, 'queries'), join(folder, 'Corefile')];
+  const queries = join(folder, 'queries');
+  const config = join(folder, 'Corefile');
   writeFileSync(queries, names.map((name) => `${name} A\n`).join(''));
   writeFileSync(config, corefile(kubeconfig));
   const [program = '', ...args] = kuorum;

@@ -1,6 +1,6 @@
 /**
- * Compares our proxy with the real kube-proxy, one after the other, with the same API server of ours and the same Services. Then it compares
- * our nameserver with CoreDNS.
+ * Compares our proxy with the real kube-proxy, one after the other, with the same API server of ours and the same
+ * Services. Then it compares our nameserver with CoreDNS.
  *
  *   npm run bench -- network [--services 5000] [--changes 20] [--turns 9] [--seconds 5] [--save]
  *

@@ -107,7 +107,8 @@ async function measure(runtime: string): Promise<Record<string, number>> {
     await client.resource<Pod>(pods).deleteCollection({ namespace: 'default' });
     while ((await client.resource<Pod>(pods).list({ namespace: 'default' })).items.length > 0) await sleep(100);
     await sleep(settleMs);
-    const [before, idleFrom] = [processes(), machineSeconds()];
+    const before = processes();
+    const idleFrom = machineSeconds();
     await sleep(settleMs);
     const idleShare = (machineSeconds() - idleFrom) / settleMs;
     const from = machineSeconds();

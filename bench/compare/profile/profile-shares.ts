@@ -53,8 +53,10 @@ function largest(sums: ReadonlyMap<string, number>, wholeUs: number): Share[] {
 /** Sums up the self time by room and by function. */
 export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, pathOf: PathOf): Shares {
   const places = new Map(nodes.map(({ id, callFrame }) => [id, placeOf(callFrame, pathOf)]));
-  const [byRoom, byFunction] = [new Map<string, number>(), new Map<string, number>()];
-  let [wholeUs, busyUs] = [0, 0];
+  const byRoom = new Map<string, number>();
+  const byFunction = new Map<string, number>();
+  let wholeUs = 0;
+  let busyUs = 0;
   for (const [i, id] of samples.entries()) {
     // a sample represents the time until the next one
     const us = Math.max(0, timeDeltas[i + 1] ?? 0);

@@ -9,7 +9,10 @@ export interface WorkloadProfile extends Shares {
 const functionsShown = 5;
 const row = (cells: readonly (string | number)[]): string => `| ${cells.join(' | ')} |`;
 
-/** Returns Markdown: the leader's time for an operation with a line for each workload and a column for each room, then the most expensive functions. */
+/**
+ * Returns Markdown: the leader's time for an operation with a line for each workload and a column for each room, then
+ * the most expensive functions.
+ */
 export function profileTable(profiles: Readonly<Record<string, WorkloadProfile>>): string {
   const all = Object.entries(profiles);
   const rooms = [...new Set(all.flatMap(([, shares]) => shares.rooms.map(({ name }) => name)))];

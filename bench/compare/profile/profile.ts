@@ -49,7 +49,8 @@ try {
     const { name, inFlight, callsMax, eventsPerCall = 1 } = workload;
     const session = await workload.open(target, undefined);
     await generate(session.call, { inFlight }, { durationMs: warmUpMs, callsMax });
-    let [leaderUs, membersUs] = [0, 0];
+    let leaderUs = 0;
+    let membersUs = 0;
     const profile = await profileOf(leader.process.pid!, async () => {
       const before = await target.usage();
       const { calls } = await generate(session.call, { inFlight }, { durationMs: profileMs, callsMax });

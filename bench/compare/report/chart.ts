@@ -36,7 +36,10 @@ function bar(row: Row, i: number, left: number): string {
   ].join('\n');
 }
 
-/** Draws a bar for each figure. It points right if Kuorum is better than the real program, and left if it is worse. Each line of the axis is a factor of ten. */
+/**
+ * Draws a bar for each figure. It points right if Kuorum is better than the real program, and left if it is worse.
+ * Each line of the axis is a factor of ten.
+ */
 export function chartOf(rows: readonly Row[], title: string, name: string): string {
   const shown = rows.filter(({ ratio }) => Number.isFinite(ratio) && ratio > 0);
   const height = top + shown.length * rowHeight + 20;

@@ -36,7 +36,8 @@ export class Results {
       // skip a figure if all its measurements failed for one program
       Object.entries(figures).flatMap(([figure, values]): Row[] => {
         if (values.kuorum.length === 0 || values.real.length === 0) return [];
-        const [kuorum, real] = [median(values.kuorum), median(values.real)];
+        const kuorum = median(values.kuorum);
+        const real = median(values.real);
         const ratio = rounded(kuorum / real);
         return [{ workload, figure, kuorum, real, ratio, ...(values.floor && { floor: median(values.floor) }) }];
       }),
@@ -49,7 +50,10 @@ export const describe = (figures: Figures): string =>
     .map(([name, value]) => `${Number(value.toPrecision(4))} ${name}`)
     .join(', ');
 
-/** Prints one line for each figure. `better` names the faster program and its advantage. `name` is the real program's name. */
+/**
+ * Prints one line for each figure. `better` names the faster program and its advantage. `name` is the real program's
+ * name.
+ */
 export function printTable(rows: readonly Row[], name: string): void {
   console.table(
     rows.map(({ workload, figure, kuorum, real, ratio, floor }) => {

@@ -1,14 +1,15 @@
 /**
- * Compares three members of `kuorum etcd` with three of etcd on this machine, taking turns, with default settings. It uses the
- * generator and the workloads of `kuorum bench` and some more, without TLS and with mutual TLS. Puts also run on a minimal program,
- * the floor.
+ * Compares three members of `kuorum etcd` with three of etcd on this machine, taking turns, with default settings. It
+ * uses the generator and the workloads of `kuorum bench` and some more, without TLS and with mutual TLS. Puts also run
+ * on a minimal program, the floor.
  *
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
  *                    [--tls both|on|off] [--seconds 2]
  *
- * It first measures stores with a million keys, and then as many rounds as `--rounds` and `--minutes` allow, at least one. Each round has
- * new processes. `--seconds` is the length of each phase. `--quick` runs one round of the main workloads with phases of 1.5 s, and big
- * stores only if `--only` names them. Prints a table and writes bench/results/store.json and .svg.
+ * It first measures stores with a million keys, and then as many rounds as `--rounds` and `--minutes` allow, at least
+ * one. Each round has new processes. `--seconds` is the length of each phase. `--quick` runs one round of the main
+ * workloads with phases of 1.5 s, and big stores only if `--only` names them. Prints a table and writes
+ * bench/results/store.json and .svg.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -28,7 +29,9 @@ import { furtherWorkloads, singleColdPuts, storeWorkloads, warmGenerator } from 
 import { measureBigStore } from './big-store.ts';
 import { measureFloor } from './floor.ts';
 
-/** Our leader's busiest thread beside etcd's whole leader, which uses all cores: etcd needs so many of them to keep up. */
+/**
+ * Our leader's busiest thread beside etcd's whole leader, which uses all cores: etcd needs so many of them to keep up.
+ */
 const threadFigure = 'µs: thread / leader';
 const replicas = 3;
 const bigName = '1,000,000 keys of 256 B';

@@ -1,7 +1,8 @@
 /**
- * Measures how long a store of three members accepts no writes after its leader dies or hangs. It runs three processes with default
- * settings, and begins a write through each survivor every few milliseconds. The time ends with the first acknowledgement of
- * a write that began after the signal. Run: npm run bench -- failover [--kills 50] [--mode kill|pause|stop|disk] [--peer kuorum|etcd]
+ * Measures how long a store of three members accepts no writes after its leader dies or hangs. It runs three processes
+ * with default settings, and begins a write through each survivor every few milliseconds. The time ends with the first
+ * acknowledgement of a write that began after the signal. Run: npm run bench -- failover [--kills 50] [--mode
+ * kill|pause|stop|disk] [--peer kuorum|etcd]
  *
  * Prints a line for each try and a summary, and writes bench/results/failover-<peer>-<mode>.json.
  */
@@ -57,7 +58,10 @@ async function firstWrite(writers: readonly SteadyWriter[], sinceMs: number): Pr
   throw new Error(`no write within ${timeoutMs} ms`);
 }
 
-/** Returns the longest time without an acknowledged write until the leader hands over. Writes continue with the other members' disks. */
+/**
+ * Returns the longest time without an acknowledged write until the leader hands over.
+ * Writes continue with the other members' disks.
+ */
 async function longestGap(writers: readonly SteadyWriter[], sinceMs: number): Promise<number> {
   await sleep(stuckMs / 2);
   const ends = writers.flatMap(({ acknowledged }) => acknowledged.map(({ endedMs }) => endedMs));

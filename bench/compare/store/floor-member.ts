@@ -1,6 +1,7 @@
 /**
- * The least that a replicated put costs in Node.js: just enough HTTP/2 for the generator, a synced log, and no elections, checksums,
- * protobuf or history. Arguments: the log file, the own port, and for the leader the ports of two followers. It prints a line when it listens.
+ * The least that a replicated put costs in Node.js: just enough HTTP/2 for the generator, a synced log, and no
+ * elections, checksums, protobuf or history. Arguments: the log file, the own port, and for the leader the ports of two
+ * followers. It prints a line when it listens.
  */
 import { constants, openSync, write, writeFileSync } from 'node:fs';
 import { type Socket, connect, createServer } from 'node:net';

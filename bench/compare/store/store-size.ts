@@ -1,6 +1,6 @@
 /**
- * Shows how the CPU time and the memory of one member grow with ten times the keys, connections and watchers. It takes ten minutes and
- * 8 GB of memory, and needs `ulimit -n` above 10,000.
+ * Shows how the CPU time and the memory of one member grow with ten times the keys, connections and watchers.
+ * It takes ten minutes and 8 GB of memory, and needs `ulimit -n` above 10,000.
  *
  *     npm run bench -- store-size [--only keys] [--etcd PROGRAM]
  */
@@ -55,7 +55,8 @@ for (const [name, growth] of Object.entries(growths).filter(([each]) => each ===
   for (const count of [growth.size, 10 * growth.size]) {
     const options = { etcd: flags.etcd, env: { ETCD_QUOTA_BACKEND_BYTES: String(8 * 2 ** 30) } };
     const group = await StoreProcesses.start(flags.etcd === undefined ? 'kuorum' : 'etcd', 1, options);
-    const [member, clients] = [group.members[0]!, new Array<StoreClient>()];
+    const member = group.members[0]!;
+    const clients = new Array<StoreClient>();
     try {
       await growth.work(member, count, clients);
       rows[`${count} ${name}`] = usageOf(member);

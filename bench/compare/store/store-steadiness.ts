@@ -1,7 +1,7 @@
 /**
- * Checks that there are no needless elections in a store of three members under full write load, whose disks sometimes take 500 ms for
- * an fsync. Counts changes of the leader, and finds gaps between the heartbeats that followers get. Run:
- * npm run bench -- steadiness [--minutes 10] [--fault '0.2%sleep("500ms")'] [--connections 8] [--streams 16]
+ * Checks that there are no needless elections in a store of three members under full write load, whose disks sometimes
+ * take 500 ms for an fsync. Counts changes of the leader, and finds gaps between the heartbeats that followers get.
+ * Run: npm run bench -- steadiness [--minutes 10] [--fault '0.2%sleep("500ms")'] [--connections 8] [--streams 16]
  *
  * The fault point walBeforeSync of each member (GOFAIL_HTTP) simulates the slow disk. Writes
  * bench/results/steadiness.json.

@@ -38,8 +38,8 @@ const keyOf = (list: readonly unknown[]): string | undefined =>
   });
 
 /**
- * Returns the fields by which runs are compared. Times become `<time>`, lists lose their order, and `aliases` replaces words that differ
- * by chance, such as uids.
+ * Returns the fields by which runs are compared.
+ * Times become `<time>`, lists lose their order, and `aliases` replaces words that differ by chance, such as uids.
  *
  *     status: { conditions: [{ type: 'Ready', at: '2026-01-02T03:04:05Z' }] }   →   status.conditions[Ready].at = "<time>"
  */

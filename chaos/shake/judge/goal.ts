@@ -29,8 +29,9 @@ function reasonOf(object: KubeObject, id: string, ignored: readonly Ignored[]): 
 }
 
 /**
- * The goal of the steps is that each of their custom resources is ready after at least one step. A single step may lead elsewhere on
- * purpose. `states` has the objects at the end of each step so far. Returns a line for each resource that has never been ready.
+ * The goal of the steps is that each of their custom resources is ready after at least one step. A single step may lead
+ * elsewhere on purpose. `states` has the objects at the end of each step so far. Returns a line for each resource that
+ * has never been ready.
  */
 export function missedGoals(
   steps: readonly Step[],

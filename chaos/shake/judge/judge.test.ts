@@ -80,7 +80,8 @@ for (const [name, [first, second, got, texts, acts = []]] of Object.entries(case
 }
 
 void t.test('differencesOf does not ask for an object of a missed step that has a successor', async (t) => {
-  const [old, current] = [object('Job', 'migrate-1'), object('Job', 'migrate-2')];
+  const old = object('Job', 'migrate-1');
+  const current = object('Job', 'migrate-2');
   const clean = runOf([old, secret('x')]);
   const later = runOf([old, current, secret('x')]).steps[1];
   const run = { ...clean, steps: [...clean.steps, later, later] };

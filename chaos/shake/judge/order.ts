@@ -9,7 +9,10 @@ export interface Turn {
   readonly suspect?: { readonly plan: Plan; readonly isNew: boolean };
 }
 
-/** A type with the period 2 gets half as many turns as one with 1. Published bugs of operators are mostly of the first three types. */
+/**
+ * A type with the period 2 gets half as many turns as one with 1.
+ * Published bugs of operators are mostly of the first three types.
+ */
 const periods: Readonly<Record<Fault['type'], number>> = {
   'old-state': 1,
   crash: 1,
@@ -38,7 +41,10 @@ function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
   return (own.length + 1 - earned + lost) * periods[type];
 }
 
-/** Other faults around the subject of a symptom run sooner. The same fault there would likely show the same symptom, and runs later. */
+/**
+ * Other faults around the subject of a symptom run sooner.
+ * The same fault there would likely show the same symptom, and runs later.
+ */
 function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number {
   const suspects = turns.flatMap(({ suspect }) => (suspect?.plan.subject === subject ? [suspect.plan] : []));
   const alike = suspects.filter((plan) => plan.fault.type === fault.type).length;
@@ -52,8 +58,8 @@ const canShare = (a: Fault, b: Fault): boolean =>
   a.type === 'old-state' || lastStepOf(a) < b.step || lastStepOf(b) < a.step;
 
 /**
- * Returns the plans of the next run, in the order of their steps. They have one type, since a restart would hide the damage that another
- * fault has left in the operator's memory.
+ * Returns the plans of the next run, in the order of their steps.
+ * They have one type, since a restart would hide the damage that another fault has left in the operator's memory.
  */
 export function nextTurn(waiting: readonly Plan[], turns: readonly Turn[]): Plan[] {
   const types = (Object.keys(periods) as Fault['type'][]).filter((type) =>

@@ -84,8 +84,8 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
 }
 
 /**
- * Old state is dangerous if it makes the operator delete something that is needed now. So the best moments are those of a step with such
- * a deletion, and the end of the step before. A later step has more to lose.
+ * Old state is dangerous if it makes the operator delete something that is needed now. So the best moments are those of
+ * a step with such a deletion, and the end of the step before. A later step has more to lose.
  */
 function oldStateRank(run: Run, step: number, moment: Moment, of: Watched | undefined, naming: Naming): number {
   const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];

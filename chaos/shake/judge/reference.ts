@@ -37,7 +37,8 @@ function learnChance(chance: Map<string, 'value' | 'presence'>, first: State, ot
     const otherGroup = other.get(id) ?? [];
     if (otherGroup.length !== group.length) continue;
     for (const path of pathsOf(group, otherGroup)) {
-      const [a, b] = [valuesOf(group, path), valuesOf(otherGroup, path)];
+      const a = valuesOf(group, path);
+      const b = valuesOf(otherGroup, path);
       const key = `${id} ${path}`;
       if (a.length !== b.length) chance.set(key, 'presence');
       else if (a.join() !== b.join() && !chance.has(key)) chance.set(key, 'value');
@@ -65,7 +66,10 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
   return { naming, written, states, chance, acts: runs.map(({ acts }) => acts), ignored, reactionMs };
 }
 
-/** Returns lines about the fields that differ by chance, because a race in the operator looks the same. Passwords and certificates are no surprise. */
+/**
+ * Returns lines about the fields that differ by chance, because a race in the operator looks the same.
+ * Passwords and certificates are no surprise.
+ */
 export function uncompared({ chance }: Reference): string[] {
   const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\.|\.caBundle$/.test(key));
   const more = fields.length - uncomparedMax;
@@ -91,7 +95,8 @@ function fieldDifferences(
   wanted: readonly Fields[],
 ): Ranked[] {
   return [...pathsOf(wanted, got)].flatMap((path) => {
-    const [is, should] = [valuesOf(got, path), valuesOf(wanted, path)];
+    const is = valuesOf(got, path);
+    const should = valuesOf(wanted, path);
     const chance = reference.chance.get(`${id} ${path}`);
     const isEqual = chance === 'value' ? is.length === should.length : is.join() === should.join();
     if (isEqual || chance === 'presence' || isIgnored(reference.ignored, id, path)) return [];
@@ -154,8 +159,8 @@ export interface StepRange {
 }
 
 /**
- * True if an object belongs to a state that the operator has not seen, and the last step has made its successor. An operator that misses
- * version 1 rightly makes only `migrate-2`, and not `migrate-1`.
+ * True if an object belongs to a state that the operator has not seen, and the last step has made its successor.
+ * An operator that misses version 1 rightly makes only `migrate-2`, and not `migrate-1`.
  */
 function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string): boolean {
   const [before, missed, last] = [from - 1, to - 1, to].map((step) => states[step]?.[0]);
@@ -164,7 +169,10 @@ function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string
   return [...(last?.keys() ?? [])].some((other) => !missed.has(other) && isSibling(other));
 }
 
-/** Returns how a run differs from the reference at the end of a step, the likeliest cause first. `ranges` ends with that step's. */
+/**
+ * Returns how a run differs from the reference at the end of a step, the likeliest cause first. `ranges` ends with that
+ * step's.
+ */
 export function differencesOf(
   reference: Reference,
   ranges: readonly StepRange[],

@@ -17,7 +17,10 @@ export interface Naming {
 
 export const noNaming: Naming = { stable: new Set(), prefixes: [] };
 
-/** The cluster derives these from other objects or has them from its start, so they count only if the operator writes them. */
+/**
+ * The cluster derives these from other objects or has them from its start, so they count only if the operator writes
+ * them.
+ */
 const derived =
   /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle|ClusterRole|ClusterRoleBinding|CustomResourceDefinition)$/;
 

@@ -17,7 +17,10 @@ export const startUpMs = 1500;
 const lastingChangesMax = 100;
 
 export interface StepFacts {
-  /** `search`: the first run of a plan. `confirm`: its repetition. `observe`: a run without faults that waits for late changes */
+  /**
+   * `search`: the first run of a plan. `confirm`: its repetition. `observe`: a run without faults that waits for late
+   * changes
+   */
   readonly purpose: 'search' | 'confirm' | 'observe';
   readonly quietMs: number;
   /** the time within which the operator reacts to a step without faults */

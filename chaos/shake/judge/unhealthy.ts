@@ -21,12 +21,15 @@ function problemOf(object: KubeObject): string | undefined {
     return `is deleted, but stays; its finalizers are ${metadata.finalizers?.join(', ') ?? 'none'}`;
   }
   if (kind === 'Pod') return podProblem(object);
-  const [wanted, has] = [Number(spec?.['replicas']), Number(status?.['replicas'] ?? 0)];
+  const wanted = Number(spec?.['replicas']);
+  const has = Number(status?.['replicas'] ?? 0);
   const lacksPods = object.apiVersion === 'apps/v1' && spec?.['paused'] !== true && has < wanted;
   return lacksPods ? `has ${has} of ${wanted} pods` : undefined;
 }
 
-/** Returns why a state cannot serve as a reference. Every fault would leave a broken state as broken as it is, and pass. */
+/**
+ * Returns why a state cannot serve as a reference. Every fault would leave a broken state as broken as it is, and pass.
+ */
 export const unhealthy = (objects: readonly KubeObject[]): string[] =>
   objects.flatMap((object) => {
     const problem = problemOf(object);

@@ -70,7 +70,8 @@ export class Injector {
   }
 
   async beforeStep(step: number): Promise<void> {
-    const [fault, stage] = [this.#advance(step, false), this.#stage];
+    const fault = this.#advance(step, false);
+    const stage = this.#stage;
     if (fault === undefined) return;
     if (fault.type === 'stale' && fault.isFromStart) this.#lag(fault.resource);
     if (fault.type === 'missed') {
@@ -82,7 +83,8 @@ export class Injector {
 
   /** Resolves with true if a fault has begun, so that the step must come to rest again. */
   async afterStep(step: number): Promise<boolean> {
-    const [fault, stage] = [this.#advance(step, true), this.#stage];
+    const fault = this.#advance(step, true);
+    const stage = this.#stage;
     if (fault?.type !== 'old-state') return false;
     const { moment, of } = fault;
     const turns = stage.traffic
@@ -108,7 +110,8 @@ export class Injector {
   }
 
   async write(attempt: Attempt, send: Send): Promise<Answer | undefined> {
-    const [fault, { naming, traffic }] = [this.#fault, this.#stage];
+    const fault = this.#fault;
+    const { naming, traffic } = this.#stage;
     if (this.#isInjected || fault?.step !== attempt.step) return (await send()).answer;
     if (fault.type === 'stale') this.#lag(fault.resource);
     const isTarget =
@@ -153,7 +156,8 @@ export class Injector {
   }
 
   #isOld(resource: string): boolean {
-    const [fault, { oldLists }] = [this.#fault, this.#stage.traffic];
+    const fault = this.#fault;
+    const { oldLists } = this.#stage.traffic;
     if (fault?.type !== 'old-state' || this.#oldRevision === undefined) return false;
     return fault.of === undefined ? oldLists.has(resource) : fault.of.resource === resource;
   }
@@ -172,7 +176,8 @@ export class Injector {
   }
 
   #begin(end?: () => unknown): void {
-    const [fault, { note }] = [this.#fault!, this.#stage];
+    const fault = this.#fault!;
+    const { note } = this.#stage;
     this.injected.push(this.#index);
     this.#end = end;
     note(`fault: ${fault.type}${'write' in fault ? ` at ${fault.write.split(':').slice(1).join(' ')}` : ''}`);

@@ -13,7 +13,9 @@ export interface OperatorOptions {
 
 const logCharactersMax = 2 * 1024 * 1024;
 
-/** Our own marks, and the frames of stacks in JavaScript, Java, Go and Python, which would push the error's text out. */
+/**
+ * Our own marks, and the frames of stacks in JavaScript, Java, Go and Python, which would push the error's text out.
+ */
 const noise = /^(\s*$|--- kuorum shake|\s+at |\t\S+\.go:\d|\S+\.\S+\(.*\)$|\s+File ")/;
 
 /** Returns the last lines of a log that tell something. Lines that differ only in numbers stand once. */

@@ -25,7 +25,9 @@ function addressOf(object: KubeObject): string | undefined {
   return isIPv4(address) ? address : '127.0.0.1';
 }
 
-/** Answers a query for `db-0.db.shop.svc` or `db.shop` with the address of the pod or Service that its first word names. */
+/**
+ * Answers a query for `db-0.db.shop.svc` or `db.shop` with the address of the pod or Service that its first word names.
+ */
 export function dnsAnswer(query: Buffer, objects: readonly KubeObject[]): Buffer {
   const { id, questions = [] } = decode(query);
   const { name = '', type } = questions[0] ?? {};
@@ -65,7 +67,10 @@ async function serveNames(address: string, objects: PodPortsOptions['objects']):
   await once(socket.bind(dnsPort, address), 'listening');
 }
 
-/** Serves pods' ports and names until the process ends. It listens on all addresses, so the process must have a network of its own. */
+/**
+ * Serves pods' ports and names until the process ends.
+ * It listens on all addresses, so the process must have a network of its own.
+ */
 export async function servePodPorts(options: PodPortsOptions): Promise<void> {
   try {
     for (const port of new Set(options.ports)) {

@@ -75,7 +75,10 @@ export const failure = (code: number, reason: string, message: string, headers: 
   body: Buffer.from(JSON.stringify(statusOf(code, reason, message))),
 });
 
-/** The API server as the operator sees it, over HTTP/2 and HTTP/1.1. It has no rights of its own: it passes on the operator's token. */
+/**
+ * The API server as the operator sees it, over HTTP/2 and HTTP/1.1.
+ * It has no rights of its own: it passes on the operator's token.
+ */
 export class Proxy {
   intercept: Intercept = (_request, forward) => forward();
   /** called for each request, also for streams */

@@ -16,7 +16,8 @@ const clusterRestsMs = 400;
 const restlessFrom = 5;
 
 /**
- * Measures for how long the operator and the cluster have been quiet. A plain timer would take a busy machine for a quiet operator, so:
+ * Measures for how long the operator and the cluster have been quiet.
+ * A plain timer would take a busy machine for a quiet operator, so:
  *
  *     a change, or a request that is new since the last change     back to 0
  *     a request is under way, or a thread is runnable              time counts at 1/20
@@ -56,14 +57,16 @@ export class QuietTimer {
 
   async tick(): Promise<void> {
     const beganMs = systemClock.monotonicMs();
-    const [plannedMs, withCluster] = [tickMsAfter(this.quietMs), this.quietMs < clusterRestsMs];
+    const plannedMs = tickMsAfter(this.quietMs);
+    const withCluster = this.quietMs < clusterRestsMs;
     await sleep(plannedMs);
     // if this process wakes late, it reads its sockets before it judges
     await setImmediate();
     // one look must not stand for all the time in which the cluster may still work
     const tickMs = withCluster ? plannedMs : systemClock.monotonicMs() - beganMs;
     const { changes } = this.#history;
-    const [before, now] = [this.#seen, { changes: changes.length, ...this.#traffic.counts }];
+    const before = this.#seen;
+    const now = { changes: changes.length, ...this.#traffic.counts };
     this.#seen = now;
     const hasChanged = changes.slice(before.changes).filter((change) => this.#counts(change)).length > 0;
     if (hasChanged) {

@@ -164,7 +164,10 @@ export class Testbed {
     await this.#cluster.stop();
   }
 
-  /** Like a container, each start has an empty folder for temporary files. controller-runtime looks for its certificate there. */
+  /**
+   * Like a container, each start has an empty folder for temporary files. controller-runtime looks for its certificate
+   * there.
+   */
   #newFiles(): void {
     const certificates = join(this.#folder, 'tmp', 'k8s-webhook-server', 'serving-certs');
     rmSync(join(this.#folder, 'tmp'), { recursive: true, force: true, maxRetries: 3 });

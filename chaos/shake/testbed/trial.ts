@@ -221,7 +221,10 @@ export class Trial {
     return differences;
   }
 
-  /** Resolves with the API's refusal, if it stays. A step may need the operator, for its webhooks, finalizers or objects. */
+  /**
+   * Resolves with the API's refusal, if it stays.
+   * A step may need the operator, for its webhooks, finalizers or objects.
+   */
   async #perform(step: Step): Promise<string | undefined> {
     const { history } = this.#testbed;
     const exists = ({ kind, metadata }: Step['objects'][number]): boolean =>
@@ -317,7 +320,10 @@ export class Trial {
     };
   }
 
-  /** Waits for the end of a step of the reference. Throws if it is unhealthy, or if the last step leaves a goal unreached. */
+  /**
+   * Waits for the end of a step of the reference.
+   * Throws if it is unhealthy, or if the last step leaves a goal unreached.
+   */
   async #settleClean(): Promise<Difference[]> {
     const { history, scenario, proxy } = this.#testbed;
     const { timing, lastStep, ignored = [] } = this.#options;

@@ -14,7 +14,10 @@ export type AnswerExec = (pod: string, command: string) => ExecAnswer | undefine
 
 const timeoutMs = 60_000;
 
-/** Serves the operator's upgraded connections. Simulated pods run no commands, so exec gets a canned answer here, or succeeds without output. */
+/**
+ * Serves the operator's upgraded connections.
+ * Simulated pods run no commands, so exec gets a canned answer here, or succeeds without output.
+ */
 export class Tunnels {
   readonly #server: string;
   readonly #ca: string;

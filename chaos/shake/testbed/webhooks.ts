@@ -19,7 +19,10 @@ function portOf({ name, port = 443 }: NonNullable<WebhookClientConfig['service']
   return ports.find((one) => target !== undefined && one.name === target)?.containerPort ?? portDefault;
 }
 
-/** Returns the object with its admission and conversion webhooks pointed at the operator's process, whose certificate is of `ca`. */
+/**
+ * Returns the object with its admission and conversion webhooks pointed at the operator's process, whose certificate is
+ * of `ca`.
+ */
 export function withLocalWebhooks(object: Manifest, setup: readonly Manifest[], ca: string): Manifest {
   if (!/^(\w+WebhookConfiguration|CustomResourceDefinition)$/.test(object.kind)) return object;
   const caBundle = Buffer.from(ca).toString('base64');

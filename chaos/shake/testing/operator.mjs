@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { api, get, inform, workQueue } from './tiny-client.mjs';
 
-const [name, isFixed] = [process.argv[2], process.argv[3] === 'fixed'];
+const name = process.argv[2];
+const isFixed = process.argv[3] === 'fixed';
 const random = () => randomBytes(6).toString('hex');
 const ownedBy = ({ metadata: { name, uid } }) => ({
   ownerReferences: [{ apiVersion: 'example.test/v1', kind: 'Shop', name, uid }],
@@ -27,7 +28,8 @@ const operators = {
     const shop = isFixed ? await get('shops/shop') : cached;
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     for (const number of [0, 1]) {
-      const [path, isWanted] = [`persistentvolumeclaims/shop-${number}`, number < shop?.spec.size];
+      const path = `persistentvolumeclaims/shop-${number}`;
+      const isWanted = number < shop?.spec.size;
       const metadata = { name: `shop-${number}`, ...ownedBy(cached) };
       if (isWanted) await create('persistentvolumeclaims', { metadata, spec });
       else await api('DELETE', path, undefined, 404);

@@ -11,7 +11,10 @@ import { stepsOf, testingFile } from './shake-operator.ts';
 
 const nothing = (): void => {};
 
-/** Returns a function like `shakeOperator`. Its operators take turns in one cluster for each folder of steps, which saves the starts. */
+/**
+ * Returns a function like `shakeOperator`.
+ * Its operators take turns in one cluster for each folder of steps, which saves the starts.
+ */
 export function sharedShaker(t: Test): (operator: string, plans?: readonly string[]) => Promise<ShakeResult> {
   buildOnce();
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-shake-test-'));

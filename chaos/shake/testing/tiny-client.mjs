@@ -55,7 +55,8 @@ export function inform(resource, changed) {
 
 /** Returns a function that asks for a call of `reconcile`. Calls never overlap, and a failed one is repeated. */
 export function workQueue(reconcile) {
-  let [isDirty, isBusy] = [false, false];
+  let isDirty = false;
+  let isBusy = false;
   return async () => {
     isDirty = true;
     if (isBusy) return;

@@ -1,7 +1,10 @@
 import type { HTTPIngressPath, Ingress, IngressBackend, IngressRule } from '../../../api/types/networking-v1.ts';
 import { keyOf } from '../../../client/types.ts';
 
-/** Returns how exactly a rule's host matches: 2 by its name, 1 by `*.`, 0 without a host. Undefined if it is another one. */
+/**
+ * Returns how exactly a rule's host matches: 2 by its name, 1 by `*.`, 0 without a host.
+ * Undefined if it is another one.
+ */
 function hostRank({ host = '' }: Pick<IngressRule, 'host'>, wanted: string): number | undefined {
   const name = host.toLowerCase();
   if (name === '') return 0;

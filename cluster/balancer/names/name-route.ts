@@ -56,8 +56,8 @@ export function localName(host: string | undefined): string | undefined {
 export const isPortItself = (host: string | undefined): boolean => isMachine(hostName(host));
 
 /**
- * True if the request comes from a page of this machine, from one that an Ingress serves at `port`, or from no page. Other pages could misuse
- * their visitors to reach Services.
+ * True if the request comes from a page of this machine, from one that an Ingress serves at `port`, or from no page.
+ * Other pages could misuse their visitors to reach Services.
  */
 export function isLocalOrigin(origin: string | undefined, ingresses: readonly Ingress[], port: number): boolean {
   if (origin === undefined) return true;
@@ -70,8 +70,8 @@ const addressesOf = ({ status }: Ingress | Service): string[] =>
   (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []);
 
 /**
- * Finds an Ingress' controller, which writes the address of its own Service into the status. That can take a minute, so the address in another
- * Ingress of the class counts, too.
+ * Finds an Ingress' controller, which writes the address of its own Service into the status.
+ * That can take a minute, so the address in another Ingress of the class counts, too.
  */
 function controllerOf({ spec, status }: Ingress, { services, ingresses }: NamedObjects): Service | undefined {
   const { ingressClassName } = spec ?? {};
@@ -109,7 +109,10 @@ function ingressRoute(ingresses: readonly Ingress[], host: string, path: string,
 const firstHostOf = ({ spec }: Ingress): string =>
   (spec?.rules?.find(({ host }) => host)?.host ?? '').toLowerCase().replace(/^\*/, 'any');
 
-/** Follows the rules without a host, and default backends. Only a controller knows all its paths, so it gets those that match no rule. */
+/**
+ * Follows the rules without a host, and default backends.
+ * Only a controller knows all its paths, so it gets those that match no rule.
+ */
 function hostlessRoute(name: string, path: string, objects: NamedObjects): NameRoute {
   const hostless = objects.ingresses.filter(
     ({ spec }) => spec?.defaultBackend ?? spec?.rules?.some(({ host }) => !host),

@@ -62,7 +62,10 @@ async function listen(layout: Layout, server: Server, log: Log): Promise<number>
   return current;
 }
 
-/** Lets `server` answer at the same port of ::1, too. Undefined if this machine has no IPv6, or another program uses the port. */
+/**
+ * Lets `server` answer at the same port of ::1, too.
+ * Undefined if this machine has no IPv6, or another program uses the port.
+ */
 const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer | undefined> =>
   new Promise((resolve) => {
     const second = createTcpServer((socket) => void server.emit('connection', socket));

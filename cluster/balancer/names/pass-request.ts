@@ -46,8 +46,8 @@ export const hasBody = ({ headers }: IncomingMessage): boolean =>
   headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 
 /**
- * Passes a request on over `connection`, and its answer back. If there is no answer, rejects without using the response. `host` is the
- * name that the backend expects.
+ * Passes a request on over `connection`, and its answer back.
+ * If there is no answer, rejects without using the response. `host` is the name that the backend expects.
  */
 export async function passRequest(
   incoming: IncomingMessage,

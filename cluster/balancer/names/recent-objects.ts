@@ -9,7 +9,10 @@ import type { NamedObjects } from './name-route.ts';
 /** Follows the objects only while requests come, so names cost nothing until they are used. */
 const idleMs = 120_000;
 
-/** The Services and Ingresses of the cluster. It watches them from the first request until some minutes after the last one. */
+/**
+ * The Services and Ingresses of the cluster.
+ * It watches them from the first request until some minutes after the last one.
+ */
 export class RecentObjects {
   readonly #client: KubeClient;
   readonly #log: Log;

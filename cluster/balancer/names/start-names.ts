@@ -7,7 +7,10 @@ import { nodesOf } from '../sockets/cluster-socket.ts';
 import { serviceDialer } from '../sockets/dial-service.ts';
 import { NamedServices } from './serve-names.ts';
 
-/** Starts the server for names. It connects directly to the API servers, and through the balancer's own port to those added later. */
+/**
+ * Starts the server for names.
+ * It connects directly to the API servers, and through the balancer's own port to those added later.
+ */
 export async function startNames(layout: Layout, port: number, log: Log): Promise<NamedServices> {
   const latest = latestLayout(layout);
   const client = createKubeClient({

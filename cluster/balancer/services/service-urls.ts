@@ -2,7 +2,9 @@ import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import { openAt } from '../../../controllers/cloud/local/open-ports.ts';
 import { isHttps, webPortOf } from './web-port.ts';
 
-/** Protocols that no browser opens, by the first word of a port's appProtocol or name, as in `postgres` or `tcp-admin`. */
+/**
+ * Protocols that no browser opens, by the first word of a port's appProtocol or name, as in `postgres` or `tcp-admin`.
+ */
 const notForBrowsers = /^(tcp|tls|grpc|mongo|mysql|postgres|postgresql|redis|amqp|kafka|mqtt|ldap|smtp|ssh)\b/i;
 
 function urlOf(port: ServicePort, authority: string): string {
@@ -12,14 +14,19 @@ function urlOf(port: ServicePort, authority: string): string {
     : `http://${authority.replace(/:80$/, '')}`;
 }
 
-/** Returns `hello.default.localhost` for the port for browsers, and `metrics.hello.default.localhost` for another one. */
+/**
+ * Returns `hello.default.localhost` for the port for browsers, and `metrics.hello.default.localhost` for another one.
+ */
 function localhostName(service: Service, port: ServicePort): string {
   const { name = '', namespace = '' } = service.metadata ?? {};
   const isMain = port === webPortOf(service);
   return `${isMain ? '' : `${port.name ?? port.port}.`}${name}.${namespace}.localhost`;
 }
 
-/** Returns the port's address on this machine, such as `127.0.0.1:30080`. Other addresses exist only in the nodes' network. */
+/**
+ * Returns the port's address on this machine, such as `127.0.0.1:30080`.
+ * Other addresses exist only in the nodes' network.
+ */
 function addressOf({ spec, status }: Service, { port, nodePort }: ServicePort): string | undefined {
   const balancers = spec?.type === 'LoadBalancer' ? (status?.loadBalancer?.ingress ?? []) : [];
   const balancer = balancers.find(({ ip }) => ip?.startsWith('127.'));
@@ -29,7 +36,10 @@ function addressOf({ spec, status }: Service, { port, nodePort }: ServicePort): 
   return nodePort ? `127.0.0.1:${nodePort}` : undefined;
 }
 
-/** Returns a Service's addresses on this machine, with a line for each TCP port. `namesPort` is undefined if names do not work. */
+/**
+ * Returns a Service's addresses on this machine, with a line for each TCP port. `namesPort` is undefined if names do
+ * not work.
+ */
 export function serviceUrls(service: Service, namesPort: number | undefined): string[] {
   const ports = (service.spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP');
   return ports.flatMap((port) => {

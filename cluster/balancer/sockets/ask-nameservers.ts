@@ -54,7 +54,8 @@ const byTcp: Ask = (query, server) =>
 
 /** Returns a function that reads this machine's current nameservers, which change with its networks. */
 export function nameserversIn(path: string): () => readonly string[] {
-  let [servers, stamp]: [readonly string[], string] = [[], ''];
+  let servers: readonly string[] = [];
+  let stamp: string = '';
   return () => {
     const now = stampOf([path]);
     if (now === stamp) return servers;

@@ -1,7 +1,9 @@
 import { BlockList, isIPv6 } from 'node:net';
 import { familyItems } from '../../../base/net/ip-block.ts';
 
-/** A `real` node has its own network. An `external` one uses a runtime of this machine, which reaches its pods directly. */
+/**
+ * A `real` node has its own network. An `external` one uses a runtime of this machine, which reaches its pods directly.
+ */
 export type NodeKind = 'real' | 'simulated' | 'external';
 
 export interface ClusterNode {
@@ -23,7 +25,10 @@ export interface ClusterRanges {
 /** How an API server reaches an address: through the first running node of a list, from this machine, or not at all. */
 export type ClusterRoute = { readonly nodes: readonly string[] } | 'machine' | { readonly refusal: string };
 
-/** Returns a function that finds addresses in `ranges`, each of which may have both families with a comma between them. It also finds IPv4 addresses in IPv6 form. */
+/**
+ * Returns a function that finds addresses in `ranges`, each of which may have both families with a comma between them.
+ * It also finds IPv4 addresses in IPv6 form.
+ */
 export function addressesIn(...ranges: readonly string[]): (address: string) => boolean {
   const list = new BlockList();
   for (const cidr of ranges.flatMap(familyItems)) {

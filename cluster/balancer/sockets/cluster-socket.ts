@@ -48,7 +48,8 @@ export function serveCluster(first: Layout): Promise<ConnectServer> {
     socket: socketIn(first.runDir, 'cluster'),
     dial: async ({ host, port }) => {
       const layout = latest();
-      const [addresses, nodes] = [await addressesOf(host), nodesOf(layout)];
+      const addresses = await addressesOf(host);
+      const nodes = nodesOf(layout);
       // the link has sockets for them, and refuses simulated pods
       nodes.push(...nodesElsewhere(layout).map((node) => ({ ...node, kind: 'real' as const })));
       for (const { address } of addresses) {

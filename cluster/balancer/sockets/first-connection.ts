@@ -12,8 +12,8 @@ export interface Way {
 const timeoutMs = 1000;
 
 /**
- * Connects by the first way that works, and remembers it. So while a node is cut off, only one connection has to wait. If all ways fail, it
- * rejects with the first way's error.
+ * Connects by the first way that works, and remembers it. So while a node is cut off, only one connection has to wait.
+ * If all ways fail, it rejects with the first way's error.
  */
 export class FirstConnection {
   #lastNode = '';

@@ -1,6 +1,9 @@
 import { networkInterfaces } from 'node:os';
 
-/** Returns the addresses that `network.openOn` means now. Its items are `all`, names of network interfaces, and addresses. */
+/**
+ * Returns the addresses that `network.openOn` means now.
+ * Its items are `all`, names of network interfaces, and addresses.
+ */
 export const outsideAddresses = (openOn: readonly string[], interfaces = networkInterfaces()): string[] =>
   Object.entries(interfaces).flatMap(([name, own = []]) =>
     own

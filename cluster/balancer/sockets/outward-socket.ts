@@ -7,7 +7,10 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { addressesIn } from './cluster-routes.ts';
 import type { ClusterRanges } from './cluster-routes.ts';
 
-/** Ranges that pods must not reach: loopback, links (with the metadata services of clouds), multicast, and invalid destinations. */
+/**
+ * Ranges that pods must not reach: loopback, links (with the metadata services of clouds), multicast, and invalid
+ * destinations.
+ */
 export const neverForPods = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/4', '240.0.0.0/4'];
 
 /** IPv6 addresses that route to an IPv4 address: mapped and compatible ones, and those of NAT64, 6to4 and Teredo. */

@@ -65,8 +65,8 @@ class OpenPorts {
   }
 
   /**
-   * Opens the wanted ports and closes the owner's others. Open connections stay. Resolves with the ports that could not be
-   * opened.
+   * Opens the wanted ports and closes the owner's others. Open connections stay.
+   * Resolves with the ports that could not be opened.
    */
   async set({ ports: wanted, owner = '' }: PortRequest): Promise<PortAnswer> {
     const kept = new Set(wanted.map(placeOf));
@@ -114,7 +114,8 @@ class OpenPorts {
   }
 
   #listen(wanted: HostPort, at: string): Promise<{ close(): void }> {
-    const [{ port, protocol }, id] = [wanted, placeOf(wanted)];
+    const { port, protocol } = wanted;
+    const id = placeOf(wanted);
     return protocol === 'UDP'
       ? listenUdp({ port, host: at }, () => this.#dial(id))
       : listenTcp(port, at, (client) => void this.#pass(client, id));
@@ -125,7 +126,10 @@ class OpenPorts {
     return [host, hostV6, ...(openOn.length > 0 ? outsideAddresses(openOn) : [])];
   }
 
-  /** Opens a port of 127.0.0.1 at these addresses, and at no others. The machine may have no IPv6, or another program may use the port there. */
+  /**
+   * Opens a port of 127.0.0.1 at these addresses, and at no others.
+   * The machine may have no IPv6, or another program may use the port there.
+   */
   async #openBeside({ wanted, servers }: OpenPort, addresses: readonly string[]): Promise<void> {
     if ((wanted.address ?? host) !== host) return;
     for (const [at, server] of servers) if (!addresses.includes(at) && servers.delete(at)) server?.close();
@@ -163,7 +167,9 @@ class OpenPorts {
   }
 }
 
-/** Listens on the ports of this machine that the cluster requests. They stay open while the requesting process restarts. */
+/**
+ * Listens on the ports of this machine that the cluster requests. They stay open while the requesting process restarts.
+ */
 export async function servePorts(
   { runDir }: Pick<Layout, 'runDir'>,
   options: PortSocketOptions,

@@ -6,9 +6,13 @@ import { neverForPods, closedV6 } from './outward-socket.ts';
 
 const link = 'outward';
 /** The link's own addresses, which never leave a machine. */
-const [linkRange, linkAddress, linkGateway] = ['169.254.77.0/24', '169.254.77.2', '169.254.77.1'];
+const linkRange = '169.254.77.0/24';
+const linkAddress = '169.254.77.2';
+const linkGateway = '169.254.77.1';
 /** Both programs answer at link-local addresses. */
-const [linkAddressV6, gatewayOfSlirp, gatewayOfPasta] = ['fd00:a9fe:4d::2', 'fe80::2', 'fe80::1'];
+const linkAddressV6 = 'fd00:a9fe:4d::2';
+const gatewayOfSlirp = 'fe80::2';
+const gatewayOfPasta = 'fe80::1';
 
 export interface UplinkPlan {
   readonly words: readonly string[];
@@ -25,8 +29,8 @@ export interface UplinkSituation {
 }
 
 /**
- * Returns the programs, with arguments, that can connect a network to the outside, the best one first. They never give access to this machine's
- * loopback. pasta needs a machine with a network, and slirp4netns cannot ping IPv6 addresses.
+ * Returns the programs, with arguments, that can connect a network to the outside, the best one first. They never give
+ * access to this machine's loopback. pasta needs a machine with a network, and slirp4netns cannot ping IPv6 addresses.
  */
 export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isInstalled): UplinkPlan[] {
   const slirp = ['--configure', '--mtu=65520', '--disable-host-loopback', '--disable-dns', `--cidr=${linkRange}`];
@@ -73,7 +77,10 @@ table ${family} kuorum-uplink {
   }
 }`;
 
-/** Returns a shell program for the network around all nodes. Forbidden ranges are unreachable, and all other packets leave with the link's address. */
+/**
+ * Returns a shell program for the network around all nodes.
+ * Forbidden ranges are unreachable, and all other packets leave with the link's address.
+ */
 export function routesOutward({ podCidr, serviceCidr, nodeCidr }: ClusterRanges): string {
   const ofCluster = [podCidr, serviceCidr, nodeCidr].flatMap(familyItems);
   const hasIpv6 = ofCluster.some(isV6);

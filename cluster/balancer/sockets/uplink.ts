@@ -20,8 +20,8 @@ kill $reader 2>/dev/null
 exit $code`;
 
 /**
- * Connects the network around all nodes with this machine's for UDP and ping, which `outward-socket.ts` does not carry. It starts a program that uses
- * an ordinary user's sockets, again for each new network of the nodes.
+ * Connects the network around all nodes with this machine's for UDP and ping, which `outward-socket.ts` does not carry.
+ * It starts a program that uses an ordinary user's sockets, again for each new network of the nodes.
  */
 export class Uplink {
   readonly #layout: Layout;

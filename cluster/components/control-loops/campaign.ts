@@ -21,9 +21,14 @@ import { leadInThread } from './lead-in-thread.ts';
 import { witnessOf } from './replica-witness.ts';
 import type { ControlLoopTask } from './task.ts';
 
-/** The Lease is long, because each renewal is a write on all replicas. Replicas notice a dead holder sooner, so only other programs wait this long. */
+/**
+ * The Lease is long, because each renewal is a write on all replicas.
+ * Replicas notice a dead holder sooner, so only other programs wait this long.
+ */
 const writtenLeaseMs = 60_000;
-/** The probe is rare, because the watched API server is in the same process, and the witness notices a failure sooner. */
+/**
+ * The probe is rare, because the watched API server is in the same process, and the witness notices a failure sooner.
+ */
 const probeAfterSilenceMs = 30_000;
 
 function electionTimes(
@@ -87,7 +92,10 @@ const candidates: readonly Candidate[] = [
   { loop: 'scheduler', user: 'scheduler', lease: 'kube-scheduler' },
 ];
 
-/** Campaigns for the Lease in the main thread, which is always responsive, and works in another thread while it holds the Lease. `servers` begins with the nearest. */
+/**
+ * Campaigns for the Lease in the main thread, which is always responsive, and works in another thread while it holds
+ * the Lease. `servers` begins with the nearest.
+ */
 async function campaign(
   { loop, user, lease }: Candidate,
   layout: Layout,

@@ -7,7 +7,10 @@ import type { LoopMonitor } from './loop-monitor.ts';
 import { ownProgram } from '../../state/layout/own-program.ts';
 import type { ControlLoopTask, ThreadMessage } from './task.ts';
 
-/** Returns the loader of dist/control-loops.cjs. Threads always use the build, even if the process runs from its sources. */
+/**
+ * Returns the loader of dist/control-loops.cjs.
+ * Threads always use the build, even if the process runs from its sources.
+ */
 const builtThread = (): string => join(dirname(ownProgram().file), '..', 'bin', 'run-bundle.cjs');
 
 /** V8 would let the space for new objects grow to 48 MB, of which control loops need little. */
@@ -24,8 +27,8 @@ export interface ThreadOptions {
 }
 
 /**
- * Runs a control loop in a separate thread until `signal` ends its term, so that its computations never delay heartbeats and answers
- * of this process. Resolves when the thread has ended, and rejects if it ends by itself.
+ * Runs a control loop in a separate thread until `signal` ends its term, so that its computations never delay
+ * heartbeats and answers of this process. Resolves when the thread has ended, and rejects if it ends by itself.
  */
 export async function leadInThread(task: ControlLoopTask, signal: AbortSignal, options: ThreadOptions): Promise<void> {
   const { graceMs, log, file = builtThread() } = options;

@@ -7,7 +7,9 @@ import { stateOf } from '../../processes/processes.ts';
 
 /** The share of a Lease's duration after which a holder without a connection has stopped its work. */
 const silentShare = 0.7;
-/** A change of the store's leader takes up to three election timeouts, until the new leader has heard from the others. */
+/**
+ * A change of the store's leader takes up to three election timeouts, until the new leader has heard from the others.
+ */
 const silentElections = 3;
 
 export interface WitnessOptions {
@@ -24,8 +26,8 @@ export interface WitnessOptions {
 }
 
 /**
- * Tells whether the holders of Leases still work. The store's members hear from each other three times a second, and the operating
- * system knows which processes run.
+ * Tells whether the holders of Leases still work.
+ * The store's members hear from each other three times a second, and the operating system knows which processes run.
  */
 export class ReplicaWitness implements LeaseWitness {
   readonly #options: WitnessOptions;

@@ -20,7 +20,9 @@ interface Noted {
 const withoutEmpty = (values: Readonly<Record<string, string | number | undefined>>): Attributes =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== '')) as Attributes;
 
-/** Returns an event as a log, with the attributes that the Collector's own receiver of events (`k8s_events`) gives it. */
+/**
+ * Returns an event as a log, with the attributes that the Collector's own receiver of events (`k8s_events`) gives it.
+ */
 export function eventLog(event: Event): LogGroup {
   const { metadata, involvedObject: object, source = {} } = event;
   const at = event.eventTime ?? event.lastTimestamp ?? event.firstTimestamp ?? metadata.creationTimestamp ?? '';

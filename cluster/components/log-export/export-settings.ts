@@ -58,8 +58,8 @@ function urlOf({ endpoint }: ClusterConfig['otlp'], environment: Environment): s
 }
 
 /**
- * Returns where the cluster sends its logs. cluster.yaml and flags override the environment. Undefined if nobody has named a collector.
- * Throws an Error that names an invalid variable.
+ * Returns where the cluster sends its logs. cluster.yaml and flags override the environment.
+ * Undefined if nobody has named a collector. Throws an Error that names an invalid variable.
  */
 export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Environment): ExportSettings | undefined {
   if (otlp.endpoint === '' && isDisabled(environment)) return undefined;

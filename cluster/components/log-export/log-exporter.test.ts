@@ -36,7 +36,9 @@ type Answer = (response: ServerResponse) => void;
 
 /** Takes logs like a collector, after the answers that a test wants first. */
 async function startReceiver(t: Test) {
-  const [texts, resources, first]: [string[], Set<string>, Answer[]] = [[], new Set(), []];
+  const texts: string[] = [];
+  const resources: Set<string> = new Set();
+  const first: Answer[] = [];
   const take = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const chunks: Buffer[] = [];
     for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);

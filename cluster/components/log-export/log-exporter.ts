@@ -54,8 +54,8 @@ interface Batch {
 }
 
 /**
- * Reads new lines from the files of all logs and delivers them. The files are the buffer: while the collector does not answer, nothing is
- * read. Lines that are deleted in the meantime are counted.
+ * Reads new lines from the files of all logs and delivers them. The files are the buffer: while the collector does not
+ * answer, nothing is read. Lines that are deleted in the meantime are counted.
  */
 export class LogExporter {
   readonly #options: ExporterOptions;
@@ -139,7 +139,8 @@ export class LogExporter {
   async #collect(): Promise<Batch> {
     const batch: Batch = { groups: [], positions: new Map(), bytes: 0, isCut: false };
     const changed = this.#found.filter(({ id }) => {
-      const [position, seen] = [this.#positions.get(id), this.#seen.get(id)];
+      const position = this.#positions.get(id);
+      const seen = this.#seen.get(id);
       return seen !== undefined && (position?.file !== seen.file || position.offset !== seen.size);
     });
     for (let i = 0; i < changed.length && batch.bytes < batchBytesMax; i++) {

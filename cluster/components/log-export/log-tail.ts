@@ -53,8 +53,8 @@ interface Place {
 }
 
 /**
- * Returns where reading continues. The last file may have been renamed, and a later rotation compresses it. Logs of components are copied and
- * then emptied.
+ * Returns where reading continues. The last file may have been renamed, and a later rotation compresses it.
+ * Logs of components are copied and then emptied.
  */
 function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Place {
   const fits = (each: string): boolean => {

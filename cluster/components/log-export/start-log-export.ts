@@ -12,7 +12,10 @@ import { exportSettingsOf } from './export-settings.ts';
 const restartMs = 10_000;
 const stopMs = 3000;
 
-/** Sends the cluster's logs to a collector, if the user names one. Runs in a thread, because it must not delay connections. */
+/**
+ * Sends the cluster's logs to a collector, if the user names one.
+ * Runs in a thread, because it must not delay connections.
+ */
 export function startLogExport(layout: Layout, log: Log): Part[] {
   try {
     const settings = exportSettingsOf(layout.config.otlp, process.env);

@@ -53,10 +53,8 @@ export async function serveMetrics(
   monitors: LoopMonitors,
   log: Log,
 ): Promise<Part> {
-  const [pair, { ca }] = [
-    await servingPair(layout, 'apiserver', log),
-    await renewedPair(layout, 'apiserver', log, 'ca'),
-  ];
+  const pair = await servingPair(layout, 'apiserver', log);
+  const { ca } = await renewedPair(layout, 'apiserver', log, 'ca');
   const access = new MetricsAccess({ servers: [replica.apiUrl], ca }, systemClock);
   const secure = (monitor: LoopMonitor): Server => {
     // most clusters are never asked for metrics

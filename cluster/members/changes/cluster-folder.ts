@@ -32,7 +32,10 @@ export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
   return dataDir === folder && isDefault && !keepsData(folder) && hasStateHome() ? freeDataDir(folder) : dataDir;
 }
 
-/** Gives the copy of a project its own copy of the cluster. Nodes start anew, and users' kubeconfigs stay with the original. */
+/**
+ * Gives the copy of a project its own copy of the cluster.
+ * Nodes start anew, and users' kubeconfigs stay with the original.
+ */
 async function copyCluster(folder: string, original: string, say: Say): Promise<void> {
   const from = dataBehind(folder);
   const copy = async (): Promise<void> => {
@@ -62,7 +65,8 @@ async function copyCluster(folder: string, original: string, say: Say): Promise<
 }
 
 /**
- * Does work that may create the cluster, while no other command changes it. Leaves nothing behind if the work creates none.
+ * Does work that may create the cluster, while no other command changes it.
+ * Leaves nothing behind if the work creates none.
  */
 export async function withClusterFolder<T>(
   place: ClusterFolder,

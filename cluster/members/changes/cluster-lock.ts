@@ -23,7 +23,8 @@ async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): P
     try {
       return await lockDataDir(dataDir);
     } catch (error) {
-      // commands that only stop components must work on a full disk. Others fail at their first write with a clear error
+      // commands that only stop components must work on a full disk.
+      // Others fail at their first write with a clear error
       if (error instanceof DiskError) return { release: () => Promise.resolve() };
       if (!(error instanceof DataDirLockedError)) throw error;
       if (!isTold) waiting(error.pid);
@@ -42,8 +43,8 @@ async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): P
 }
 
 /**
- * Does `work` while no other command changes the cluster in `dataDir`. Otherwise two commands could both see that a replica
- * does not run, and start it twice. It takes over the lock of a dead process.
+ * Does `work` while no other command changes the cluster in `dataDir`. Otherwise two commands could both see that a
+ * replica does not run, and start it twice. It takes over the lock of a dead process.
  */
 export async function withClusterLock<T>(
   dataDir: string,
@@ -62,7 +63,10 @@ export async function withClusterLock<T>(
   }
 }
 
-/** Like `withClusterLock`, for an existing cluster. It first finishes the work of an interrupted command, and reports that to `say`. */
+/**
+ * Like `withClusterLock`, for an existing cluster.
+ * It first finishes the work of an interrupted command, and reports that to `say`.
+ */
 export async function changeCluster<T>(dataDir: string, change: (layout: Layout) => Promise<T>, say: Say): Promise<T> {
   loadState(dataDir); // check first, because the lock would create a missing folder
   return withClusterLock(dataDir, async () => {

@@ -5,8 +5,9 @@ import type { Layout } from '../../state/layout/layout.ts';
 import type { Say } from '../set-aside.ts';
 
 /**
- * The current change of all replicas, in <data-dir>/unfinished.json. The command writes the file before the first step and deletes it
- * after the last. If it is interrupted, the next command finishes the change, because half of it would leave replicas of two clusters. Steps can repeat.
+ * The current change of all replicas, in <data-dir>/unfinished.json. The command writes the file before the first step
+ * and deletes it after the last. If it is interrupted, the next command finishes the change, because half of it would
+ * leave replicas of two clusters. Steps can repeat.
  */
 export type Work =
   | { readonly kind: 'restore' }

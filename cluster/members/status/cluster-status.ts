@@ -31,7 +31,10 @@ import { hasRouter } from '../../processes/own-components.ts';
 import { stateOf, stopReasonOf } from '../../processes/processes.ts';
 import type { RunState } from '../../processes/processes.ts';
 
-/** The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions only add fields. Sizes are in bytes, and times in RFC 3339. */
+/**
+ * The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions only add fields.
+ * Sizes are in bytes, and times in RFC 3339.
+ */
 export interface ClusterStatus {
   readonly name: string;
   readonly dataDir: string;
@@ -53,7 +56,10 @@ export interface ClusterStatus {
   readonly lastLeaderChange: LeaderChange | null;
   /** the current pulls of images for this user's clusters */
   readonly pulls: readonly PullProgress[];
-  /** the process that connects this machine with the others. This and the next two are absent for a cluster of one machine */
+  /**
+   * the process that connects this machine with the others.
+   * This and the next two are absent for a cluster of one machine
+   */
   readonly link?: ProcessStatus;
   readonly machines?: readonly MachineStatus[];
   /** says which losses of machines the cluster survives now */
@@ -101,9 +107,14 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly health: 'healthy' | 'degraded' | 'unreachable' | 'stopped' | 'paused';
   readonly problems: readonly string[];
   readonly apiReady: boolean;
-  /** the replacement of its member because of damage; null if there was none in the last day, and no old data is left */
+  /**
+   * the replacement of its member because of damage; null if there was none in the last day, and no old data is left
+   */
   readonly healing: HealingStatus | null;
-  /** why it cannot start with its data, and the command that repairs that; the command is null if it heals. Null without damage */
+  /**
+   * why it cannot start with its data, and the command that repairs that; the command is null if it heals.
+   * Null without damage
+   */
   readonly damage: { readonly cause: string; readonly repair: string | null } | null;
   /** a change of its member that is under way, or was interrupted; absent otherwise */
   readonly change?: 'joins' | 'leaves';
@@ -135,8 +146,8 @@ export interface NodeStatus extends ProcessStatus {
 /** Long enough for a busy machine, on which a TLS handshake alone may take a second. */
 const askTimeoutMs = 3000;
 /**
- * Agents that repeated readiness checks share. Without them, each check would cost a TLS handshake and read the authority's
- * certificate, which slows down the start that we wait for.
+ * Agents that repeated readiness checks share. Without them, each check would cost a TLS handshake and read the
+ * authority's certificate, which slows down the start that we wait for.
  */
 const agents = new Map<string, Agent>();
 
@@ -148,7 +159,10 @@ function agentFor(ca: string): Agent {
   return agent;
 }
 
-/** Asks /readyz of the API server at `port`, which may be the balancer's. Resolves with the answer's text if it is not ready. */
+/**
+ * Asks /readyz of the API server at `port`, which may be the balancer's.
+ * Resolves with the answer's text if it is not ready.
+ */
 export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
   const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));
   return new Promise((resolve) => {

@@ -32,8 +32,8 @@ export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): st
 }
 
 /**
- * Tells why this machine must not change its keys from `before` to `wanted` now; undefined if it may. A reload can wait for a silent machine
- * before it drops a key. A start cannot, because all machines may be down.
+ * Tells why this machine must not change its keys from `before` to `wanted` now; undefined if it may.
+ * A reload can wait for a silent machine before it drops a key. A start cannot, because all machines may be down.
  */
 export function keyChangeObstacle(
   before: KeyHashes,

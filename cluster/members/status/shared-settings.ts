@@ -34,7 +34,10 @@ export function sharedSettingsOf({ config, replicas }: Layout): Record<string, s
   return Object.fromEntries(values.map(([key, value]) => [key, textOf(key, value) || 'not set']));
 }
 
-/** The hashes of the keys that decrypt a resource, by names such as `secrets.` and `*.apps`. The first one also encrypts. */
+/**
+ * The hashes of the keys that decrypt a resource, by names such as `secrets.` and `*.apps`.
+ * The first one also encrypts.
+ */
 export type KeyHashes = Readonly<Record<string, readonly string[]>>;
 
 /** Stands for the provider `identity`. */

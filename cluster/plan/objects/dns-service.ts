@@ -16,7 +16,10 @@ const ports = [
   { name: 'dns-tcp', port: 53, protocol: 'TCP' },
 ];
 
-/** Returns undefined if the object exists, or if another one has its address, such as the Service of a user's own CoreDNS. */
+/**
+ * Returns undefined if the object exists, or if another one has its address, such as the Service of a user's own
+ * CoreDNS.
+ */
 const created = <T>(creation: Promise<T>): Promise<T | undefined> =>
   creation.catch((error: unknown) => {
     if (isAlreadyExists(error) || isInvalid(error)) return undefined;
@@ -24,8 +27,8 @@ const created = <T>(creation: Promise<T>): Promise<T | undefined> =>
   });
 
 /**
- * Creates the Service of the cluster's nameserver. Without a selector it routes to the nameserver of `kuorum up`. With one, as in
- * CoreDNS' manifests, it routes to the selected pods.
+ * Creates the Service of the cluster's nameserver. Without a selector it routes to the nameserver of `kuorum up`.
+ * With one, as in CoreDNS' manifests, it routes to the selected pods.
  */
 export async function ensureDnsService(client: KubeClient, layout: Layout): Promise<void> {
   const { apiAddresses, dnsServiceAddresses: clusterIPs } = layout;

@@ -88,7 +88,8 @@ async function evictAll(client: KubeClient, names: readonly string[], options: D
     const graceMs = deletionGracePeriodSeconds * 1000;
     return clock.nowMs() > correct(uid, Date.parse(deletionTimestamp) - graceMs) + graceMs + confirmationMs;
   };
-  let [fewest, progressAtMs] = [Infinity, 0];
+  let fewest = Infinity;
+  let progressAtMs = 0;
   for (;;) {
     const { items } = await client.resource(pods).list({ omitManagedFields: true });
     const left = items.filter((pod) => drained.has(pod.spec?.nodeName ?? '') && mustLeave(pod) && !isOverdue(pod));
@@ -96,7 +97,8 @@ async function evictAll(client: KubeClient, names: readonly string[], options: D
     const refused = new Map<string, string>();
     const staying = left.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
     await pLimit(requestsMax).map(staying, async (pod) => {
-      const [key, reason] = [keyOf(pod), await evict(client, pod)];
+      const key = keyOf(pod);
+      const reason = await evict(client, pod);
       if (reason === undefined) return say?.(`evicted ${key}${controllerOf(pod) ? '' : '; no controller replaces it'}`);
       refused.set(key, reason);
       if (!told.has(key)) say?.(`waiting to evict ${key}: ${reason}`);
@@ -111,8 +113,8 @@ async function evictAll(client: KubeClient, names: readonly string[], options: D
 }
 
 /**
- * Cordons the nodes, evicts their pods as their disruption budgets allow, and waits until these have ended. It needs only the API, so the nodes
- * may be on any machine. If it fails, the nodes take pods again.
+ * Cordons the nodes, evicts their pods as their disruption budgets allow, and waits until these have ended.
+ * It needs only the API, so the nodes may be on any machine. If it fails, the nodes take pods again.
  */
 export async function drainNodes(
   client: KubeClient,

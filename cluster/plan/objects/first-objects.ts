@@ -13,7 +13,9 @@ const pauseMs = 1_000;
 
 const mayWorkLater = (error: unknown): boolean => error instanceof ApiError && (error.code === 0 || error.code >= 500);
 
-/** Repeats a step while the API server does not answer it: the first seconds of a cluster are hard on a slow machine. */
+/**
+ * Repeats a step while the API server does not answer it: the first seconds of a cluster are hard on a slow machine.
+ */
 export async function untilAnswered(step: () => Promise<void>, clock = systemClock): Promise<void> {
   const endMs = clock.monotonicMs() + timeoutMs;
   for (;;) {

@@ -10,8 +10,8 @@ import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 
 /**
- * A backup has the objects of volumes, but not their files. If it was restored into another folder, this copies the volumes from where
- * they were made. Nodes report the volumes that are not there either.
+ * A backup has the objects of volumes, but not their files. If it was restored into another folder, this copies the
+ * volumes from where they were made. Nodes report the volumes that are not there either.
  */
 export async function copyRestoredVolumes(
   client: KubeClient,
@@ -20,7 +20,8 @@ export async function copyRestoredVolumes(
 ): Promise<void> {
   const folder = join(layout.dataDir, 'node-volumes');
   for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {
-    const [name = '', from = ''] = [metadata?.name, spec?.hostPath?.path];
+    const name = metadata?.name ?? '';
+    const from = spec?.hostPath?.path ?? '';
     // anybody who may create volumes chooses the path, so copy only from folders of volumes
     const isOurs = metadata?.annotations?.[provisionedBy] === localProvisioner && basename(from) === name;
     if (!isOurs || !/\/(node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.test(from)) continue;

@@ -55,7 +55,9 @@ function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, st
   );
 }
 
-/** True if watchers must see a deletion and a new object, because they cannot undo what they did for the current one. */
+/**
+ * True if watchers must see a deletion and a new object, because they cannot undo what they did for the current one.
+ */
 function isOther(key: string, now: StoredValue, before: StoredValue): boolean {
   const current = objectOf(now);
   const wanted = objectOf(before);

@@ -71,7 +71,10 @@ export class Snapshots {
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
   }
 
-  /** Waits until the cluster has started and its controllers rest, and returns its objects. `controllers` is as in `--controllers`. */
+  /**
+   * Waits until the cluster has started and its controllers rest, and returns its objects. `controllers` is as in
+   * `--controllers`.
+   */
   async take(controllers: readonly string[]): Promise<StoredState> {
     const running = chosenControllers(controllers, controllerNames);
     const untilMs = systemClock.monotonicMs() + startedWithinMs;
@@ -131,7 +134,8 @@ export class Snapshots {
 
   async #untilQuiet(): Promise<void> {
     const beganMs = systemClock.monotonicMs();
-    let [changedMs, last] = [beganMs, 0];
+    let changedMs = beganMs;
+    let last = 0;
     for (;;) {
       const { revision } = await this.#store.range({ key: '/registry/health', countOnly: true });
       const nowMs = systemClock.monotonicMs();

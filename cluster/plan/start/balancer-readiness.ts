@@ -11,7 +11,9 @@ const accepts = (port: number): Promise<boolean> =>
     probe.once('connect', () => done(true)).once('error', () => done(false));
   });
 
-/** Returns why clients cannot connect to the balancer with this pid. Undefined if they can, even without an API server. */
+/**
+ * Returns why clients cannot connect to the balancer with this pid. Undefined if they can, even without an API server.
+ */
 export async function balancerReadiness(port: number, pid: number | undefined): Promise<string | undefined> {
   if (!(await accepts(port))) return `port ${port} takes no connections`;
   const owner = portOwner(port);

@@ -11,7 +11,10 @@ import { haltsOf } from '../../processes/fleet.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';
 import { apiReadiness } from '../../members/status/cluster-status.ts';
 
-/** Returns why the node is not ready, or undefined. Its status may be that of an earlier kubelet, so the kubelet must answer, too. */
+/**
+ * Returns why the node is not ready, or undefined.
+ * Its status may be that of an earlier kubelet, so the kubelet must answer, too.
+ */
 export async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
   try {
     const { status } = await client.resource<Node>(nodes).get(name);
@@ -39,7 +42,10 @@ async function fleetReadiness(layout: Layout, client: KubeClient): Promise<strin
   }
 }
 
-/** Returns a check for the components of a cluster that start together. It tells why one is not ready, or returns undefined. */
+/**
+ * Returns a check for the components of a cluster that start together.
+ * It tells why one is not ready, or returns undefined.
+ */
 export function readinessChecks(layout: Layout, client: KubeClient): (name: string) => Promise<string | undefined> {
   let isServed = layout.config.machines !== undefined; // other machines have API servers
   const noted = new Set<string>();

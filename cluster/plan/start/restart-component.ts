@@ -23,7 +23,10 @@ const healthyWithinMs = 60_000;
 const pauseMs = 200;
 const graceMs = 10_000;
 
-/** True if the replica's API server is ready, and its member votes and follows a leader. A ready API server may use another member. */
+/**
+ * True if the replica's API server is ready, and its member votes and follows a leader.
+ * A ready API server may use another member.
+ */
 async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean> {
   if ((await apiReadiness(layout, replica.apiPort, askTimeoutMs)) !== undefined) return false;
   if (!hasOwnStore(layout.config)) return true;
@@ -39,7 +42,10 @@ export async function healthyOf(layout: Layout, replicas: readonly ReplicaPlace[
   return asked.filter((_, i) => answers[i]).map(({ name }) => name);
 }
 
-/** Returns the replicas that vote according to the store. None on a single machine, whose roles say that, and without a majority. */
+/**
+ * Returns the replicas that vote according to the store.
+ * None on a single machine, whose roles say that, and without a majority.
+ */
 export async function votingInStore(layout: Layout): Promise<string[]> {
   if (layout.config.machines === undefined || layout.replicas.length === 0) return [];
   const members = await new StoreAdmin(layout, askTimeoutMs).list().catch(() => []);
@@ -59,7 +65,10 @@ async function untilDispensable(layout: Layout, name: string): Promise<void> {
   }
 }
 
-/** Refuses if a running node cannot see this program. It has its own /tmp and /run, with only the folders that it needed at its start. */
+/**
+ * Refuses if a running node cannot see this program.
+ * It has its own /tmp and /run, with only the folders that it needed at its start.
+ */
 export function checkNodesSeeProgram(layout: Layout): void {
   for (const { name } of layout.nodes) {
     const { pid } = namespacesOf(layout).initOf(name);
@@ -73,7 +82,10 @@ export function checkNodesSeeProgram(layout: Layout): void {
   }
 }
 
-/** Ends a running component and starts it with this program. A node's containers keep running. Without `lease`, it accepts an outage. */
+/**
+ * Ends a running component and starts it with this program. A node's containers keep running.
+ * Without `lease`, it accepts an outage.
+ */
 export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
   const isReplica = layout.replicas.some((replica) => replica.name === name);
   if (lease !== undefined && (isReplica || name === linkName)) {

@@ -22,7 +22,10 @@ export interface RestarterOptions {
   readonly say: (line: string) => void;
 }
 
-/** Resolves when a command may have turned restarts on: it has saved the settings, or started a link. Resolves at once if it cannot watch. */
+/**
+ * Resolves when a command may have turned restarts on: it has saved the settings, or started a link.
+ * Resolves at once if it cannot watch.
+ */
 async function untilCommand({ dataDir, runDir }: Layout, isOn: () => boolean, ending: AbortSignal): Promise<void> {
   const done = new AbortController();
   const { signal } = done;
@@ -34,7 +37,10 @@ async function untilCommand({ dataDir, runDir }: Layout, isOn: () => boolean, en
   done.abort();
 }
 
-/** Starts components again that ended by themselves. Several processes may do that, because each takes the cluster's lock. */
+/**
+ * Starts components again that ended by themselves.
+ * Several processes may do that, because each takes the cluster's lock.
+ */
 export function componentRestarter(first: Layout, { covers, isService = false, say }: RestarterOptions): Part {
   const latest = latestLayout(first);
   const delays = new RestartDelays();

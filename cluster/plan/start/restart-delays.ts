@@ -10,7 +10,10 @@ interface Crashes {
   lastSeenMs: number;
 }
 
-/** Decides when crashed components start again: after 1 s, and after twice as long for each further crash, up to two minutes. */
+/**
+ * Decides when crashed components start again: after 1 s, and after twice as long for each further crash, up to two
+ * minutes.
+ */
 export class RestartDelays {
   readonly #crashes = new Map<string, Crashes>();
 

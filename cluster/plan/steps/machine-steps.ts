@@ -26,7 +26,10 @@ async function happensSoon(isDone: () => boolean): Promise<boolean> {
   return false;
 }
 
-/** No start may wait long for other machines, because they may wait for a person. The components become ready when a majority answers. */
+/**
+ * No start may wait long for other machines, because they may wait for a person.
+ * The components become ready when a majority answers.
+ */
 export const meetMachines: StepKind = {
   text: () => 'connect to a majority of the machines',
   async perform(_, { layout, starts }) {
@@ -40,7 +43,10 @@ export const meetMachines: StepKind = {
   },
 };
 
-/** The remover's link plans and performs the removal, because a machine that leaves loses the store midway. `steps` is its plan. */
+/**
+ * The remover's link plans and performs the removal, because a machine that leaves loses the store midway. `steps` is
+ * its plan.
+ */
 export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: readonly string[] }> = {
   text: ({ remover, gone, steps }) =>
     [`let ${remover.name} remove ${gone.name}`, ...steps.map((step) => `        - ${step}`)].join('\n'),

@@ -36,7 +36,9 @@ export const reserve: StepKind<{ replicas: readonly string[] }> = {
   perform: ({ replicas }, { layout }) => replicas.forEach((name) => setReplicaRole(layout, name, 'joins')),
 };
 
-/** Heals `known`, and the replicas that found damage as they started. If that fails, adds the reason to their faults. */
+/**
+ * Heals `known`, and the replicas that found damage as they started. If that fails, adds the reason to their faults.
+ */
 export const heal: StepKind<{ known: readonly string[] }> = {
   text: ({ known }) => `heal ${known.length === 0 ? 'any replica that finds its data damaged' : list(known)}`,
   async perform(_, run, report) {
@@ -100,8 +102,8 @@ async function recordHealing({ layout, client, options, say }: Run, name: string
 }
 
 /**
- * Promotes learners when all have caught up, so that the store has an even number of voters only for a moment. On several machines, a
- * newcomer stays a learner until a link has chosen it.
+ * Promotes learners when all have caught up, so that the store has an even number of voters only for a moment.
+ * On several machines, a newcomer stays a learner until a link has chosen it.
  */
 export const promote: StepKind<{ replicas: readonly string[]; isChosen?: true }> = {
   changesMembers: true,
@@ -169,7 +171,8 @@ export const remove: StepKind<Removal> = {
     const place = placeOf(layout, replica);
     const admin = new StoreAdmin(layout);
     const member = memberOf(await admin.list(), place);
-    // `kuorum up` starts a replica that leaves, because the others may need its vote. One without its data must never vote again
+    // `kuorum up` starts a replica that leaves, because the others may need its vote.
+    // One without its data must never vote again
     if (data !== 'elsewhere' && damage === undefined && !(replica in damagesOf(layout))) {
       setReplicaRole(layout, replica, 'leaves');
       await endClients(layout, replica);

@@ -1,4 +1,7 @@
-/** A command in the model. It gets its steps from the real planner, and yields wherever a fault or another command can come between. */
+/**
+ * A command in the model.
+ * It gets its steps from the real planner, and yields wherever a fault or another command can come between.
+ */
 import { UserError } from '../../../base/user-error.ts';
 import { otherMachines, ownMachine, withOnlyOwnReplicas } from '../../state/config/machine-table.ts';
 import type { MachineTable } from '../../state/config/machine-table.ts';

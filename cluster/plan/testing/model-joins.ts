@@ -23,7 +23,10 @@ export class ModelJoins {
     this.#random = random;
   }
 
-  /** Types `kuorum join` on a new machine, or again on one that has. Returns the machine if it is admitted, and must start now. */
+  /**
+   * Types `kuorum join` on a new machine, or again on one that has.
+   * Returns the machine if it is admitted, and must start now.
+   */
   attempt(inviter: Host, trace: string[]): Host | undefined {
     const world = this.#world;
     if (world.hosts.length >= hostsMax || inviter.replicas.length === 0 || isOut(inviter) || !world.storeOf(inviter))

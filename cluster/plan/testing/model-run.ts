@@ -1,4 +1,7 @@
-/** One seeded run of the model: random commands and faults, then a calm. docs/internals/machines.md has the rules that it checks. */
+/**
+ * One seeded run of the model: random commands and faults, then a calm. docs/internals/machines.md has the rules that
+ * it checks.
+ */
 import { type Random, seededRandom } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { isVoting, otherMachines, ownMachine } from '../../state/config/machine-table.ts';

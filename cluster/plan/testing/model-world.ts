@@ -1,6 +1,7 @@
 /**
- * A model of machines, their links and the store, for the test of the rules for commands. The store commits at once on all members that
- * its leader reaches; Raft itself is the simulator's job. All decisions come from the product's pure functions.
+ * A model of machines, their links and the store, for the test of the rules for commands. The store commits at once on
+ * all members that its leader reaches; Raft itself is the simulator's job. All decisions come from the product's pure
+ * functions.
  */
 import { isRecoveredFrom, isVoting, otherMachines, ownMachine } from '../../state/config/machine-table.ts';
 import type { Machine, MachineTable, Machines } from '../../state/config/machine-table.ts';

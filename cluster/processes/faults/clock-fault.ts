@@ -14,7 +14,10 @@ export function shiftClockAsTold(): void {
   }
 }
 
-/** Calls `action` at each SIGUSR2, after which the file must be read again. The returned function ends this. Threads get no signals. */
+/**
+ * Calls `action` at each SIGUSR2, after which the file must be read again. The returned function ends this.
+ * Threads get no signals.
+ */
 export function onClockFault(action: () => void): () => void {
   if (shiftFile === '') return () => {};
   process.on('SIGUSR2', action);

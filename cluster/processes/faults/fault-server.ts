@@ -58,8 +58,8 @@ export const addressFile = 'fault-points.addr';
 
 /**
  * Returns a member's platform. With `GOFAIL_HTTP=host:port` it serves the fault points, and writes the real address to
- * `<dataDir>/fault-points.addr` (several processes with one environment use port 0). While `isCutOff` returns true, the member gets no
- * messages from the others and sends none.
+ * `<dataDir>/fault-points.addr` (several processes with one environment use port 0).
+ * While `isCutOff` returns true, the member gets no messages from the others and sends none.
  */
 export async function memberPlatformWithFaults(
   dataDir: () => string,

@@ -90,7 +90,10 @@ interface Connection {
   readonly pipes: readonly [Pipe, Pipe];
 }
 
-/** The link from one replica to another. A member opens the connections on which it sends, so each direction has its own link. */
+/**
+ * The link from one replica to another.
+ * A member opens the connections on which it sends, so each direction has its own link.
+ */
 export class LinkProxy {
   readonly #server: Server;
   readonly #targetPort: number;

@@ -53,8 +53,8 @@ function systemText(error: NodeJS.ErrnoException & { dest?: string }): string | 
 }
 
 /**
- * Explains errors of the machine with the next step for the user, such as a full disk, a folder without access, or a native module that
- * does not load. Undefined for other errors, which need their stack trace.
+ * Explains errors of the machine with the next step for the user, such as a full disk, a folder without access, or a
+ * native module that does not load. Undefined for other errors, which need their stack trace.
  */
 export function machineErrorText(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;

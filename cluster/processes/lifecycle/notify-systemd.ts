@@ -2,14 +2,19 @@ import { execFile } from 'node:child_process';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/user-error.ts';
 
-/** Returns the socket, and removes it from the environment, so that child processes do not send messages for this one. */
+/**
+ * Returns the socket, and removes it from the environment, so that child processes do not send messages for this one.
+ */
 function takeSocket(): string | undefined {
   const path = process.env['NOTIFY_SOCKET'];
   delete process.env['NOTIFY_SOCKET'];
   return path === '' ? undefined : path;
 }
 
-/** Sends from this process itself, because a unit without `NotifyAccess=all` accepts only messages from its main process. */
+/**
+ * Sends from this process itself, because a unit without `NotifyAccess=all` accepts only messages from its main
+ * process.
+ */
 async function sendFromHere(path: string, text: string): Promise<void> {
   const { DgramSocket } = await import('node-unix-socket');
   const socket = new DgramSocket();

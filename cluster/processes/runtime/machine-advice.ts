@@ -1,4 +1,7 @@
-/** Causes and fixes for what a trial found. Kuorum never changes the machine itself, and no advice removes or weakens anything if there is another way. */
+/**
+ * Causes and fixes for what a trial found.
+ * Kuorum never changes the machine itself, and no advice removes or weakens anything if there is another way.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { installCommand } from '../../../base/system/install-command.ts';
 import { isInstalled } from '../../../base/system/programs.ts';
@@ -54,7 +57,8 @@ export function missingPrograms(machine: MachineFacts): Lack | undefined {
     ...missing.map(([program]) => `${program} is not installed`),
   ];
   const packages = [
-    // crun refuses cgroup v1 beside v2. The package runc replaces Docker's own, but a machine without any runc has no Docker
+    // crun refuses cgroup v1 beside v2.
+    // The package runc replaces Docker's own, but a machine without any runc has no Docker
     ...(hasRuntime ? [] : [hasCgroupV2(machine) ? 'crun' : 'runc']),
     ...missing.map(([, name]) => name),
     ...(isRoot || has('newuidmap') ? [] : ['uidmap']),

@@ -2,7 +2,10 @@ import { isInstalled } from '../../../base/system/programs.ts';
 import { installCommand } from '../../../base/system/install-command.ts';
 import type { Lack } from './machine-advice.ts';
 
-/** Returns the features that real pods lack if this machine has neither nft nor iptables. Running nodes notice an installation within seconds. */
+/**
+ * Returns the features that real pods lack if this machine has neither nft nor iptables.
+ * Running nodes notice an installation within seconds.
+ */
 export function networkLack(has = isInstalled): Lack | undefined {
   if (has('nft') || has('iptables')) return undefined;
   const what =

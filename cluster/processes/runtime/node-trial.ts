@@ -68,7 +68,10 @@ async function loadRules(families: readonly IpFamily[]): Promise<RefusedRules[]>
   return refused;
 }
 
-/** Does what pods need, with the kubelet's and the proxy's own code. It leaves mounts and rules behind, so it runs in a node for this purpose. */
+/**
+ * Does what pods need, with the kubelet's and the proxy's own code.
+ * It leaves mounts and rules behind, so it runs in a node for this purpose.
+ */
 export async function runNodeTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   if (process.env[trialVariable] === undefined)
     throw new UserError('this command changes the firewall, so only `kuorum doctor` runs it, in a node');

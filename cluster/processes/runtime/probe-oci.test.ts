@@ -2,7 +2,8 @@ import t from 'tap';
 import { probeOci } from './probe-oci.ts';
 
 const debian = ['ip', 'unshare', 'nsenter', 'mount', 'tar', 'crun', 'newuidmap', 'nft', 'script'];
-const [v2, systemd] = ['/sys/fs/cgroup/cgroup.controllers', '/run/systemd/system'];
+const v2 = '/sys/fs/cgroup/cgroup.controllers';
+const systemd = '/run/systemd/system';
 const appArmor = { 'kernel.apparmor_restrict_unprivileged_userns': '1' };
 const refusal = 'unshare: unshare failed: Operation not permitted';
 const nftRefuses = { program: 'nft', reason: 'nft: no fib' };

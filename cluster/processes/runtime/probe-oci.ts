@@ -41,7 +41,10 @@ function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   return trial;
 }
 
-/** Starts a node for a trial, which mounts six layers, loads the rules for Services of these families, and runs a container. */
+/**
+ * Starts a node for a trial, which mounts six layers, loads the rules for Services of these families, and runs a
+ * container.
+ */
 export async function probeOci(
   families: readonly IpFamily[] = ['IPv4'],
   machine = advice.thisMachine,

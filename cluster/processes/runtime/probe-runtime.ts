@@ -76,7 +76,8 @@ export async function runtimeProblem(endpoint: string): Promise<RuntimeProblem |
       if (condition === undefined) return { message: `it does not report ${type}` };
       return condition.status ? undefined : condition;
     };
-    const [runtime, network] = [lacks('RuntimeReady'), lacks('NetworkReady')];
+    const runtime = lacks('RuntimeReady');
+    const network = lacks('NetworkReady');
     if (runtime !== undefined)
       return problem(`the runtime is not ready: ${runtime.message}`, 'Check the log of the runtime');
     if (network === undefined) return undefined;

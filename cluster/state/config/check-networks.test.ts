@@ -16,7 +16,8 @@ void t.test('checkNetworks refuses ranges that share addresses, by name', (t) =>
   t.throws(check('127.0.0.0/16', '10.0.0.0/16'), /serviceCidr .* overlaps 127/);
   t.throws(check('10.96.0.0/30', '10.244.0.0/16'), /serviceCidr .* too small/);
   t.throws(check('10.96.0.0/16', '10.244.0.0/23', 5), /podCidr .* too small for 5 nodes/);
-  const [service, pod] = ['10.96.0.0/16', '10.244.0.0/16'] as const;
+  const service = '10.96.0.0/16';
+  const pod = '10.244.0.0/16';
   t.throws(check(service, pod, 2, '10.96.1.0/24'), /nodeCidr .* and network\.serviceCidr .* overlap/);
   t.throws(check(service, pod, 2, '10.0.0.0/8'), /nodeCidr .* overlap/);
   t.throws(check(service, pod, 6, '10.95.0.0/29'), /nodeCidr .* too small for 6 nodes/);
@@ -55,10 +56,8 @@ void t.test('nodes get a free range if cluster.yaml names none', (t) => {
 
 void t.test('default ranges have the same families as a chosen one', (t) => {
   const network = (source: string) => parseClusterConfig(`network: {${source}}`, 'c').network;
-  const [v4, v6] = [
-    { podCidr: '10.244.0.0/16', serviceCidr: '10.96.0.0/16' },
-    { podCidr: 'fd00:10:244::/56', serviceCidr: 'fd00:10:96::/112' },
-  ];
+  const v4 = { podCidr: '10.244.0.0/16', serviceCidr: '10.96.0.0/16' };
+  const v6 = { podCidr: 'fd00:10:244::/56', serviceCidr: 'fd00:10:96::/112' };
   t.match(network(''), v4);
   t.hasStrict(network('serviceCidr: "fd01::/112"'), { ...v6, serviceCidr: 'fd01::/112' });
   t.hasStrict(network('podCidr: ["fd01::/56", 10.1.0.0/16]'), {

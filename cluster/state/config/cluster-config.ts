@@ -43,7 +43,8 @@ function refuse(reading: Reading, node: Node | undefined | null, problem: string
 }
 
 /** Aliases can multiply a small file, or form a circle. */
-const [valuesMax, depthMax] = [100_000, 10];
+const valuesMax = 100_000;
+const depthMax = 10;
 
 function writtenOf(node: unknown, reading: Reading, depth = 0): Written {
   const target = isAlias(node) ? reading.targets.get(node) : node;
@@ -121,7 +122,9 @@ function resolve(document: Document, reading: Reading): void {
   });
 }
 
-/** Reads a cluster.yaml. Errors have the form `file:line: reason`. `given` receives the names of the keys that it sets. */
+/**
+ * Reads a cluster.yaml. Errors have the form `file:line: reason`. `given` receives the names of the keys that it sets.
+ */
 export function parseClusterConfig(source: string, path: string, given: string[] = []): ClusterConfig {
   const lines = new LineCounter();
   const reading: Reading = { path, lines, targets: new Map(), given, values: 0 };

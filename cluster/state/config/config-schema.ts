@@ -282,6 +282,8 @@ export const configSchema = {
 
 type ValuesOf<S> = { readonly [K in keyof S]: S[K] extends { readonly fallback: infer T } ? T : ValuesOf<S[K]> };
 export type ClusterConfig = ValuesOf<typeof configSchema> & {
-  /** no key of cluster.yaml; absent for a cluster of one machine. The table then says which replicas and nodes run here */
+  /**
+   * no key of cluster.yaml; absent for a cluster of one machine. The table then says which replicas and nodes run here
+   */
   readonly machines?: Machines | undefined;
 };

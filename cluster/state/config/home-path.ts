@@ -1,7 +1,10 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** Returns an absolute path. `~` and `~/x` refer to the user's home folder, because shells expand them only at the start of a word. */
+/**
+ * Returns an absolute path. `~` and `~/x` refer to the user's home folder, because shells expand them only at the start
+ * of a word.
+ */
 export function homePath(path: string, base = '.'): string {
   const match = /^~(?:[/\\](.*))?$/.exec(path);
   return match === null ? resolve(base, path) : join(process.env['HOME'] || homedir(), match[1] ?? '');

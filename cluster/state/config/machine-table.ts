@@ -131,7 +131,10 @@ const recoveryLead = 1_000_000;
 export const isRecoveredFrom = (before: MachineTable, after: MachineTable): boolean =>
   after.version - before.version > recoveryLead / 2;
 
-/** Returns the table after `kuorum recover`. The other machines with replicas are out, because their logs have other histories. */
+/**
+ * Returns the table after `kuorum recover`.
+ * The other machines with replicas are out, because their logs have other histories.
+ */
 export function withOnlyOwnReplicas(table: Machines, atMs: number): Machines {
   const lost = otherMachines(table).filter(({ replicas }) => replicas.length > 0);
   const lostKeys = lost.map(({ key }) => key);

@@ -66,8 +66,8 @@ export function completeNetwork<N extends NetworkRanges>(network: N): N {
 }
 
 /**
- * Returns the network with these ranges for pods or Services. Its other ranges stay if they have the same families. The nodes' range moves
- * if the user did not choose it.
+ * Returns the network with these ranges for pods or Services. Its other ranges stay if they have the same families.
+ * The nodes' range moves if the user did not choose it.
  */
 export function withRanges<N extends NetworkRanges>(
   network: N,

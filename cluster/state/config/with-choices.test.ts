@@ -7,7 +7,8 @@ import type { Choices } from './with-choices.ts';
 
 const networkOf = (source: string, choices: Choices): ClusterConfig['network'] =>
   withChoices(parseClusterConfig(source, 'c'), choices, 'flags', true).network;
-const [v4, dual] = ['network: {serviceCidr: 10.96.0.0/16, podCidr: 10.244.0.0/16}', '10.1.0.0/16,fd01::/56'];
+const v4 = 'network: {serviceCidr: 10.96.0.0/16, podCidr: 10.244.0.0/16}';
+const dual = '10.1.0.0/16,fd01::/56';
 
 void t.test('ranges in flags override those of cluster.yaml, and the others follow their families', (t) => {
   t.hasStrict(networkOf(v4, { clusterCidr: dual }), {

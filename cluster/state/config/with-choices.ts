@@ -25,8 +25,8 @@ export interface Choices {
 export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
 /**
- * Returns the configuration with these choices. Throws a UserError that names an invalid choice or its flag. `isNew` is true if no
- * cluster uses the configuration yet, so that its ranges may change.
+ * Returns the configuration with these choices. Throws a UserError that names an invalid choice or its flag. `isNew` is
+ * true if no cluster uses the configuration yet, so that its ranges may change.
  */
 export function withChoices(
   base: ClusterConfig,

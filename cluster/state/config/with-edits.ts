@@ -20,15 +20,18 @@ const choiceOf: Readonly<Record<string, keyof Choices>> = {
 };
 
 /**
- * Returns the cluster's configuration with the keys that its file has added, changed or lost since `before`. Older versions did not note
- * the file; then a value that a flag may have given stays.
+ * Returns the cluster's configuration with the keys that its file has added, changed or lost since `before`.
+ * Older versions did not note the file; then a value that a flag may have given stays.
  */
 export function withEdits(existing: ClusterConfig, before: KeyValues | undefined, now: Description): ClusterConfig {
   const known = before ?? Object.fromEntries(Object.entries(now.given).filter(([key]) => key in choiceOf));
   return withValues(existing, valuesOf(now.config, changedKeys(known, now.given)));
 }
 
-/** Returns texts such as `--nodes 3 (the file has 2)` for the file's keys that neither hold nor are overridden by `choices`. */
+/**
+ * Returns texts such as `--nodes 3 (the file has 2)` for the file's keys that neither hold nor are overridden by
+ * `choices`.
+ */
 export function keptFromFlags(config: ClusterConfig, given: KeyValues, choices: Choices): string[] {
   const text = (value: unknown): string => String(value).replace(/^embedded$/, 'simulated');
   return changedKeys(valuesOf(config, Object.keys(given)), given).flatMap((key) => {

@@ -14,7 +14,10 @@ import { decodeSegmentHeader, segmentHeaderBytes } from '../../../raft/runtime/w
  */
 export type FolderContent = 'cluster' | 'member' | 'part' | 'etcd' | 'other';
 
-/** Files that may lie beside the data. `fixtures` has the certificates of --auto-tls, and `lost+found` belongs to the file system. */
+/**
+ * Files that may lie beside the data. `fixtures` has the certificates of --auto-tls, and `lost+found` belongs to the
+ * file system.
+ */
 const besideData =
   /^\.|^(lost\+found|fixtures|pki|certs?|tls|ssl|conf|config|logs?|run)$|\.(crt|cer|pem|key|pub|csr|ya?ml|json|conf|cfg|ini|env|log|txt|md|sock|pid|addr|tmp)$|^lock\./;
 
@@ -60,7 +63,8 @@ const isEtcdMember = (folder: string): boolean =>
   (existsSync(join(folder, 'snap', 'db')) || (isFolder(join(folder, 'wal')) && !isOurLog(join(folder, 'wal'))));
 
 function isMember(folder: string, names: readonly string[]): boolean {
-  const [raft, store] = [names.includes('raft'), names.includes('store')];
+  const raft = names.includes('raft');
+  const store = names.includes('store');
   if (!raft && !store) return names.includes('version.json');
   return (!raft || isRaft(join(folder, 'raft'))) && (!store || isStore(join(folder, 'store')));
 }

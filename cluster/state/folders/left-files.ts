@@ -8,8 +8,8 @@ const ofNode = /^(kubelet|log|run|tmp|cni-config|cni-plugins)$/;
 const ofVolumes = /^pvc-/;
 
 /**
- * Returns the folders that `rm -r` by an ordinary user has left of a cluster, because users of containers own files in them. Returns none if the
- * folder holds anything else.
+ * Returns the folders that `rm -r` by an ordinary user has left of a cluster, because users of containers own files in
+ * them. Returns none if the folder holds anything else.
  */
 export function leftFolders(dataDir: string): string[] {
   const names = namesIn(dataDir);

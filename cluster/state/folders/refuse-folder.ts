@@ -31,7 +31,9 @@ function takeOver(folder: string, options: BootstrapOptions): string {
   return words.map(shellQuote).join(' ');
 }
 
-/** Returns the advice to convert the same database for all members, because each etcd wrote its own at another moment. */
+/**
+ * Returns the advice to convert the same database for all members, because each etcd wrote its own at another moment.
+ */
 const sameForAll = ({ initialCluster }: BootstrapOptions): string =>
   Object.keys(initialCluster).length === 1
     ? ''
@@ -63,7 +65,10 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
   return `${dir} contains other files (${namesOf(dir)}). Use an empty or new folder`;
 }
 
-/** Returns a warning if there is unused data of an etcd. Kuorum 0.1.0 created its own store beside such data, and continues to use that. */
+/**
+ * Returns a warning if there is unused data of an etcd.
+ * Kuorum 0.1.0 created its own store beside such data, and continues to use that.
+ */
 export function unusedData(folder: string, options: BootstrapOptions): string | undefined {
   const dir = resolve(folder);
   if (contentOf(dir) !== 'member' || etcdFolderOf(dir) !== dir) return undefined;

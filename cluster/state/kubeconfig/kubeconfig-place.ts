@@ -13,7 +13,10 @@ export function kubeconfigPaths(environment: NodeJS.ProcessEnv = process.env): s
   return [...new Set(paths.map((path) => resolve(path)))];
 }
 
-/** Returns the file to write, like kubectl and kind: the first one that exists, or the last. Earlier files override later ones. */
+/**
+ * Returns the file to write, like kubectl and kind: the first one that exists, or the last.
+ * Earlier files override later ones.
+ */
 export const placeToWrite = (paths: readonly string[]): string =>
   paths.find((path) => existsSync(path)) ?? paths.at(-1) ?? '';
 

@@ -90,7 +90,10 @@ function write(document: Document, source: string): string {
   return document.toString(isJson ? { ...style, defaultStringType: 'QUOTE_DOUBLE' } : style);
 }
 
-/** Returns the other cluster's entry that a merge would overwrite. Undefined if the names are free or belong to this cluster. */
+/**
+ * Returns the other cluster's entry that a merge would overwrite.
+ * Undefined if the names are free or belong to this cluster.
+ */
 export function takenBy(
   source: string,
   { name, server }: Pick<KubeconfigEntry, 'name' | 'server'>,
@@ -101,7 +104,8 @@ export function takenBy(
   if (cluster !== undefined && address !== server) return `the cluster at ${address ?? 'no address'}`;
   for (const context of listOf(document, 'contexts').items) {
     if (!isMap(context)) continue;
-    const [called, itsCluster] = [String(context.get('name')), textAt(context, 'context', 'cluster')];
+    const called = String(context.get('name'));
+    const itsCluster = textAt(context, 'context', 'cluster');
     if (called === name && itsCluster !== name) return `a context of the cluster ${itsCluster ?? '""'}`;
     const sharesUser = textAt(context, 'context', 'user') === userOf(name) && itsCluster !== name;
     if (sharesUser) return `the user ${userOf(name)} of the context ${called}`;
@@ -109,7 +113,9 @@ export function takenBy(
   return undefined;
 }
 
-/** Adds or updates the entry in `source`, and makes it the current context. Everything else stays, including comments. */
+/**
+ * Adds or updates the entry in `source`, and makes it the current context. Everything else stays, including comments.
+ */
 export function mergeEntry(source: string, entry: KubeconfigEntry): string {
   const document = read(source);
   const { name, server, authority } = entry;

@@ -57,7 +57,8 @@ void t.test('a merged cluster follows a renewal, and leaves when it is deleted',
 });
 
 void t.test('kubeconfigPaths equal kubectl’s, and the first existing file is written', (t) => {
-  const [first, second] = [join(dir, 'first'), join(dir, 'second')];
+  const first = join(dir, 'first');
+  const second = join(dir, 'second');
   t.strictSame(kubeconfigPaths({ HOME: '/home/me' }), ['/home/me/.kube/config']);
   const paths = kubeconfigPaths({ KUBECONFIG: `${first}::${second}:${first}` });
   t.strictSame(paths, [first, second]);
@@ -70,7 +71,8 @@ void t.test('kubeconfigPaths equal kubectl’s, and the first existing file is w
 void t.test('changeKubeconfig writes through a link, does not wait, and leaves no lock', (t) => {
   const folder = join(dir, 'linked');
   mkdirSync(folder);
-  const [real, link] = [join(folder, 'real'), join(folder, 'config')];
+  const real = join(folder, 'real');
+  const link = join(folder, 'config');
   writeFileSync(real, 'a: b\n');
   symlinkSync(real, link);
   t.equal(

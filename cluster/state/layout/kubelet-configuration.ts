@@ -61,7 +61,10 @@ function checked(text: string, folder: string, runtime: string): Document {
   return { ...document, staticPodPath };
 }
 
-/** Returns the KubeletConfiguration of `nodes.kubeletConfig` with `flags.kubelet` over it. Undefined if the cluster has neither. */
+/**
+ * Returns the KubeletConfiguration of `nodes.kubeletConfig` with `flags.kubelet` over it.
+ * Undefined if the cluster has neither.
+ */
 export function readKubeletConfiguration({ nodes, flags }: ClusterConfig): Document | undefined {
   const { kubeletConfig: path, runtime } = nodes;
   const read = (): Document => checked(yamlText(readFileSync(path)), dirname(path), runtime);

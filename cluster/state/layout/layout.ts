@@ -76,7 +76,10 @@ function replicaPlace(config: ClusterConfig, number: number): ReplicaPlace {
   };
 }
 
-/** Returns the n-th node's part of the pods' range: 10.244.0.0/16, 2 → 10.244.2.0/24. Nodes share a range that cannot be divided. */
+/**
+ * Returns the n-th node's part of the pods' range: 10.244.0.0/16, 2 → 10.244.2.0/24.
+ * Nodes share a range that cannot be divided.
+ */
 export const podCidrOf = (ranges: string, number: number): string =>
   familyItems(ranges)
     .map((cidr) => {

@@ -3,7 +3,10 @@ import { familiesOf } from '../config/network-ranges.ts';
 
 const loopbacks = { IPv4: '127.0.0.1', IPv6: '::1' } as const;
 
-/** Returns the loopback addresses of a node in this machine's network: one for each family of its pods that the machine supports. */
+/**
+ * Returns the loopback addresses of a node in this machine's network: one for each family of its pods that the machine
+ * supports.
+ */
 export function loopbacksFor(podCidr: string): string[] {
   const own = Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address));
   const found = familiesOf(podCidr)

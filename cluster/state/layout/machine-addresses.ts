@@ -23,7 +23,8 @@ export function addressesOf(name: string, families: readonly string[], interface
 }
 
 /**
- * Returns this machine's main addresses, as kubelets report them: one for each family of the pods. Returns none if the machine has no network.
+ * Returns this machine's main addresses, as kubelets report them: one for each family of the pods.
+ * Returns none if the machine has no network.
  */
 export function machineAddresses(podCidr: string): string[] {
   let routes: string;

@@ -17,8 +17,8 @@ export interface OwnProgram {
 }
 
 /**
- * Returns the `kuorum` command, which starts a cluster's processes. It is this program if that is the command, also if it runs from its
- * sources. If the cluster belongs to another program, such as a test, it is the installed command.
+ * Returns the `kuorum` command, which starts a cluster's processes. It is this program if that is the command, also if
+ * it runs from its sources. If the cluster belongs to another program, such as a test, it is the installed command.
  */
 export function ownProgram(): OwnProgram {
   const started = process.argv[1] ?? '';
@@ -26,7 +26,9 @@ export function ownProgram(): OwnProgram {
   return isKuorum ? { file: started, flags: process.execArgv } : { file: installed, flags: [] };
 }
 
-/** Identifies the installed files of Kuorum and Node.js. It changes with each installation, even of the same version. */
+/**
+ * Identifies the installed files of Kuorum and Node.js. It changes with each installation, even of the same version.
+ */
 export const ownBuild = (): string => stampOf([join(root, 'dist', 'kuorum.cjs'), process.execPath]);
 
 /** Returns the folders that a node must see to run this program. */

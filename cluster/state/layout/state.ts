@@ -172,7 +172,8 @@ export function loadState(dataDir: string): Layout {
 
 /** Returns a function that reads the current layout, because `kuorum scale` changes replicas and nodes. */
 export function latestLayout(first: Layout): () => Layout {
-  let [layout, stamp] = [first, ''];
+  let layout = first;
+  let stamp = '';
   return () => {
     const now = stampOf([first.stateFile, tableFileOf(first.dataDir)]);
     if (now !== stamp) [layout, stamp] = [findState(first.dataDir) ?? layout, now];

@@ -5,7 +5,10 @@ import { messageOf } from '../../../base/user-error.ts';
 import { type Layout, type ReplicaPlace, everyPlace } from './layout.ts';
 import { foundersOf } from './state.ts';
 
-/** Returns the flags that name a member's peers. The founders never change, even if members are replaced, added or removed. */
+/**
+ * Returns the flags that name a member's peers.
+ * The founders never change, even if members are replaced, added or removed.
+ */
 export function storeFlagsOf(
   layout: Layout,
   { name, peerUrl }: ReplicaPlace,

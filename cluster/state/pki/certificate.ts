@@ -49,7 +49,10 @@ export interface Validity {
   readonly toMs: number;
 }
 
-/** This machine's clock may be wrong. So a certificate is also valid at all times at which the one that it replaces still was or would be. */
+/**
+ * This machine's clock may be wrong.
+ * So a certificate is also valid at all times at which the one that it replaces still was or would be.
+ */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);
   const fromMs = Math.min(now - backdateMs, replaced?.fromMs ?? Infinity);
@@ -96,7 +99,10 @@ async function readIssuer(ca: KeyPair): Promise<Issuer> {
   };
 }
 
-/** The parsed authorities. A cluster's start issues a dozen certificates, and parsing takes a third of the time for each. */
+/**
+ * The parsed authorities.
+ * A cluster's start issues a dozen certificates, and parsing takes a third of the time for each.
+ */
 const issuers = new WeakMap<KeyPair, Promise<Issuer>>();
 
 function issuerOf(ca: KeyPair): Promise<Issuer> {

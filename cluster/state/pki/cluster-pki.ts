@@ -11,8 +11,8 @@ import type { KeyPair, Subject, Validity } from './certificate.ts';
 const caDays = 3650;
 
 /**
- * There are three authorities, because clients of the API server must not have access to the store, and only the API servers
- * may tell an extension API server the user of a request.
+ * There are three authorities, because clients of the API server must not have access to the store, and only the API
+ * servers may tell an extension API server the user of a request.
  */
 const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
 export type CaName = (typeof caNames)[number];
@@ -131,7 +131,10 @@ export function clockWarning({ pkiDir }: Layout): string | undefined {
   return `This machine's clock shows ${now.toISOString()}, but the cluster was created on ${validFrom}. It works as soon as the clock is right`;
 }
 
-/** True if less than a third of the certificate's life remains, or if its start is in the future, its names have changed, or another authority signed it. */
+/**
+ * True if less than a third of the certificate's life remains, or if its start is in the future, its names have
+ * changed, or another authority signed it.
+ */
 function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject: Subject, days: number): boolean {
   const { fromMs: from, toMs: to } = validityOf(certificate);
   const life = Math.min(to - from, days * dayMs);
@@ -189,17 +192,24 @@ export function dueLeaves(layout: Layout): string[] {
   return Object.entries(leavesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
 }
 
-/** Returns the certificates that this machine must make, and `sa` for the keys of tokens. A worker's link renews its own. Writes nothing. */
+/**
+ * Returns the certificates that this machine must make, and `sa` for the keys of tokens.
+ * A worker's link renews its own. Writes nothing.
+ */
 export function dueCertificates(layout: Layout): string[] {
   if (layout.replicas.length === 0) return [];
-  const [dir, leaves] = [layout.pkiDir, dueLeaves(layout)];
+  const dir = layout.pkiDir;
+  const leaves = dueLeaves(layout);
   // a full disk or a power failure may have damaged the second file
   const hasTokenKeys =
     existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;
   return hasTokenKeys ? leaves : [...leaves, 'sa'];
 }
 
-/** Creates missing certificates and renews old ones. Returns their names. With `isDurable`, the files are durable when it resolves. */
+/**
+ * Creates missing certificates and renews old ones. Returns their names.
+ * With `isDurable`, the files are durable when it resolves.
+ */
 export async function ensurePki(
   layout: Layout,
   isDurable = true,

@@ -8,7 +8,10 @@ import { readPair } from './cluster-pki.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** Returns the key in the form that k3s also writes. Java clients take `BEGIN PRIVATE KEY` for an RSA key, so an EC key must name its type. */
+/**
+ * Returns the key in the form that k3s also writes.
+ * Java clients take `BEGIN PRIVATE KEY` for an RSA key, so an EC key must name its type.
+ */
 function clientKey(pem: string): string {
   const key = createPrivateKey(pem);
   return key.asymmetricKeyType === 'ec' ? key.export({ type: 'sec1', format: 'pem' }).toString() : pem;

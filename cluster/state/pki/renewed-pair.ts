@@ -12,7 +12,9 @@ export function pairPaths({ pkiDir }: Layout, name: string, ca?: CaName): TlsPat
   return { cert: file(`${name}.crt`), key: file(`${name}.key`), ca: ca && file(`${ca}.crt`) };
 }
 
-/** Reads a certificate of the cluster and its key. `current` always returns the newest. `ca` is the authority to trust. */
+/**
+ * Reads a certificate of the cluster and its key. `current` always returns the newest. `ca` is the authority to trust.
+ */
 export const renewedPair = (layout: Layout, name: string, log: Log, ca?: CaName): ReturnType<typeof tlsFromFiles> =>
   tlsFromFiles(pairPaths(layout, name, ca), log);
 

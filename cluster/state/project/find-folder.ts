@@ -39,7 +39,10 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
   return { folder, file, description, isDefault: folder === join(project, '.kuorum') };
 }
 
-/** Returns the cluster of a folder above. The search ends at the top of a Git repository, below the home, and at folders of other users. */
+/**
+ * Returns the cluster of a folder above.
+ * The search ends at the top of a Git repository, below the home, and at folders of other users.
+ */
 function folderAbove(): FoundFolder | undefined {
   for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {
     const project = dirname(below);
@@ -65,10 +68,16 @@ function folderOfKubeconfig(): FoundFolder | undefined {
   return folder === undefined ? undefined : { folder, isDefault: false };
 }
 
-/** How far a command looks if the current folder has no cluster. Commands that create or destroy data do not follow KUBECONFIG. */
+/**
+ * How far a command looks if the current folder has no cluster.
+ * Commands that create or destroy data do not follow KUBECONFIG.
+ */
 export type Search = 'here' | 'project' | 'anywhere';
 
-/** Returns the folder that the flags name. Else that of the current folder's cluster, of KUBECONFIG, or of a project above. */
+/**
+ * Returns the folder that the flags name.
+ * Else that of the current folder's cluster, of KUBECONFIG, or of a project above.
+ */
 export function findFolder({ dataDir, file }: ClusterPlace, search: Search): FoundFolder {
   if (dataDir !== undefined) return { folder: homePath(dataDir), isDefault: false };
   if (file !== undefined) return folderOfFile(file, dirname(homePath(file)));

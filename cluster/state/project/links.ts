@@ -1,5 +1,6 @@
 /**
- * A project's `.kuorum` has no keys and no files of containers, which git, image builds and file watchers would meet. It has only
+ * A project's `.kuorum` has no keys and no files of containers, which git, image builds and file watchers would meet.
+ * It has only
  *
  *     .gitignore
  *     cluster.json → ~/.local/state/kuorum/clusters/shop-1a2b3c/cluster.json
@@ -28,7 +29,9 @@ export const isLink = (path: string): boolean => lstatSync(path, { throwIfNoEntr
 const linksIn = (folder: string): string[] =>
   namesIn(folder).filter((name) => isOfCluster(name) && isLink(join(folder, name)));
 
-/** Gives the folder a link for each file of the cluster, and no others. That of `cluster.json` may come before its file. */
+/**
+ * Gives the folder a link for each file of the cluster, and no others. That of `cluster.json` may come before its file.
+ */
 export function linkTo(dataDir: string, folder: string): void {
   makeFolderSync(folder, 0o755);
   ignoreInGit(folder, true);

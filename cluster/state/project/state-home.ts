@@ -31,7 +31,10 @@ export function hasStateHome(): boolean {
   }
 }
 
-/** Returns a name such as `shop-1a2b3c` for /home/me/shop/.kuorum. It is short, because the paths of sockets have a limit. */
+/**
+ * Returns a name such as `shop-1a2b3c` for /home/me/shop/.kuorum.
+ * It is short, because the paths of sockets have a limit.
+ */
 function nameFor(folder: string): string {
   const word = basename(basename(folder) === '.kuorum' ? dirname(folder) : folder).replace(/[^\w-]/g, '');
   return `${word.slice(0, 16) || 'cluster'}-${createHash('sha256').update(folder).digest('hex').slice(0, 6)}`;

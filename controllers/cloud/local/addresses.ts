@@ -1,5 +1,6 @@
 /**
- * Addresses of a local cluster in 127.0.0.0/8. Two running clusters never share one, since the port of the API is in it:
+ * Addresses of a local cluster in 127.0.0.0/8.
+ * Two running clusters never share one, since the port of the API is in it:
  *
  *     port 6443 = 25 · 256 + 43  →  127.25.43.0/24: nodes from 127.25.43.1 on, load balancers from 127.25.43.51 on
  */
@@ -8,7 +9,9 @@ import { addToGroup } from '../../../base/grouped.ts';
 import { keyOf } from '../../../client/types.ts';
 import { isLoopback } from '../../../node/ports/plan-host-ports.ts';
 
-const [lastNode, firstBalancer, lastBalancer] = [50, 51, 254];
+const lastNode = 50;
+const firstBalancer = 51;
+const lastBalancer = 254;
 
 /** `127.25.43.` */
 const netOf = (apiPort: number): string => `127.${Math.floor(apiPort / 256)}.${apiPort % 256}.`;
@@ -17,8 +20,8 @@ const netOf = (apiPort: number): string => `127.${Math.floor(apiPort / 256)}.${a
 export const machineRange = (apiPort: number): string => `${netOf(apiPort)}0/24`;
 
 /**
- * The address of a node on this machine. Nodes that simulate their pods have an InternalIP of loopback, and get none: nothing would answer
- * there.
+ * The address of a node on this machine.
+ * Nodes that simulate their pods have an InternalIP of loopback, and get none: nothing would answer there.
  */
 export function nodeAddress({ metadata, status }: Node, apiPort: number): string | undefined {
   const number = Number(/^node-(\d+)$/.exec(metadata?.name ?? '')?.[1] ?? 0);
@@ -38,8 +41,9 @@ const portsOf = ({ spec }: Service): string[] =>
   (spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
 
 /**
- * The address of a Service: the one that it has, else one that no other Service has. With more than 200 load balancers, those without a
- * common port share one. `chosen`: addresses that the status of their Services may not show yet, by the Services' keys
+ * The address of a Service: the one that it has, else one that no other Service has. With more than 200 load balancers,
+ * those without a common port share one. `chosen`: addresses that the status of their Services may not show yet, by the
+ * Services' keys
  */
 export function balancerAddress(
   service: Service,

@@ -32,7 +32,10 @@ const whyText = (code: string | undefined): string => {
   return code === 'EADDRINUSE' ? 'another program on this machine uses the port' : `it could not be opened: ${code}`;
 };
 
-/** Gives each Service an address of its own on this machine. Behind it, a node's Service proxy chooses among the pods that are ready. */
+/**
+ * Gives each Service an address of its own on this machine.
+ * Behind it, a node's Service proxy chooses among the pods that are ready.
+ */
 export class LocalBalancers implements LoadBalancers {
   readonly #options: LocalBalancersOptions;
   readonly #log: Log;
@@ -51,7 +54,8 @@ export class LocalBalancers implements LoadBalancers {
   }
 
   get(service: Service): Promise<LoadBalancerStatus | undefined> {
-    const [key, open] = [keyOf(service), this.#open.get(keyOf(service))];
+    const key = keyOf(service);
+    const open = this.#open.get(keyOf(service));
     return Promise.resolve(open && balancerStatus(service, this.#addresses.get(key) ?? '', open));
   }
 

@@ -16,7 +16,10 @@ export const hasFinalizer = ({ metadata }: Service): boolean =>
 export const balancerInput = ({ spec, metadata }: Service): string =>
   JSON.stringify([spec, metadata?.annotations, metadata?.deletionTimestamp, metadata?.uid]);
 
-/** Nodes that may get a Service's traffic. Each node answers for itself with `externalTrafficPolicy: Local`, ready or not. */
+/**
+ * Nodes that may get a Service's traffic.
+ * Each node answers for itself with `externalTrafficPolicy: Local`, ready or not.
+ */
 export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
   nodes.filter(
     (node) =>

@@ -132,7 +132,9 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
   return { notes, dueMs, waitMs };
 }
 
-/** The name contains the minute, so a second attempt (after a restart, or by another replica) finds the existing Job. */
+/**
+ * The name contains the minute, so a second attempt (after a restart, or by another replica) finds the existing Job.
+ */
 const jobName = (cronJob: CronJob, dueMs: number): string =>
   `${cronJob.metadata?.name ?? ''}-${Math.floor(dueMs / 60_000)}`;
 

@@ -122,8 +122,8 @@ function planReplacement(view: DaemonView, places: readonly Place[], mayMiss: nu
 }
 
 /**
- * Creates a new pod beside each old one. On nodes that no longer accept new pods, the old pod goes when enough others are available:
- * the number of available pods never falls below the number of nodes that need one.
+ * Creates a new pod beside each old one. On nodes that no longer accept new pods, the old pod goes when enough others
+ * are available: the number of available pods never falls below the number of nodes that need one.
  */
 function planSurge(view: DaemonView, places: readonly Place[], maxSurge: number, desired: number): DaemonPlan {
   const isUp = isUpIn(view);

@@ -18,7 +18,10 @@ export const replicasOf = (set: ReplicaSet): number => set.spec?.replicas ?? 1;
 export const sum = (sets: readonly ReplicaSet[], of: (set: ReplicaSet) => number): number =>
   sets.reduce((total, set) => total + of(set), 0);
 
-/** The numbers of pods allowed above and below `spec.replicas`. They are never both 0, because then no rollout could proceed. */
+/**
+ * The numbers of pods allowed above and below `spec.replicas`.
+ * They are never both 0, because then no rollout could proceed.
+ */
 export function fenceposts(deployment: Deployment): { maxSurge: number; maxUnavailable: number } {
   if (!isRollingUpdate(deployment)) return { maxSurge: 0, maxUnavailable: 0 };
   const wanted = wantedReplicas(deployment);

@@ -131,7 +131,8 @@ void t.test('a rolling update completes within its bounds for all small sizes', 
     ] as const) {
       const d = deployment(replicas, surge, unavailable);
       const { maxSurge, maxUnavailable } = fenceposts(d);
-      let [fresh, old] = [0, replicas];
+      let fresh = 0;
+      let old = replicas;
       let steps = 0;
       for (; steps < 100 && (fresh !== replicas || old !== 0); steps++) {
         const newSet = set('z', fresh);

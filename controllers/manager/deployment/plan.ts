@@ -28,7 +28,8 @@ const minAvailableOf = (deployment: Deployment): number =>
   wantedReplicas(deployment) - fenceposts(deployment).maxUnavailable;
 
 /**
- * The size of the new ReplicaSet in this step. Example: with 10 replicas, maxSurge 3, 8 old pods and 2 new ones, 13 pods are allowed, so it grows by 3.
+ * The size of the new ReplicaSet in this step.
+ * Example: with 10 replicas, maxSurge 3, 8 old pods and 2 new ones, 13 pods are allowed, so it grows by 3.
  */
 export function newSetReplicas(deployment: Deployment, newReplicas: number, all: readonly ReplicaSet[]): number {
   const wanted = wantedReplicas(deployment);
@@ -47,8 +48,8 @@ export function planNewSet(deployment: Deployment, newSet: ReplicaSet, old: read
 }
 
 /**
- * Shrinks the old ReplicaSets in a rolling update: first by unavailable pods, then by available ones within `maxUnavailable`.
- * New pods count as missing until they are available, so a broken version stops the rollout.
+ * Shrinks the old ReplicaSets in a rolling update: first by unavailable pods, then by available ones within
+ * `maxUnavailable`. New pods count as missing until they are available, so a broken version stops the rollout.
  */
 export function planOldSets(
   deployment: Deployment,
@@ -97,7 +98,9 @@ export function isScalingEvent(deployment: Deployment, all: readonly ReplicaSet[
   });
 }
 
-/** Resizes the ReplicaSets after a change of `spec.replicas`. Several active ones share it in proportion to their size. */
+/**
+ * Resizes the ReplicaSets after a change of `spec.replicas`. Several active ones share it in proportion to their size.
+ */
 export function planScale(
   deployment: Deployment,
   newSet: ReplicaSet | undefined,
@@ -128,7 +131,8 @@ function isSaturated(deployment: Deployment, newSet: ReplicaSet | undefined): bo
 }
 
 /**
- * Example: 10 replicas, maxSurge 3, 8 old and 5 new pods. After scaling to 15, 18 pods are allowed: 8·18/13 ≈ 11 → +3, 5·18/13 ≈ 7 → +2.
+ * Example: 10 replicas, maxSurge 3, 8 old and 5 new pods.
+ * After scaling to 15, 18 pods are allowed: 8·18/13 ≈ 11 → +3, 5·18/13 ≈ 7 → +2.
  */
 function planProportional(deployment: Deployment, active: ReplicaSet[]): Resize[] {
   const wanted = wantedReplicas(deployment);
@@ -151,7 +155,8 @@ function planProportional(deployment: Deployment, active: ReplicaSet[]): Resize[
 }
 
 /**
- * Proportional scaling ignores which pods are available. If it would remove too many available pods, this removes unavailable ones instead:
+ * Proportional scaling ignores which pods are available.
+ * If it would remove too many available pods, this removes unavailable ones instead:
  *
  *     5 of 7 must be available; old 5 (all available), older 5 (none), 10 allowed  →  4 and 6 by proportion  →  5 and 5
  */

@@ -18,7 +18,10 @@ interface Model {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, n) => total + n, 0);
 
-/** A Deployment whose ReplicaSets follow late, whose pods break by chance, and whose user changes everything at any time. */
+/**
+ * A Deployment whose ReplicaSets follow late, whose pods break by chance, and whose user changes everything at any
+ * time.
+ */
 class Simulation {
   readonly models: Model[] = [];
   readonly log: string[] = [];
@@ -83,7 +86,8 @@ class Simulation {
 
   /** One sync of the Deployment controller; why it broke a promise, if so. */
   sync(): string | undefined {
-    const [kept, size] = [this.#kept, this.#size];
+    const kept = this.#kept;
+    const size = this.#size;
     this.#carryOut();
     const { maxSurge, maxUnavailable } = fenceposts(this.#deployment);
     const wanted = wantedReplicas(this.#deployment);
@@ -97,7 +101,8 @@ class Simulation {
   }
 
   #carryOut(): void {
-    const [deployment, newest] = [this.#deployment, this.#newest];
+    const deployment = this.#deployment;
+    const newest = this.#newest;
     const old = this.models.filter((model) => model !== newest).map(({ set }) => set);
     const all = this.models.map(({ set }) => set);
     if (deployment.spec?.paused || isScalingEvent(deployment, all)) {

@@ -41,7 +41,10 @@ export function sizeAnnotations(deployment: Deployment): Annotations {
   };
 }
 
-/** The annotations of the new ReplicaSet at `revision`. A set that becomes current again keeps its earlier revisions as history. */
+/**
+ * The annotations of the new ReplicaSet at `revision`.
+ * A set that becomes current again keeps its earlier revisions as history.
+ */
 export function newSetAnnotations(
   deployment: Deployment,
   before: Annotations,

@@ -34,7 +34,10 @@ export const conditionOf = (status: DeploymentStatus | undefined, type: string):
 
 type NewCondition = Pick<DeploymentCondition, 'status' | 'reason' | 'message'> & { type: string };
 
-/** Sets a condition. If status and reason are the same, nothing changes. If only the status is, its transition time stays. */
+/**
+ * Sets a condition. If status and reason are the same, nothing changes.
+ * If only the status is, its transition time stays.
+ */
 export function setCondition(
   conditions: readonly DeploymentCondition[],
   next: NewCondition,

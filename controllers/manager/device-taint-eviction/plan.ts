@@ -41,7 +41,10 @@ export function selects({ spec }: DeviceTaintRule, { driver, pool, device }: Nam
   );
 }
 
-/** Returns the devices of a pool. A driver that changes a pool publishes new slices first; the highest generation counts. */
+/**
+ * Returns the devices of a pool.
+ * A driver that changes a pool publishes new slices first; the highest generation counts.
+ */
 export function devicesOf(slices: readonly ResourceSlice[]): Device[] {
   const generation = Math.max(...slices.map(({ spec }) => spec.pool.generation));
   return slices.flatMap(({ spec }) => (spec.pool.generation === generation ? (spec.devices ?? []) : []));
@@ -52,7 +55,10 @@ const tolerates = (toleration: DeviceToleration, taint: DeviceTaint): boolean =>
   (!toleration.key || toleration.key === taint.key) &&
   (toleration.operator === 'Exists' || (toleration.value ?? '') === (taint.value ?? ''));
 
-/** Returns the time at which pods must stop to use a device because of a taint; undefined if the pod tolerates it forever. */
+/**
+ * Returns the time at which pods must stop to use a device because of a taint; undefined if the pod tolerates it
+ * forever.
+ */
 function dueMsOf(
   taint: DeviceTaint,
   tolerations: readonly DeviceToleration[] = [],

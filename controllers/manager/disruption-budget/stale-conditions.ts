@@ -11,8 +11,8 @@ const type = 'DisruptionTarget';
 const announcedMs = 2 * 60_000;
 
 /**
- * Returns the time (ms since 1970) from which the pod's announced deletion no longer counts; undefined if there is none. Kubelets may take
- * long to stop a pod after they have announced it.
+ * Returns the time (ms since 1970) from which the pod's announced deletion no longer counts; undefined if there is
+ * none. Kubelets may take long to stop a pod after they have announced it.
  */
 export function staleFromMs(pod: Pod, correct = asStored): number | undefined {
   const condition = podCondition(pod, type);

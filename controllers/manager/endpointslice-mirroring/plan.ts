@@ -33,7 +33,9 @@ const endpointOf = ({ ip, hostname, nodeName, targetRef }: EndpointAddress, read
   targetRef,
 });
 
-/** Converts a subset's addresses. Ready ones come first, because surplus addresses are dropped, as are forbidden ones. */
+/**
+ * Converts a subset's addresses. Ready ones come first, because surplus addresses are dropped, as are forbidden ones.
+ */
 const endpointsOf = ({ addresses = [], notReadyAddresses = [] }: EndpointSubset): Endpoint[] =>
   [
     ...addresses.map((address) => endpointOf(address, true)),

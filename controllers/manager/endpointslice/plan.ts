@@ -12,7 +12,10 @@ const endpointsPerSliceMax = 100;
 /** PreferClose is the earlier name of PreferSameZone. */
 const distributions = new Set(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
 
-/** Returns which clients should prefer the endpoint, if the Service wants its traffic to stay close. Proxies use hints only if all ready endpoints have some. */
+/**
+ * Returns which clients should prefer the endpoint, if the Service wants its traffic to stay close.
+ * Proxies use hints only if all ready endpoints have some.
+ */
 function hintsOf({ spec }: Service, { zone, nodeName, conditions }: Endpoint): Endpoint['hints'] {
   const { trafficDistribution = '' } = spec ?? {};
   if (!distributions.has(trafficDistribution) || conditions?.ready !== true) return undefined;

@@ -1,6 +1,7 @@
 /**
  * Spreads the endpoints of a Service over the zones in proportion to their CPUs, for the annotation
- * `service.kubernetes.io/topology-mode: Auto`: https://kubernetes.io/docs/concepts/services-networking/topology-aware-routing/
+ * `service.kubernetes.io/topology-mode: Auto`:
+ * https://kubernetes.io/docs/concepts/services-networking/topology-aware-routing/
  *
  *     zones a and b with 8 CPUs each, endpoints in zones a, a, a, b  →  hints for a, a, b, b
  */

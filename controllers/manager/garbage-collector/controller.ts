@@ -22,9 +22,15 @@ const absentOwnersMax = 1_000;
 /** how long deletions wait for the first lists, as in kube-controller-manager, because a kind may stay broken */
 const syncMsMax = 30_000;
 const unsyncedAgain = { requeueAfterMs: 200 };
-/** Retries if an owner exists but its watch has not shown it yet. While a watch reconnects, an object can appear and disappear unseen. */
+/**
+ * Retries if an owner exists but its watch has not shown it yet.
+ * While a watch reconnects, an object can appear and disappear unseen.
+ */
 const unseenAgain = { requeueAfterMs: 5_000 };
-/** An unknown kind of owner starts a discovery, unless the last one was this recent. kube-controller-manager waits for the next regular one. */
+/**
+ * An unknown kind of owner starts a discovery, unless the last one was this recent. kube-controller-manager waits for
+ * the next regular one.
+ */
 const discoveryPauseMs = 1_000;
 
 type Action = () => Promise<Requeue>;

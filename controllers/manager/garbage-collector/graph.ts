@@ -50,7 +50,8 @@ const isSameIdentity = (a: Omit<Identity, 'namespace'>, b: Omit<Identity, 'names
 
 /**
  * The graph of owners and dependents, by uid.
- * Invariant: `a.dependents` contains `b` exactly when `b.owners` names `a`. Every named owner has a node, even if it is virtual.
+ * Invariant: `a.dependents` contains `b` exactly when `b.owners` names `a`.
+ * Every named owner has a node, even if it is virtual.
  *
  *     deployment d ── owns ── replicaset r ── owns ── pod p
  *     remove(d)  →  examine r  (its owner is gone: r is deleted, which examines p in turn)
@@ -70,7 +71,10 @@ export class OwnerGraph {
     return [...node.dependents].flatMap((uid) => this.#nodes.get(uid) ?? []);
   }
 
-  /** The dependents that block their owner's foreground deletion. Those in other namespaces do not count, because they may stay forever. */
+  /**
+   * The dependents that block their owner's foreground deletion.
+   * Those in other namespaces do not count, because they may stay forever.
+   */
   blockingDependentsOf(node: GraphNode): GraphNode[] {
     return this.dependentsOf(node).filter(
       (dependent) =>
@@ -155,7 +159,10 @@ export class OwnerGraph {
     }
   }
 
-  /** Checks a reference whose uid matches but whose name or kind differs. Such an owner may count as missing, so ask the server. */
+  /**
+   * Checks a reference whose uid matches but whose name or kind differs.
+   * Such an owner may count as missing, so ask the server.
+   */
   #checkReference(owner: GraphNode, dependent: GraphNode, effects: Effects): void {
     if (!owner.ref) return;
     const references = dependent.owners.filter(({ uid }) => uid === owner.uid);

@@ -1,4 +1,6 @@
-/** The memory of an autoscaler. A new leader begins without it, and so keeps the current replicas for the first window. */
+/**
+ * The memory of an autoscaler. A new leader begins without it, and so keeps the current replicas for the first window.
+ */
 export interface History {
   /** the replicas that the metrics asked for, before limits, the oldest first */
   readonly recommendations: readonly Recommendation[];

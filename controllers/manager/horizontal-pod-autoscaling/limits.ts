@@ -1,4 +1,7 @@
-/** Turns what the metrics ask for into what the autoscaler may do now: windows, policies, and the least and most replicas. */
+/**
+ * Turns what the metrics ask for into what the autoscaler may do now: windows, policies, and the least and most
+ * replicas.
+ */
 import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from '../../../api/types/autoscaling-v2.ts';
 import type { History, ScaleChange } from './history.ts';
 
@@ -60,7 +63,8 @@ const tooFastDown: Reason = {
 };
 
 /**
- * Goes up no further than the lowest recommendation of the window for up, and down no further than the highest of the window for down:
+ * Goes up no further than the lowest recommendation of the window for up, and down no further than the highest of the
+ * window for down:
  *
  *     recommended   5  9  7  2  (now 2, current 7)      window for down covers all of them → 9 → stays at 7
  */
@@ -82,7 +86,10 @@ function stabilized(
 const changeDuring = (changes: readonly ScaleChange[], periodSeconds: number, nowMs: number): number =>
   changes.filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000).reduce((sum, { by }) => sum + by, 0);
 
-/** Returns the furthest number of replicas that the policies allow in one direction. They count from the start of their period. */
+/**
+ * Returns the furthest number of replicas that the policies allow in one direction.
+ * They count from the start of their period.
+ */
 function furthest(rules: HPAScalingRules, isUp: boolean, current: number, { changes }: History, nowMs: number): number {
   if (rules.selectPolicy === 'Disabled') return current;
   const allowed = (rules.policies ?? []).map(({ type, value, periodSeconds }) => {

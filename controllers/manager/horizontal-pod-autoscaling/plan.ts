@@ -136,7 +136,9 @@ class Draft {
 
 export function planAutoscaler(view: AutoscalerView): Plan {
   const { autoscaler, scale } = view;
-  const [current, least, most] = [currentOf(scale), leastOf(autoscaler), autoscaler.spec?.maxReplicas ?? 0];
+  const current = currentOf(scale);
+  const least = leastOf(autoscaler);
+  const most = autoscaler.spec?.maxReplicas ?? 0;
   const draft = new Draft(view);
   draft.set('AbleToScale', true, {
     reason: 'SucceededGetScale',
@@ -223,7 +225,8 @@ function withinLimits(
   draft: Draft,
   desired: number,
 ): number {
-  const [current, least] = [currentOf(scale), leastOf(autoscaler)];
+  const current = currentOf(scale);
+  const least = leastOf(autoscaler);
   const {
     replicas,
     able,
@@ -250,7 +253,8 @@ export function afterRescale(view: AutoscalerView, plan: Plan, error: string | u
   if (plan.rescale === undefined) return plan;
   const { replicas, reason } = plan.rescale;
   const { autoscaler, scale } = view;
-  const [now, current] = [rfc3339(view.nowMs), currentOf(scale)];
+  const now = rfc3339(view.nowMs);
+  const current = currentOf(scale);
   const { conditions = [] } = plan.status;
   const size = `New size: ${replicas}; reason: ${reason}`;
   if (error !== undefined) {

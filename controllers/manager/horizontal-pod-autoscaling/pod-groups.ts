@@ -58,7 +58,9 @@ export function groupPods(
   settings: ReadinessSettings,
   nowMs: number,
 ): PodGroups {
-  const [unready, missing, ignored] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const unready = new Set<string>();
+  const missing = new Set<string>();
+  const ignored = new Set<string>();
   let ready = 0;
   for (const pod of pods) {
     const name = pod.metadata?.name ?? '';

@@ -51,8 +51,8 @@ const isWithin = ({ down, up }: Tolerances, ratio: number): boolean => 1 - down 
 const noPods = 'no pods returned by selector while calculating replica count';
 
 /**
- * Compares the average of the pods with the target. Pods that nobody could measure are assumed to be on the safe side, and never turn the
- * direction:
+ * Compares the average of the pods with the target.
+ * Pods that nobody could measure are assumed to be on the safe side, and never turn the direction:
  *
  *     4 pods, target 100m   |  samples               |  assumed     |  ratio  |  proposal
  *     all measured          |  200m 200m 200m 200m   |              |  2      |  8

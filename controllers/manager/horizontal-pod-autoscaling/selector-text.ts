@@ -1,6 +1,9 @@
 import type { LabelSelector } from '../../../api/types/meta-v1.ts';
 
-/** Writes a selector as kube-controller-manager's messages do: `&LabelSelector{MatchLabels:map[string]string{queue: mail,},…}` */
+/**
+ * Writes a selector as kube-controller-manager's messages do: `&LabelSelector{MatchLabels:map[string]string{queue:
+ * mail,},…}`
+ */
 export function selectorText(selector: LabelSelector | undefined): string {
   if (!selector) return 'nil';
   const { matchLabels = {}, matchExpressions = [] } = selector;

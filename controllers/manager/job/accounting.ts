@@ -95,7 +95,8 @@ const withoutEmpty = ({ succeeded, failed }: Required<UncountedTerminatedPods>):
 /** Step 3: moves pods without the finalizer from the lists to the counters. */
 export function countReleased(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
   const remaining = (list: 'succeeded' | 'failed'): string[] => uidsIn(status, list).filter((uid) => tracked.has(uid));
-  const [succeeded, failed] = [remaining('succeeded'), remaining('failed')];
+  const succeeded = remaining('succeeded');
+  const failed = remaining('failed');
   return {
     ...status,
     succeeded: (status.succeeded ?? 0) + uidsIn(status, 'succeeded').length - succeeded.length,
@@ -136,7 +137,9 @@ export interface Suspension {
   readonly status: JobStatus;
 }
 
-/** The condition after a Job was suspended or resumed; undefined without a change. The deadline counts only active time. */
+/**
+ * The condition after a Job was suspended or resumed; undefined without a change. The deadline counts only active time.
+ */
 export function suspensionOf({ job }: JobView, now: string): Suspension | undefined {
   const { conditions = [], ...status } = job.status ?? {};
   const wasSuspended = conditions.some(({ type, status: value }) => type === 'Suspended' && value === 'True');

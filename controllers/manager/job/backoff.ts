@@ -6,7 +6,10 @@ import { podCondition } from '../pod-state.ts';
 const baseMs = 10_000;
 const maxMs = 600_000;
 
-/** The failures of a Job since its last success. They are only in memory, so a new leader starts again, as in Kubernetes. */
+/**
+ * The failures of a Job since its last success.
+ * They are only in memory, so a new leader starts again, as in Kubernetes.
+ */
 export interface Backoff {
   readonly failures: number;
   readonly lastFailureMs: number;

@@ -20,7 +20,8 @@ export class IndexSet {
   static parse(text: string | undefined, completions: number): IndexSet {
     const intervals = (text ?? '').split(',').flatMap((part): Interval[] => {
       const match = /^(\d+)(?:-(\d+))?$/.exec(part);
-      const [first, last] = [Number(match?.[1]), Math.min(Number(match?.[2] ?? match?.[1]), completions - 1)];
+      const first = Number(match?.[1]);
+      const last = Math.min(Number(match?.[2] ?? match?.[1]), completions - 1);
       return first <= last ? [[first, last]] : [];
     });
     return new IndexSet(joined(intervals));
@@ -41,9 +42,11 @@ export class IndexSet {
   /** The number of indexes that both sets contain. */
   overlap(other: IndexSet): number {
     let total = 0;
-    let [a, b] = [0, 0];
+    let a = 0;
+    let b = 0;
     for (;;) {
-      const [mine, theirs] = [this.#intervals[a], other.#intervals[b]];
+      const mine = this.#intervals[a];
+      const theirs = other.#intervals[b];
       if (!mine || !theirs) return total;
       total += Math.max(0, Math.min(mine[1], theirs[1]) - Math.max(mine[0], theirs[0]) + 1);
       if (mine[1] < theirs[1]) a++;

@@ -21,7 +21,10 @@ import type { JobView } from './view.ts';
 /** The limit of pods that one sync creates or deletes. */
 const podsPerSyncMax = 500;
 
-/** The end of a Job. The status first gets an interim condition with the reason, because the pods that show the reason go away. */
+/**
+ * The end of a Job.
+ * The status first gets an interim condition with the reason, because the pods that show the reason go away.
+ */
 export interface Verdict {
   readonly outcome: 'Complete' | 'Failed';
   readonly reason: string;
@@ -114,7 +117,10 @@ function wantedActive({ job, active, succeeded }: JobView): number {
   return Math.max(0, Math.min(completions - succeeded, parallelism));
 }
 
-/** Returns at least `count` pods, least advanced first. In an Indexed Job, these include all pods without a unique index. */
+/**
+ * Returns at least `count` pods, least advanced first.
+ * In an Indexed Job, these include all pods without a unique index.
+ */
 function surplusPods({ job, active, nowMs }: JobView, count: number): Pod[] {
   if (!isIndexed(job)) return count === 0 ? [] : podsToDelete(active, [], count, nowMs);
   const byIndex = grouped(active, (pod) => indexOf(job, pod));

@@ -8,8 +8,8 @@ import { IndexSet } from './index-set.ts';
 import { isCounted, judgeFailure } from './policies.ts';
 
 /**
- * A pod has this finalizer from its creation until the Job's status has counted it. So a deleted pod stays visible until then, and none is
- * lost. A pod without it was already counted, so none is counted twice.
+ * A pod has this finalizer from its creation until the Job's status has counted it. So a deleted pod stays visible
+ * until then, and none is lost. A pod without it was already counted, so none is counted twice.
  */
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking';
 export const indexAnnotation = 'batch.kubernetes.io/job-completion-index';
@@ -38,7 +38,9 @@ export interface JobView extends JobFacts {
   readonly succeededIndexes: IndexSet;
   /** only with a backoffLimitPerIndex */
   readonly failedIndexes: IndexSet | undefined;
-  /** failed pods by index that need a replacement. They stay until then, because their annotations count the failures */
+  /**
+   * failed pods by index that need a replacement. They stay until then, because their annotations count the failures
+   */
   readonly replaced: ReadonlyMap<number, Pod>;
 }
 

@@ -11,7 +11,10 @@ import { fateOf, isTrackedLongEnough } from './plan.ts';
 
 const periodMs = 24 * 3_600_000;
 
-/** Invalidates and later deletes the tokens that old versions of Kubernetes created for each service account, if nobody uses them. */
+/**
+ * Invalidates and later deletes the tokens that old versions of Kubernetes created for each service account, if nobody
+ * uses them.
+ */
 export function legacyTokenCleanerController(context: ControllerContext): Controller {
   const { client, clock, informers, log, settings } = context;
   const known = informers.informer(secrets, tokenSecrets).lister;

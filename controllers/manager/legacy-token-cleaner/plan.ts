@@ -6,7 +6,10 @@ const dayMs = 24 * 3_600_000;
 const isDate = (text: string | undefined): text is string =>
   text !== undefined && /^\d{4}-\d\d-\d\d$/.test(text) && !Number.isNaN(Date.parse(text));
 
-/** True once the API servers have recorded the use of tokens for the whole period. `since` is the date of their first record. */
+/**
+ * True once the API servers have recorded the use of tokens for the whole period. `since` is the date of their first
+ * record.
+ */
 export const isTrackedLongEnough = (since: string | undefined, periodMs: number, nowMs: number): boolean =>
   isDate(since) && nowMs >= Date.parse(since) + dayMs + periodMs;
 
@@ -19,8 +22,9 @@ export interface TokenUse {
 }
 
 /**
- * Decides about the Secret of a token that Kubernetes before 1.24 created by itself. Nobody used it for a year: it becomes invalid. Nobody
- * missed it for another year: it is deleted. Accounts list such Secrets, but not those that people created.
+ * Decides about the Secret of a token that Kubernetes before 1.24 created by itself. Nobody used it for a year: it
+ * becomes invalid. Nobody missed it for another year: it is deleted. Accounts list such Secrets, but not those that
+ * people created.
  */
 export function fateOf(secret: Secret, use: TokenUse): 'keep' | 'invalidate' | 'delete' {
   const { creationTimestamp, deletionTimestamp, labels, name } = secret.metadata ?? {};

@@ -77,7 +77,9 @@ void t.test('planEvictions: one node at a time, and none when everything looks d
     if (secondsLater === 0) return [...mayEvict];
     return [...planEvictions({ ...input, budgets, allowed: mayEvict, nowMs: secondsLater * 1000 }).mayEvict];
   };
-  const [a, b, ok] = [node('a', 'Unknown'), node('b', 'Unknown'), node('ok', 'True')];
+  const a = node('a', 'Unknown');
+  const b = node('b', 'Unknown');
+  const ok = node('ok', 'True');
   test.strictSame(names([a, b, ok, node('ok2', 'True')]), ['a']);
   test.strictSame(names([a, b, ok, node('ok2', 'True')], 5), ['a'], 'also if its taint comes late');
   test.strictSame(names([a, b, ok, node('ok2', 'True')], 10), ['a', 'b'], 'the next one ten seconds later');

@@ -15,7 +15,9 @@ export function unreadyPodsController(context: ControllerContext): Reconciler {
   const { client, clock, informers } = context;
   const recorder = context.recorder('node-controller');
   const podsOn = podsByNode(informers);
-  /** Nodes that reported themselves as not ready. We mark their pods only once, because a live kubelet may correct that. */
+  /**
+   * Nodes that reported themselves as not ready. We mark their pods only once, because a live kubelet may correct that.
+   */
   const reported = new Set<string>();
 
   async function mark(pod: Pod, now: string): Promise<void> {

@@ -2,7 +2,9 @@ import type { Node } from '../../../api/types/core-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
 import { isEvicting, readyStatus } from './plan.ts';
 
-/** kube-controller-manager's --unhealthy-zone-threshold, --large-cluster-size-threshold, --secondary-node-eviction-rate. */
+/**
+ * kube-controller-manager's --unhealthy-zone-threshold, --large-cluster-size-threshold, --secondary-node-eviction-rate.
+ */
 const unhealthyShare = 0.55;
 const largeZoneNodes = 50;
 const secondaryRate = 0.01;
@@ -46,8 +48,8 @@ const rateOf = (state: ZoneState, nodes: number, rate: number): number =>
   state !== 'partial' ? rate : nodes > largeZoneNodes ? secondaryRate : 0;
 
 /**
- * Limits evictions. They are slower in a zone with many broken nodes, and stop if all nodes of all zones look dead, because then
- * the problem is probably this controller's connection.
+ * Limits evictions. They are slower in a zone with many broken nodes, and stop if all nodes of all zones look dead,
+ * because then the problem is probably this controller's connection.
  */
 export function planEvictions(input: EvictionInput): EvictionPlan {
   const zones = grouped(input.nodes, zoneOf);

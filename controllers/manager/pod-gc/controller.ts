@@ -12,7 +12,10 @@ import { planPodGc } from './plan.ts';
 const forced: Disruption = { fail: true, gracePeriodSeconds: 0 };
 const orphaned: Disruption = { ...forced, reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' };
 
-/** Deletes pods that no other component handles: those on nodes that are deleted or out of service, those deleted before scheduling, and surplus finished ones. */
+/**
+ * Deletes pods that no other component handles: those on nodes that are deleted or out of service, those deleted before
+ * scheduling, and surplus finished ones.
+ */
 export function podGcController(context: ControllerContext): Controller {
   const { client, clock, settings, log } = context;
   const podLister = context.informers.informer(pods).lister;

@@ -24,7 +24,9 @@ export interface PodGcPlan {
   readonly excess: Pod[];
 }
 
-/** True for a node that does not answer and has the taint by which administrators say that nothing runs there any more. */
+/**
+ * True for a node that does not answer and has the taint by which administrators say that nothing runs there any more.
+ */
 const isOutOfService = (node: Node): boolean =>
   !isReady(node) && (node.spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/out-of-service');
 

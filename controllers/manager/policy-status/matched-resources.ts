@@ -11,7 +11,9 @@ export interface MatchedResource {
 
 const isExact = (name: string): boolean => !name.includes('*');
 
-/** Returns the resources that a policy names, sorted. Rules with wildcards match unknown kinds, so they are left out. */
+/**
+ * Returns the resources that a policy names, sorted. Rules with wildcards match unknown kinds, so they are left out.
+ */
 export function matchedResources({ spec }: ValidatingAdmissionPolicy): MatchedResource[] {
   const found = new Map<string, MatchedResource>();
   for (const { apiGroups = [], apiVersions = [], resources = [] } of spec?.matchConstraints?.resourceRules ?? []) {

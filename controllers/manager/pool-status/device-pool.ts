@@ -17,7 +17,10 @@ export interface DevicePool {
 const usedDevices = (claims: readonly ResourceClaim[]): DeviceRequestAllocationResult[] =>
   claims.flatMap(({ status }) => status?.allocation?.devices?.results ?? []).filter(({ adminAccess }) => !adminAccess);
 
-/** Returns the pools of a driver, sorted by name. A driver that changes a pool publishes new slices first; the highest generation counts. */
+/**
+ * Returns the pools of a driver, sorted by name.
+ * A driver that changes a pool publishes new slices first; the highest generation counts.
+ */
 export function devicePools(
   driver: string,
   slices: readonly ResourceSlice[],

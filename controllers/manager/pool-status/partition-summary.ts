@@ -69,8 +69,9 @@ function partitionsOf(
 }
 
 /**
- * Counts the partitions of each type, and how many of them still fit beside what is in use. A slice names the attribute with the type;
- * `fallback` is for pools in which none does. Returns the problem if there is one, and undefined for a pool without types.
+ * Counts the partitions of each type, and how many of them still fit beside what is in use. A slice names the attribute
+ * with the type; `fallback` is for pools in which none does. Returns the problem if there is one, and undefined for a
+ * pool without types.
  */
 export function partitionSummary(
   pool: DevicePool,

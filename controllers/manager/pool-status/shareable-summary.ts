@@ -8,7 +8,10 @@ import type { DevicePool } from './device-pool.ts';
 const capacityOf = ({ capacity = {} }: Device): QuantityList =>
   new Map(Object.entries(capacity).map(([name, { value }]) => [name, parseQuantity(value)]));
 
-/** Adds up the capacity of the devices that several claims can share. Returns the problem if there is one, and undefined without such devices. */
+/**
+ * Adds up the capacity of the devices that several claims can share.
+ * Returns the problem if there is one, and undefined without such devices.
+ */
 export function shareableSummary({
   driver,
   name,

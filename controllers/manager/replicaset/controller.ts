@@ -125,7 +125,10 @@ class Replicas {
     }
   }
 
-  /** Retries a status write once with the newest version, like Kubernetes. Deployments often resize their sets, and the counts are still valid. */
+  /**
+   * Retries a status write once with the newest version, like Kubernetes.
+   * Deployments often resize their sets, and the counts are still valid.
+   */
   async #writeStatusOfFresh(set: ReplicaOwner, status: ReplicaSetStatus): Promise<void> {
     const { name = '', namespace, uid } = set.metadata ?? {};
     const fresh = await this.#setClient.get(name, namespace);

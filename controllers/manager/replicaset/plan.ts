@@ -14,7 +14,10 @@ export type ReplicaPlan =
   | { readonly action: 'create'; readonly count: number }
   | { readonly action: 'delete'; readonly pods: Pod[] };
 
-/** Plans how to get from the active pods to the wanted number. `related` returns the pods that the ranking counts on each node. */
+/**
+ * Plans how to get from the active pods to the wanted number. `related` returns the pods that the ranking counts on
+ * each node.
+ */
 export function planReplicas(
   set: ReplicaOwner,
   active: readonly Pod[],

@@ -33,7 +33,9 @@ function youngerFirst(a: number | undefined, b: number | undefined, podA: Pod, p
   return (podA.metadata?.uid ?? '') < (podB.metadata?.uid ?? '') ? -1 : 1;
 }
 
-/** Kubernetes' ActivePodsWithRanks. The first comparison that differs decides; negative means that `a` is deleted first. */
+/**
+ * Kubernetes' ActivePodsWithRanks. The first comparison that differs decides; negative means that `a` is deleted first.
+ */
 const comparisons: readonly Comparison[] = [
   // not assigned to a node
   (a, b) => Number(Boolean(a.pod.spec?.nodeName)) - Number(Boolean(b.pod.spec?.nodeName)),
@@ -56,7 +58,10 @@ const comparisons: readonly Comparison[] = [
   (a, b, nowMs) => youngerFirst(createdMs(a.pod), createdMs(b.pod), a.pod, b.pod, nowMs),
 ];
 
-/** Chooses `count` pods to delete. `related` are the active pods of all ReplicaSets with the same owner, or of this one if it has no owner. */
+/**
+ * Chooses `count` pods to delete. `related` are the active pods of all ReplicaSets with the same owner, or of this one
+ * if it has no owner.
+ */
 export function podsToDelete(active: readonly Pod[], related: readonly Pod[], count: number, nowMs: number): Pod[] {
   if (count >= active.length) return [...active];
   const perNode = new Map<string, number>();

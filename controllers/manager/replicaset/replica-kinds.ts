@@ -5,7 +5,9 @@ import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import { replicaSets, replicationControllers } from '../../../client/resources.ts';
 import type { ResourceRef } from '../../../client/types.ts';
 
-/** The kinds that maintain a number of pods. They share their logic, as in Kubernetes, and differ in their selectors. */
+/**
+ * The kinds that maintain a number of pods. They share their logic, as in Kubernetes, and differ in their selectors.
+ */
 export type ReplicaOwner = ReplicaSet | ReplicationController;
 
 export interface ReplicaKind {

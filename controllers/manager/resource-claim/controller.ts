@@ -28,8 +28,8 @@ const templateIndex = 'resourceClaimTemplate';
 const goneMax = 500;
 
 /**
- * Creates the claims of pods from templates, reserves claims for pods that somebody else has scheduled, and frees the devices when no pod uses
- * them any more. Keys are `pod:namespace/name` and `claim:namespace/name`.
+ * Creates the claims of pods from templates, reserves claims for pods that somebody else has scheduled, and frees the
+ * devices when no pod uses them any more. Keys are `pod:namespace/name` and `claim:namespace/name`.
  */
 export function resourceClaimController(context: ControllerContext): Controller {
   const allocator = new PodClaims(context);

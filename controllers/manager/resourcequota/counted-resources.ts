@@ -34,8 +34,8 @@ export class CountedResources {
   }
 
   /**
-   * Returns all objects in a namespace after the first list; undefined if the server does not have the resource at the moment. Rejects
-   * if the list does not arrive in time.
+   * Returns all objects in a namespace after the first list; undefined if the server does not have the resource at the
+   * moment. Rejects if the list does not arrive in time.
    */
   async list(group: string, resource: string, namespace: string): Promise<readonly KubeObject[] | undefined> {
     const watched = await this.#watched(group, resource);

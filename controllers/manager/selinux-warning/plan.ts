@@ -17,7 +17,10 @@ export interface Conflict {
   readonly message: string;
 }
 
-/** Returns a name for the storage of a volume whose driver can mount it with a label; undefined for others, whose files are labelled one by one. */
+/**
+ * Returns a name for the storage of a volume whose driver can mount it with a label; undefined for others, whose files
+ * are labelled one by one.
+ */
 export function labelledVolume(
   { spec }: PersistentVolume,
   mountsWithLabel: (csiDriver: string) => boolean,

@@ -11,7 +11,10 @@ import type { RangeStep } from './plan.ts';
 
 const isLeaving = ({ metadata }: ServiceCIDR): boolean => metadata?.deletionTimestamp !== undefined;
 
-/** Tells API servers which ranges they may allocate Service addresses from, and keeps a deleted range while a Service needs it. */
+/**
+ * Tells API servers which ranges they may allocate Service addresses from, and keeps a deleted range while a Service
+ * needs it.
+ */
 export function serviceCidrController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;
   const ranges = informers.informer(serviceCidrs, { mayBeUnknown: true });

@@ -61,8 +61,9 @@ export const hasOtherController = (set: StatefulSet, pod: Pod, claim: Persistent
   (claim.metadata?.ownerReferences ?? []).some((reference) => reference.controller && !ofSetOrPod(set, pod)(reference));
 
 /**
- * Computes a claim's owners, by which the garbage collector applies the retention policy: the claim is deleted with the set (whenDeleted), or with a
- * pod that was scaled away (whenScaled). Returns undefined if the owners are correct, or managed by others.
+ * Computes a claim's owners, by which the garbage collector applies the retention policy: the claim is deleted with the
+ * set (whenDeleted), or with a pod that was scaled away (whenScaled). Returns undefined if the owners are correct, or
+ * managed by others.
  */
 export function claimOwners(
   set: StatefulSet,

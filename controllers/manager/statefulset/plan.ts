@@ -36,8 +36,8 @@ export function isWanted(set: StatefulSet, ordinal: number): boolean {
 }
 
 /**
- * Plans the next steps. An ordered set makes one change at a time, starting with the first ordinal, and waits until each pod is available.
- * A parallel set makes all changes at once. Scaling comes before updating.
+ * Plans the next steps. An ordered set makes one change at a time, starting with the first ordinal, and waits until
+ * each pod is available. A parallel set makes all changes at once. Scaling comes before updating.
  */
 export function planPods(view: SetView): Step[] {
   const { set, pods, nowMs, correct } = view;
@@ -68,7 +68,9 @@ export function planPods(view: SetView): Step[] {
 const revisionFor = ({ set, current, update }: SetView, ordinal: number): string =>
   ordinal < startOf(set) + partitionOf(set) ? current : update;
 
-/** Deletes the highest ordinal first. In an ordered set, an unhealthy pod delays the others, but not its own deletion. */
+/**
+ * Deletes the highest ordinal first. In an ordered set, an unhealthy pod delays the others, but not its own deletion.
+ */
 function planSurplus(set: StatefulSet, surplus: readonly Pod[], isUp: (pod: Pod) => boolean): Step[] {
   const stay = surplus.filter((pod) => !isLeaving(pod));
   if (isParallel(set)) return stay.map((pod) => ({ action: 'delete', pod }));

@@ -8,7 +8,10 @@ import { watch } from '../watch.ts';
 import { unusedClaimController } from './unused-claims.ts';
 import { claimsOf, isClassUsed, isVolumeUsed } from './usage.ts';
 
-/** `kubernetes.io/pvc-protection` keeps a claim while a pod on a node uses it. Its condition Unused tells since when no pod names it. */
+/**
+ * `kubernetes.io/pvc-protection` keeps a claim while a pod on a node uses it.
+ * Its condition Unused tells since when no pod names it.
+ */
 export function claimProtectionController(context: ControllerContext): Controller {
   const running = context.informers.informer(pods).lister;
   const uses = (pod: Pod, claim: PersistentVolumeClaim): boolean => claimsOf(pod).includes(claim.metadata?.name ?? '');

@@ -5,7 +5,10 @@ import type { VolumeAttributesClass } from '../../../api/types/storage-v1.ts';
 const isShutDown = ({ metadata }: Pod): boolean =>
   metadata?.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds === 0;
 
-/** Returns the claims that a pod protects. Pods without a node protect none, because no kubelet starts a pod whose claim is being deleted. */
+/**
+ * Returns the claims that a pod protects.
+ * Pods without a node protect none, because no kubelet starts a pod whose claim is being deleted.
+ */
 export function claimsOf(pod: Pod): string[] {
   if (!pod.spec?.nodeName) return [];
   return (pod.spec.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => {

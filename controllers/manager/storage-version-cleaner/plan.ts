@@ -2,8 +2,8 @@ import { withReports } from '../../../api/storageversion/encoding-status.ts';
 import type { StorageVersion, StorageVersionStatus } from '../../../api/types/apiserverinternal-v1alpha1.ts';
 
 /**
- * Returns the status without the reports of API servers that are gone. Undefined: nothing changes. `delete`: no report is left.
- * `now` is the time in RFC 3339.
+ * Returns the status without the reports of API servers that are gone.
+ * Undefined: nothing changes. `delete`: no report is left. `now` is the time in RFC 3339.
  */
 export function cleanedStatus(
   { status = {} }: StorageVersion,

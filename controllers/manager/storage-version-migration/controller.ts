@@ -18,7 +18,9 @@ const unservedMsMax = 60_000;
 const isPassing = (error: unknown): boolean =>
   isExpired(error) || (error instanceof ApiError && (error.code === 0 || error.code === 429 || error.code >= 500));
 
-/** Writes all objects of a resource again, so that the store holds them in its present version and with its present key. */
+/**
+ * Writes all objects of a resource again, so that the store holds them in its present version and with its present key.
+ */
 export function storageVersionMigratorController(context: ControllerContext): Controller {
   const migrations = context.informers.informer(storageVersionMigrations, { mayBeUnknown: true });
   const migrator = new Migrator(context, migrations.lister);

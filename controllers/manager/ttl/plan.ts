@@ -1,4 +1,7 @@
-/** How long kubelets may use a Secret or ConfigMap that they have read, by the size of the cluster. The ranges overlap so that a single node changes nothing. */
+/**
+ * How long kubelets may use a Secret or ConfigMap that they have read, by the size of the cluster.
+ * The ranges overlap so that a single node changes nothing.
+ */
 const steps = [
   { nodesMin: 0, nodesMax: 100, ttlSeconds: 0 },
   { nodesMin: 90, nodesMax: 500, ttlSeconds: 15 },

@@ -9,7 +9,10 @@ import { expanderOf } from './plan.ts';
 
 const resizerAnnotation = 'volume.kubernetes.io/storage-resizer';
 
-/** Tells the owners of claims that are to grow who will do that, and the drivers that replaced old plugins that it is their task. */
+/**
+ * Tells the owners of claims that are to grow who will do that, and the drivers that replaced old plugins that it is
+ * their task.
+ */
 export function volumeExpanderController(context: ControllerContext): Controller {
   const { client, informers } = context;
   const recorder = context.recorder('volume_expand');

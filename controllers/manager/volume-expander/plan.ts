@@ -1,6 +1,9 @@
 import type { PersistentVolume } from '../../../api/types/core-v1.ts';
 
-/** Volumes that Kubernetes once handled itself, by their field in `spec`: the name of the old plugin, and of the CSI driver that replaced it. */
+/**
+ * Volumes that Kubernetes once handled itself, by their field in `spec`: the name of the old plugin, and of the CSI
+ * driver that replaced it.
+ */
 const replacedPlugins = {
   awsElasticBlockStore: ['kubernetes.io/aws-ebs', 'ebs.csi.aws.com'],
   azureDisk: ['kubernetes.io/azure-disk', 'disk.csi.azure.com'],

@@ -32,7 +32,9 @@ export interface PodBinderOptions {
 /** Binds pods to the nodes that they have in the cache, as soon as their volumes and devices are ready. */
 export class PodBinder {
   readonly #options: PodBinderOptions;
-  /** pods that wait for permission, volumes or devices. They do not count as requests, so others need not wait for them */
+  /**
+   * pods that wait for permission, volumes or devices. They do not count as requests, so others need not wait for them
+   */
   readonly #preparing = new BackgroundWork();
   /** the plugins' reservations for pods that are not bound yet, by uid */
   readonly #reserved = new Map<string, Reservations>();

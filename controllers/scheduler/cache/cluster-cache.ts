@@ -138,7 +138,8 @@ export class ClusterCache implements ClusterView {
   /** Removes a pod for a trial. The returned function puts it back. */
   lift({ pod }: PodInfo): () => void {
     const uid = pod.metadata?.uid ?? '';
-    const [node = '', wasAssumed] = [this.#placed.get(uid), this.#assumed.has(uid)];
+    const node = this.#placed.get(uid) ?? '';
+    const wasAssumed = this.#assumed.has(uid);
     this.removePod(uid);
     return () => {
       this.#place(pod, node);

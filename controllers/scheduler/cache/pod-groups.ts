@@ -24,14 +24,18 @@ export const isGroupReady = (group: PodGroup, waiting: readonly Pod[], scheduled
 
 const policyOf = ({ spec }: Pod): string => spec?.preemptionPolicy ?? 'PreemptLowerPriority';
 
-/** Returns why the pods cannot be scheduled together, in Kubernetes' words; undefined if they can. `pods` includes scheduled ones. */
+/**
+ * Returns why the pods cannot be scheduled together, in Kubernetes' words; undefined if they can. `pods` includes
+ * scheduled ones.
+ */
 export function groupFault(group: PodGroup, pods: readonly Pod[]): string | undefined {
   const all = 'all pods in a single pod group should have the same';
   const [first] = pods;
   if (first === undefined) return undefined;
   const priority = group.spec.priority ?? 0;
   for (const pod of pods) {
-    const [name = '', firstName = ''] = [pod.spec?.schedulerName, first.spec?.schedulerName];
+    const name = pod.spec?.schedulerName ?? '';
+    const firstName = first.spec?.schedulerName ?? '';
     if (name !== firstName) return `${all} .spec.schedulerName set, got: ${goQuote(name)} and ${goQuote(firstName)}`;
     if (priorityOf(pod) !== priority)
       return `${all} priority as the pod group's priority, got ${priorityOf(pod)} and ${priority}`;

@@ -22,8 +22,8 @@ interface CountedQuery {
 }
 
 /**
- * Counts the pods that match a query on each node, and finds the affinity terms that select a pod. Each pod updates the counts, so a query
- * takes the same time for any number of pods.
+ * Counts the pods that match a query on each node, and finds the affinity terms that select a pod.
+ * Each pod updates the counts, so a query takes the same time for any number of pods.
  *
  *     pod app=a comes to node a1   →   "app=a" counts 1 more on a1, and in each domain of a1
  */
@@ -73,7 +73,10 @@ export class PodIndex {
     }
   }
 
-  /** Call it when a namespace appears, disappears or changes its labels: queries with a namespace selector are then counted again. */
+  /**
+   * Call it when a namespace appears, disappears or changes its labels: queries with a namespace selector are then
+   * counted again.
+   */
   namespaceChanged(): void {
     for (const [id, counted] of this.#queries) {
       if (counted.query.selections.some(({ namespaceSelector }) => namespaceSelector !== undefined)) this.#drop(id);

@@ -158,7 +158,9 @@ function devices(args: Section): ConfiguredPlugin {
   };
 }
 
-/** Kubernetes' plugins in their default order. Those without a function work without settings, and cannot be turned off. */
+/**
+ * Kubernetes' plugins in their default order. Those without a function work without settings, and cannot be turned off.
+ */
 export const knownPlugins: Readonly<Record<string, Configure | undefined>> = {
   SchedulingGates: undefined,
   PrioritySort: undefined,

@@ -28,7 +28,8 @@ function pluginSet(points: Section, point: string): PluginSet {
       if (list === 'disabled' && name === 'GangScheduling') each.fail('name', `${name} cannot be disabled`);
       return { name, weight };
     });
-  const [enabled, disabled] = [read('enabled'), read('disabled')];
+  const enabled = read('enabled');
+  const disabled = read('disabled');
   set.end();
   return { enabled, disabled: new Set(disabled.map(({ name }) => name)) };
 }
@@ -52,7 +53,9 @@ function chosenAt(everywhere: readonly Choice[], { enabled, disabled }: PluginSe
   return [...replacing, ...others, ...added];
 }
 
-/** Points that other settings cover: a plugin that filters also prepares that, and one that is on reserves and binds. */
+/**
+ * Points that other settings cover: a plugin that filters also prepares that, and one that is on reserves and binds.
+ */
 const coveredBy: Readonly<Record<string, string>> = {
   preFilter: 'filter',
   preScore: 'score',

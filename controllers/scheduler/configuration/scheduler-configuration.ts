@@ -51,11 +51,15 @@ function readConnection(section: Section): string | undefined {
   return kubeconfig;
 }
 
-/** Relative paths in the file begin in `folder`, by default that of the process, as in Kubernetes. Throws an error that names the first wrong, unknown or unsupported field. */
+/**
+ * Relative paths in the file begin in `folder`, by default that of the process, as in Kubernetes.
+ * Throws an error that names the first wrong, unknown or unsupported field.
+ */
 export function readSchedulerConfiguration(source: string, folder = ''): SchedulerConfiguration {
   const value = readYamlFile(source);
   const root = new Section(value ?? {}, '');
-  const [apiVersion, kind] = [root.text('apiVersion', ''), root.text('kind', '')];
+  const apiVersion = root.text('apiVersion', '');
+  const kind = root.text('kind', '');
   if (apiVersion !== groupVersion || kind !== 'KubeSchedulerConfiguration')
     throw new ConfigurationError(
       `must be a KubeSchedulerConfiguration of ${groupVersion}, not ${kind} of ${apiVersion}`,

@@ -8,7 +8,10 @@ export const bindingMsDefault = 600_000;
 const isTrue = (conditions: readonly Condition[] | undefined, wanted: string): boolean =>
   conditions?.some(({ type, status }) => type === wanted && status === 'True') === true;
 
-/** Some devices must be prepared before a pod may use them, for example attached to the node. Their driver reports it in the claim. */
+/**
+ * Some devices must be prepared before a pod may use them, for example attached to the node.
+ * Their driver reports it in the claim.
+ */
 export function bindingState(
   { status }: ResourceClaim,
   nowMs: number,

@@ -192,8 +192,8 @@ export class ClaimBinder implements ReservePlugin {
   }
 
   /**
-   * Frees the devices of a claim that the pod can use on no node, so that the next attempt finds others. Returns undefined if there is
-   * nothing to free.
+   * Frees the devices of a claim that the pod can use on no node, so that the next attempt finds others.
+   * Returns undefined if there is nothing to free.
    */
   freeFor({ pod, requests }: PodInfo, nodes: readonly NodeInfo[]): (() => Promise<void>) | undefined {
     const wanted = podDevices(pod, requests, this.#devices);

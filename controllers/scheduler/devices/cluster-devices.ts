@@ -26,7 +26,8 @@ const implicitPrefix = 'deviceclass.resource.kubernetes.io/';
 
 /** The newer class provides a resource that two name, and the first by name if both are as old. */
 const isPreferred = (a: DeviceClass, b: DeviceClass): boolean => {
-  const [made, other] = [a.metadata?.creationTimestamp ?? '', b.metadata?.creationTimestamp ?? ''];
+  const made = a.metadata?.creationTimestamp ?? '';
+  const other = b.metadata?.creationTimestamp ?? '';
   return made === other ? (a.metadata?.name ?? '') < (b.metadata?.name ?? '') : made > other;
 };
 

@@ -27,7 +27,10 @@ export class ConstraintCheck {
     this.#requests = new Set(requests);
   }
 
-  /** `names` are those of the request: `gpu`, and for an alternative also `gpu/large`. Returns false if the device does not suit. */
+  /**
+   * `names` are those of the request: `gpu`, and for an alternative also `gpu/large`.
+   * Returns false if the device does not suit.
+   */
   add(names: readonly string[], device: OfferedDevice): boolean {
     if (!this.#concerns(names)) return true;
     const value = attributeOf(device, this.#attribute);

@@ -7,7 +7,10 @@ import type { DevicePool, OfferedDevice } from './device-pools.ts';
 
 type Counters = Map<string, Quantity>;
 
-/** The counters that a pool's devices share, such as the memory of a GPU that is divided. Devices that claims have use it up. */
+/**
+ * The counters that a pool's devices share, such as the memory of a GPU that is divided.
+ * Devices that claims have use it up.
+ */
 export class PoolCounters {
   readonly #allocated: AllocatedDevices;
   /** the remaining counters, by pool */

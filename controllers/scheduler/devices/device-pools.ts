@@ -110,7 +110,10 @@ export class OfferedDevices {
     this.#newest = newest(slices);
   }
 
-  /** Finds the pools with devices for the node, in the order in which they are used: those with devices that must be prepared come last. */
+  /**
+   * Finds the pools with devices for the node, in the order in which they are used: those with devices that must be
+   * prepared come last.
+   */
   poolsFor(node: Node): DevicePool[] {
     const own = this.#byNode.get(node.metadata?.name ?? '') ?? [];
     const shared = (this.#byNode.get('') ?? []).filter((slice) => isSliceAt(slice, node));
@@ -127,7 +130,8 @@ export class OfferedDevices {
     const counterSets = all.flatMap(({ spec }) => spec.sharedCounters ?? []);
     const withDevices = (each: readonly ResourceSlice[]): ResourceSlice[] =>
       each.filter(({ spec }) => !spec.sharedCounters?.length).sort(byName);
-    const [offered, allSlices] = [withDevices(local), withDevices(all)];
+    const offered = withDevices(local);
+    const allSlices = withDevices(all);
     const stateOfWhole = isConsistent(offered, allSlices, counterSets) ? 'usable' : 'invalid';
     const state = isWhole || all.length === resourceSliceCount ? stateOfWhole : 'updating';
     const slices = state === 'usable' ? offered : [];

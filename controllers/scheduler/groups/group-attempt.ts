@@ -23,8 +23,8 @@ function shortfall({ minCount, scheduled }: GroupCounts, remaining: number): str
 }
 
 /**
- * Yields one pod after another. The caller finds a node for it and reserves the room, or returns why there is none. The attempt ends
- * as soon as the group can no longer be complete:
+ * Yields one pod after another. The caller finds a node for it and reserves the room, or returns why there is none.
+ * The attempt ends as soon as the group can no longer be complete:
  *
  *     minCount 3, room for one:  a → node, b → no room, c → no room, d is not tried
  */

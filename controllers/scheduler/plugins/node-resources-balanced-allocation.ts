@@ -7,9 +7,15 @@ const shareOf = (name: string, wanted: Amounts, { allocatable, requested }: Node
   return capacity === 0 ? -1 : Math.min(1, ((requested[name] ?? 0) + (wanted[name] ?? 0)) / capacity);
 };
 
-/** Returns a higher score, from 50 to 100, if the used shares of the resources are closer to each other. Runs for each node, so it makes no lists. */
+/**
+ * Returns a higher score, from 50 to 100, if the used shares of the resources are closer to each other.
+ * Runs for each node, so it makes no lists.
+ */
 function balance(resources: readonly string[], wanted: Amounts, node: NodeInfo): number {
-  let [count, sum, first, last] = [0, 0, 0, 0];
+  let count = 0;
+  let sum = 0;
+  let first = 0;
+  let last = 0;
   for (const name of resources) {
     const share = shareOf(name, wanted, node);
     if (share < 0) continue;

@@ -11,7 +11,10 @@ interface Need {
 }
 type Needs = readonly Need[];
 
-/** Returns all insufficient resources in a fixed order; undefined without an array if there are none, which is the usual case. */
+/**
+ * Returns all insufficient resources in a fixed order; undefined without an array if there are none, which is the usual
+ * case.
+ */
 function lacking(needs: Needs, { pods, allocatable, requested }: NodeInfo): string[] | undefined {
   let reasons: string[] | undefined;
   if (pods.size + 1 > (allocatable['pods'] ?? 0)) reasons = ['Too many pods'];

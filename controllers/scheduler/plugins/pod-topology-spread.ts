@@ -101,7 +101,8 @@ interface FilterState {
 }
 
 /**
- * The skew is the number of matching pods in the node's domain, including this pod, minus the lowest number of any domain:
+ * The skew is the number of matching pods in the node's domain, including this pod, minus the lowest number of any
+ * domain:
  *
  *     zone a: ● ●    zone b: ●    maxSkew 1    →  only b accepts another pod (a would have 3, b 1)
  */

@@ -21,12 +21,15 @@ export function shapeScore(shape: readonly ShapePoint[], used: number): number {
   const scaled = (point: ShapePoint | undefined): number => (point?.score ?? 0) * (scoreMax / shapeScoreMax);
   const at = shape.findIndex(({ utilization }) => used <= utilization);
   if (at <= 0) return scaled(at === 0 ? shape[0] : shape.at(-1));
-  const [before, after] = [shape[at - 1]!, shape[at]!];
+  const before = shape[at - 1]!;
+  const after = shape[at]!;
   const part = (used - before.utilization) / (after.utilization - before.utilization);
   return scaled(before) + Math.trunc((scaled(after) - scaled(before)) * part);
 }
 
-/** How to score nodes by their resources: those with the most free, the least free, or by a function of the used share. */
+/**
+ * How to score nodes by their resources: those with the most free, the least free, or by a function of the used share.
+ */
 export type ScoringStrategy =
   | { readonly type: 'LeastAllocated' | 'MostAllocated' }
   | { readonly type: 'RequestedToCapacityRatio'; readonly shape: readonly ShapePoint[] };

@@ -29,7 +29,10 @@ interface Use {
 
 const bytesOf = (quantity: string | undefined): number => amountOf('storage', quantity ?? '0');
 
-/** Returns by storage class how much the pod's waiting claims take: of free volumes, or else of what drivers can provide. */
+/**
+ * Returns by storage class how much the pod's waiting claims take: of free volumes, or else of what drivers can
+ * provide.
+ */
 function usesOf(state: PodVolumes, node: Node): Use[] {
   const found = decideClaims(state, node);
   const decisions = typeof found === 'string' ? [] : found;

@@ -27,12 +27,14 @@ interface Writable {
 /** True if both name the same disk. Two readers do not disturb each other, except on AWS. */
 function disksClash(a: Volume, b: Volume): boolean {
   const isWritten = (x: Writable, y: Writable): boolean => !(x.readOnly && y.readOnly);
-  const [gce, gceOther] = [a.gcePersistentDisk, b.gcePersistentDisk];
+  const gce = a.gcePersistentDisk;
+  const gceOther = b.gcePersistentDisk;
   if (gce && gceOther && gce.pdName === gceOther.pdName && isWritten(gce, gceOther)) return true;
   const aws = a.awsElasticBlockStore?.volumeID;
   if (aws !== undefined && aws === b.awsElasticBlockStore?.volumeID) return true;
   if (a.iscsi && b.iscsi && a.iscsi.iqn === b.iscsi.iqn && isWritten(a.iscsi, b.iscsi)) return true;
-  const [rbd, other] = [a.rbd, b.rbd];
+  const rbd = a.rbd;
+  const other = b.rbd;
   return Boolean(
     rbd &&
     other &&
@@ -46,7 +48,10 @@ function disksClash(a: Volume, b: Volume): boolean {
 const clashesWith = (disks: readonly Volume[], { pod }: PodInfo): boolean =>
   (pod.spec?.volumes ?? []).some((used) => disks.some((disk) => disksClash(disk, used)));
 
-/** Only one pod in the whole cluster may use a claim with the access mode ReadWriteOncePod, and one pod of a node a disk that it writes. */
+/**
+ * Only one pod in the whole cluster may use a claim with the access mode ReadWriteOncePod, and one pod of a node a disk
+ * that it writes.
+ */
 export const volumeRestrictions: FilterPlugin<State> = {
   name: 'VolumeRestrictions',
   wakenBy: ['node-added', 'pod-removed'],

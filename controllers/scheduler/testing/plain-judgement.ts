@@ -1,4 +1,6 @@
-/** The verdicts of plugins that look at other pods, computed from complete lists each time, as a reference for tests. */
+/**
+ * The verdicts of plugins that look at other pods, computed from complete lists each time, as a reference for tests.
+ */
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import { nodeSuitsPod } from '../../../api/pods/node-selection.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';

@@ -4,7 +4,8 @@ import type { UseRange } from '../../model/use.ts';
 import { useTopic } from '../use-topic.ts';
 
 /** The plot, and the room for the labels around it. */
-const [width, height] = [260, 56];
+const width = 260;
+const height = 56;
 const margin = { left: 60, top: 8, bottom: 18 };
 
 type Values = readonly (number | null)[];
@@ -37,7 +38,8 @@ interface CurveProps {
 
 function Curve({ title, values, text, unit, start }: CurveProps) {
   const measured = values.filter((value) => value !== null);
-  const [now = 0, most] = [measured.at(-1), Math.max(...measured)];
+  const now = measured.at(-1) ?? 0;
+  const most = Math.max(...measured);
   const top = unit * 2 ** Math.ceil(Math.log2(Math.max(1, most / unit)));
   const box = [-margin.left, -margin.top, width + margin.left, height + margin.top + margin.bottom].join(' ');
   return (

@@ -7,7 +7,8 @@ import { subscribe } from '../live.ts';
 import { styleNonce } from '../nonce.ts';
 
 /**
- * xterm writes its styles into elements of its own, which the content security policy accepts only with the page's nonce.
+ * xterm writes its styles into elements of its own, which the content security policy accepts only with the page's
+ * nonce.
  */
 function giveNonceToStyles(): void {
   const nonce = styleNonce();

@@ -108,8 +108,8 @@ export interface FeedState {
 const quietMs = 10_000;
 
 /**
- * Collects garbage once, a little later. The first lists of a large cluster leave tens of megabytes behind, which V8 keeps for as long as
- * little else happens.
+ * Collects garbage once, a little later.
+ * The first lists of a large cluster leave tens of megabytes behind, which V8 keeps for as long as little else happens.
  */
 function releaseMemoryLater(signal: AbortSignal): void {
   const cancel = systemClock.after(quietMs, collectGarbage);

@@ -7,8 +7,8 @@ const spare = 0.15;
 const stepsMax = 40;
 
 /**
- * Finds the oldest version between `low` and `high` that `isThere`, in about 2·log(high - low) steps. It looks back from the newest,
- * in steps that double: the history is short, and the versions before it are many.
+ * Finds the oldest version between `low` and `high` that `isThere`, in about 2·log(high - low) steps.
+ * It looks back from the newest, in steps that double: the history is short, and the versions before it are many.
  */
 export async function oldestOf(high: number, isThere: (version: number) => Promise<boolean>): Promise<number> {
   let known = high;
@@ -29,8 +29,8 @@ export async function oldestOf(high: number, isThere: (version: number) => Promi
 }
 
 /**
- * Returns the oldest resource version whose objects the API server can still list, usually that of five minutes ago; 0 if the server has no
- * history. Versions are numbers in every server that stores its objects in etcd.
+ * Returns the oldest resource version whose objects the API server can still list, usually that of five minutes ago; 0
+ * if the server has no history. Versions are numbers in every server that stores its objects in etcd.
  */
 export async function oldestVersion({ client }: ApiAccess): Promise<number> {
   const list = (version: string): Promise<KubeList<KubeObject>> =>

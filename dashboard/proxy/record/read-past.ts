@@ -5,7 +5,10 @@ import type { AnyObject } from '../../../diagnosis/model/object.ts';
 import { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
 
 const pageItems = 200;
-/** The server repeats its history at once, and ends the watch after this time. A busy one may have sent only a part, or nothing. */
+/**
+ * The server repeats its history at once, and ends the watch after this time.
+ * A busy one may have sent only a part, or nothing.
+ */
 const watchSeconds = 1;
 const watchesMax = 20;
 const attemptsMax = 3;
@@ -39,7 +42,10 @@ export interface PastRequest {
   /** resource versions: the oldest one that the store still has, and that of the first list */
   readonly from: number;
   readonly until: number;
-  /** the versions in that list which are newer than `from`. The history contains them, so it is complete when they have come */
+  /**
+   * the versions in that list which are newer than `from`.
+   * The history contains them, so it is complete when they have come
+   */
   readonly wanted: readonly number[];
   /** runs between slices of the work */
   readonly pause: () => Promise<void>;
@@ -48,7 +54,9 @@ export interface PastRequest {
 
 const versionOf = ({ metadata }: AnyObject): number => Number(metadata?.resourceVersion);
 
-/** The server's cache of a kind begins later than the store's history: it has started late, or has dropped old events. */
+/**
+ * The server's cache of a kind begins later than the store's history: it has started late, or has dropped old events.
+ */
 class HistoryBeginsLater extends Error {
   readonly from: number;
 
@@ -107,7 +115,10 @@ export async function readPast(request: PastRequest, attempt = 1): Promise<Clust
   }
 }
 
-/** Reads the history twice: first to learn which objects have changed, because only their first versions matter, and then the changes. */
+/**
+ * Reads the history twice: first to learn which objects have changed, because only their first versions matter, and
+ * then the changes.
+ */
 async function readFrom(request: PastRequest): Promise<ClusterRecord> {
   const { kind, typed, pause } = request;
   const past = new ClusterRecord();

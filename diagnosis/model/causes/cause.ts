@@ -4,7 +4,9 @@ import type { Level } from '../state-words.ts';
 export interface Cause {
   /** equal causes of objects with the same top owner are one problem */
   readonly id: string;
-  /** `good` is a note: a state that is probably intended, or a setting that looks wrong while nothing is seen to fail */
+  /**
+   * `good` is a note: a state that is probably intended, or a setting that looks wrong while nothing is seen to fail
+   */
   readonly level: Level;
   /** follows the object's name: `cannot start: its image does not exist` */
   readonly what: string;
@@ -27,7 +29,9 @@ export interface Cause {
   readonly since?: string;
   /** a pod that waits for a node: each node's reason tells more */
   readonly wantsNode?: boolean;
-  /** Marks a symptom. The object joins the problem of an object that it owns, or of one of these uids, if there is one. */
+  /**
+   * Marks a symptom. The object joins the problem of an object that it owns, or of one of these uids, if there is one.
+   */
   readonly follows?: readonly string[];
   /** the uid of another object that fails for the same reason, and joins this problem */
   readonly explains?: string;

@@ -93,7 +93,10 @@ export interface Reference {
   readonly field?: string;
 }
 
-/** Says what exists instead: a similar name, the same name in another namespace, or the other names of a kind without namespaces. */
+/**
+ * Says what exists instead: a similar name, the same name in another namespace, or the other names of a kind without
+ * namespaces.
+ */
 function alternativeTo({ kind, namespace, name }: Reference, cluster: ClusterView): string {
   const all = cluster.links(kindIds[kind], '');
   const here = all.filter((link) => link.namespace === namespace).map((link) => link.name);
@@ -124,7 +127,10 @@ export function missingCause(effect: string, reference: Reference, cluster: Clus
   return isMissing ? absenceCause(effect, reference, cluster) : undefined;
 }
 
-/** An event or a status may be older than the object that it calls absent. Returns another cause if that object exists by now. */
+/**
+ * An event or a status may be older than the object that it calls absent.
+ * Returns another cause if that object exists by now.
+ */
 export function rechecked(cause: Cause, namespace: string, cluster: ClusterView): Cause {
   const [, word = '', name = ''] = /the (\w+) (\S+) does not exist$/.exec(cause.what) ?? [];
   const [kind, id] = Object.entries(kindIds).find(([each]) => each.toLowerCase() === word.toLowerCase()) ?? [];

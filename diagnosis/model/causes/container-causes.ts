@@ -130,8 +130,8 @@ function hookCause({ container, path }: PodContainer, why: string): Cause {
 }
 
 /**
- * Returns when a container began to crash. A status keeps only the last run, and conditions change with each one. So this is the pod's
- * start if the restarts can fill the time since then, and otherwise an estimate from their pauses.
+ * Returns when a container began to crash. A status keeps only the last run, and conditions change with each one.
+ * So this is the pod's start if the restarts can fill the time since then, and otherwise an estimate from their pauses.
  */
 function crashingSince({ pod, status }: PodContainer): string | undefined {
   const { startedAt, finishedAt } = status.state?.terminated ?? status.lastState?.terminated ?? {};

@@ -87,7 +87,10 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
   return { ...cause, id: `image ${image}`, why, advice, field };
 }
 
-/** Kuorum simulates pods with missing images until a registry has answered. They look ready, but their programs do not run. */
+/**
+ * Kuorum simulates pods with missing images until a registry has answered.
+ * They look ready, but their programs do not run.
+ */
 export function simulationCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const event = lastEvent(cluster.events(pod), 'Simulated');
   if (event === undefined || !isOfSimulatedRuntime(pod.status?.containerStatuses?.[0]?.containerID ?? ''))

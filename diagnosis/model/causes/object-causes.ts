@@ -79,7 +79,10 @@ export function brokenSince(object: AnyObject): string {
   );
 }
 
-/** True if the object's state looks wrong but needs no action: a later try has succeeded, nothing uses it yet, or it was stopped. */
+/**
+ * True if the object's state looks wrong but needs no action: a later try has succeeded, nothing uses it yet, or it was
+ * stopped.
+ */
 function isAtRest(object: AnyObject, cluster: ClusterView): boolean {
   const phase = object.status?.['phase'];
   if (typeOf(object) === '/PersistentVolumeClaim') return waitsForPod(object as PersistentVolumeClaim, cluster);
@@ -128,8 +131,8 @@ function knownCause(object: AnyObject, cluster: ClusterView): Cause | undefined 
 }
 
 /**
- * Returns why an object does not work. Each object whose brief is not `good` has a cause that is not `good`, unless it is at rest, a
- * note explains its state, or its deletion is on time.
+ * Returns why an object does not work. Each object whose brief is not `good` has a cause that is not `good`, unless it
+ * is at rest, a note explains its state, or its deletion is on time.
  */
 export function causeOf(object: AnyObject, cluster: ClusterView): Cause | undefined {
   if (object.metadata?.deletionTimestamp !== undefined) return deletionCause(object, cluster);

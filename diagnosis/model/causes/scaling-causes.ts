@@ -81,7 +81,8 @@ function requestCause(
 
 export function autoscalerCause(autoscaler: HorizontalPodAutoscaler, cluster: ClusterView): Cause | undefined {
   const { scaleTargetRef, maxReplicas } = autoscaler.spec ?? {};
-  const [namespace, name] = [namespaceOf(autoscaler), scaleTargetRef?.name ?? ''];
+  const namespace = namespaceOf(autoscaler);
+  const name = scaleTargetRef?.name ?? '';
   const kind = scalableKinds.find((each) => each === scaleTargetRef?.kind && !scaleTargetRef.apiVersion?.includes('.'));
   const missing = kind && missingCause(effect, { kind, namespace, name, field: 'spec.scaleTargetRef' }, cluster);
   if (missing) return missing;

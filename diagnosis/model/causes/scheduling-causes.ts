@@ -33,7 +33,10 @@ export function refusalText(reason: string): string {
   return reason;
 }
 
-/** The scheduler's last filters come first: a node that fails one of them has passed the others, so it is the closest to fitting. */
+/**
+ * The scheduler's last filters come first: a node that fails one of them has passed the others, so it is the closest to
+ * fitting.
+ */
 const lateRules: readonly Rule[] = [
   [
     /cannot allocate all claims|resourceclaim|device class/i,

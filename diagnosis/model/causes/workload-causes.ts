@@ -87,7 +87,10 @@ const refusalRules: readonly Rule[] = [
   [/^/, 'the API server refuses them', 'Correct what the message names.', 'spec'],
 ];
 
-/** Returns why the API server refuses the pods, or Jobs, of an object that lacks some. `template` is the path of its pod template. */
+/**
+ * Returns why the API server refuses the pods, or Jobs, of an object that lacks some. `template` is the path of its pod
+ * template.
+ */
 export function refusalCause(object: AnyObject, cluster: ClusterView, template = 'spec.template'): Cause | undefined {
   const failure = conditionOf(object, 'ReplicaFailure');
   const event = lastEvent(
@@ -157,7 +160,8 @@ function deploymentCause(deployment: Deployment): Cause | undefined {
 
 function statefulSetCause(set: StatefulSet, cluster: ClusterView): Cause | undefined {
   const { serviceName: name = '', updateStrategy, replicas = 1 } = set.spec ?? {};
-  const [namespace, field] = [namespaceOf(set), 'spec.serviceName'];
+  const namespace = namespaceOf(set);
+  const field = 'spec.serviceName';
   const missing = missingCause('gives its pods no DNS names', { kind: 'Service', namespace, name, field }, cluster);
   if (missing !== undefined) return unobserved(missing);
   const partition = updateStrategy?.rollingUpdate?.partition ?? 0;

@@ -31,7 +31,10 @@ const checks = [
   endMistakes,
 ];
 
-/** Returns the mistake that best explains why a container fails. A value that only looks wrong comes with what the log says. */
+/**
+ * Returns the mistake that best explains why a container fails.
+ * A value that only looks wrong comes with what the log says.
+ */
 export function findMistake(whole: Suspect, hasStarted: boolean): Mistake | undefined {
   const lines = whole.lines.filter((line) => !isStackFrame(line)).slice(-linesMax);
   const suspect = { ...whole, lines: lines.map((line) => plainText(line.slice(0, lineMax))) };

@@ -8,7 +8,9 @@ const refusal =
 const has = (list: readonly string[] | undefined, wanted: string): boolean =>
   list?.some((each) => each === wanted || each === '*') ?? false;
 
-/** Returns advice for a line in which the API server refuses a ServiceAccount. It looks at the bindings that exist now. */
+/**
+ * Returns advice for a line in which the API server refuses a ServiceAccount. It looks at the bindings that exist now.
+ */
 export function grantAdvice({ cluster }: Suspect, line: string): string | undefined {
   const [, home, account, verb = '', resource = '', group = '', namespace] =
     refusal.exec(line.replaceAll('\\"', '"')) ?? [];

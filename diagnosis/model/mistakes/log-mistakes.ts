@@ -139,7 +139,10 @@ const rules: readonly Rule[] = [
   ],
 ];
 
-/** Returns the common failures that the log names, the last one first. A program may survive each of them, so the advice is a guess. */
+/**
+ * Returns the common failures that the log names, the last one first.
+ * A program may survive each of them, so the advice is a guess.
+ */
 export const logMistakes = (suspect: Suspect): Mistake[] =>
   suspect.lines.toReversed().flatMap((line) =>
     rules.flatMap(([pattern, meaning, advise]) => {

@@ -5,7 +5,10 @@ import { kindIds, namespaceOf } from '../causes/cluster-view.ts';
 import { mountedFilesOf, originOf, says, variablesOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
-/** Returns a mistake if the log shows a variable that Kubernetes sets for a Service, such as `SHOP_PORT=tcp://10.96.0.7:80`. */
+/**
+ * Returns a mistake if the log shows a variable that Kubernetes sets for a Service, such as
+ * `SHOP_PORT=tcp://10.96.0.7:80`.
+ */
 export function linkMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
   if (pod.spec?.enableServiceLinks === false || !says(suspect, /(tcp|udp):\/\/|_PORT\b/)) return [];

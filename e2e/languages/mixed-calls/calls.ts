@@ -1,4 +1,5 @@
-// Rounds of ten calls by the official Node.js client. The arguments are the number of rounds and the sizes of the objects.
+// Rounds of ten calls by the official Node.js client.
+// The arguments are the number of rounds and the sizes of the objects.
 import { deepStrictEqual } from 'node:assert';
 import { CoreV1Api, KubeConfig, Watch, type V1ConfigMap } from '@kubernetes/client-node';
 import { print } from '../../../base/print.ts';

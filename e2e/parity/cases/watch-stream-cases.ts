@@ -72,7 +72,8 @@ const ids = group('watch, ids', [
   [
     'of two streams are apart',
     async (s) => {
-      const [v, w] = [s.watch(), s.watch()];
+      const v = s.watch();
+      const w = s.watch();
       await v.created({ key: 'a' });
       await w.created({ key: 'a' });
       await s.put('a', '1');

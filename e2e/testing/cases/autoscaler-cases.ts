@@ -36,7 +36,10 @@ export class AutoscalerCases {
     return this.#random.below(of) === 0;
   }
 
-  /** No state changes by itself during the comparison: starts and changes are either long ago, or recent enough to stay so. */
+  /**
+   * No state changes by itself during the comparison: starts and changes are either long ago, or recent enough to stay
+   * so.
+   */
   #pod(): PodState {
     const isReady = !this.#rarely(4);
     const startedSecondsAgo = this.#one(7200, 1000, 60);

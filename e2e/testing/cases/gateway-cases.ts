@@ -14,7 +14,9 @@ export interface GatewayCase {
 }
 
 const b = (text: string): string => Buffer.from(text).toString('base64');
-const [foo, bar, zero] = [b('foo'), b('bar'), b('\0')];
+const foo = b('foo');
+const bar = b('bar');
+const zero = b('\0');
 const post = (path: string, body: object | string = {}, more: Partial<GatewayCase> = {}): GatewayCase => ({
   path: `/v3/${path}`,
   body,

@@ -4,7 +4,10 @@ import { dirname, join } from 'node:path';
 const hook = (when: string): string =>
   `annotations: {helm.sh/hook: "${when}", helm.sh/hook-delete-policy: before-hook-creation}`;
 
-/** A chart with the features of public charts: a definition in crds/ and an object of it, hooks, `lookup`, capabilities, tests. */
+/**
+ * A chart with the features of public charts: a definition in crds/ and an object of it, hooks, `lookup`, capabilities,
+ * tests.
+ */
 const files: Readonly<Record<string, string>> = {
   'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 0.1.0\nappVersion: "1.0"\nkubeVersion: ">=1.25.0-0"\n',
   'values.yaml': 'replicas: 2\nimage: nginx:1\nmigration: "true"\n',

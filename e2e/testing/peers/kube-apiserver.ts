@@ -74,7 +74,9 @@ async function isReady(rest: Rest): Promise<boolean> {
   return true;
 }
 
-/** Starts kube-apiserver, or ours with the same flags, with a store. Resolves when it is ready and has its namespaces. */
+/**
+ * Starts kube-apiserver, or ours with the same flags, with a store. Resolves when it is ready and has its namespaces.
+ */
 export async function startKubeApiserver(options: KubeApiserverOptions): Promise<KubeApiserver> {
   const { program, folder, etcdServers, etcdCertificates, flags = [] } = options;
   const pki = await CertificateFolder.create(join(folder, 'kube'), 'kube-ca');

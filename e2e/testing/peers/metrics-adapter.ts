@@ -34,7 +34,10 @@ const apis: readonly Api[] = [
   { group: 'external.metrics.k8s.io', version: 'v1beta1', resources: [resource('jobs', 'ExternalMetricValueList')] },
 ];
 
-/** Starts a server for the three metrics APIs that answers what the test has prepared, as an adapter such as prometheus-adapter would. */
+/**
+ * Starts a server for the three metrics APIs that answers what the test has prepared, as an adapter such as
+ * prometheus-adapter would.
+ */
 export async function startMetricsAdapter(answers: PreparedAnswers): Promise<MetricsAdapter> {
   const lists = new Map<string, object>(
     apis.map(({ group, version, resources }) => {
@@ -60,7 +63,9 @@ export async function startMetricsAdapter(answers: PreparedAnswers): Promise<Met
   };
 }
 
-/** Registers the adapter as a Service of the cluster. Its address goes past the API, which takes no loopback addresses. */
+/**
+ * Registers the adapter as a Service of the cluster. Its address goes past the API, which takes no loopback addresses.
+ */
 export async function registerAdapter(admin: TestClient, store: EtcdClient, port: number): Promise<void> {
   const service = { metadata: { name: 'adapter' }, spec: { ports: [{ port: 443 }] } };
   const created = await admin.request('POST', '/api/v1/namespaces/default/services', { body: service });

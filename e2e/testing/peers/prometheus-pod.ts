@@ -6,7 +6,10 @@ const rbac = 'rbac.authorization.k8s.io';
 const kubeletLabels = { 'app.kubernetes.io/name': 'kubelet', 'k8s-app': 'kubelet' };
 const kubeletPorts = [{ name: 'https-metrics', port: 10_250 }];
 
-/** Returns the objects that the chart and its operator create around Prometheus, with a pod that runs this machine's program. */
+/**
+ * Returns the objects that the chart and its operator create around Prometheus, with a pod that runs this machine's
+ * program.
+ */
 export const prometheusObjects = (
   files: Readonly<Record<string, string>>,
   nodes: readonly { readonly name: string; readonly ip: string }[],

@@ -35,7 +35,10 @@ interface StackObject {
   };
 }
 
-/** Renders the chart. `checkout` is a copy of prometheus-community/helm-charts; charts of other repositories are left out. */
+/**
+ * Renders the chart. `checkout` is a copy of prometheus-community/helm-charts; charts of other repositories are left
+ * out.
+ */
 export async function renderStack(checkout: string, valuesFile: string, workFolder: string): Promise<StackObject[]> {
   const chart = join(workFolder, 'kube-prometheus-stack');
   cpSync(join(checkout, 'charts', 'kube-prometheus-stack'), chart, { recursive: true });

@@ -130,7 +130,9 @@ async function startRealControllers(node: OneNode, types: ContentTypes): Promise
   ];
 }
 
-/** Runs workloads of most kinds with the real kube-controller-manager and kube-scheduler on our API server and kubelet. */
+/**
+ * Runs workloads of most kinds with the real kube-controller-manager and kube-scheduler on our API server and kubelet.
+ */
 export async function playRealControllers(t: Test, types: ContentTypes): Promise<void> {
   const node = await startOneNode(t);
   const components = await startRealControllers(node, types);

@@ -43,7 +43,10 @@ const made = new Map<string, BuiltInImage>();
 export const isHello = ({ registry, repository, digest }: ImageReference): boolean =>
   registry === builtInRegistry && repository === 'hello' && digest === undefined;
 
-/** Returns an image with a web server that shows its pod, node and image. It uses this machine's Node.js, so it needs no registry. Every tag exists. */
+/**
+ * Returns an image with a web server that shows its pod, node and image.
+ * It uses this machine's Node.js, so it needs no registry. Every tag exists.
+ */
 export function helloImage(reference: ImageReference): BuiltInImage {
   const { repository, tag = 'latest' } = reference;
   if (!isHello(reference)) {

@@ -31,7 +31,10 @@ async function findTool(name: string): Promise<ImageMount | undefined> {
   return undefined;
 }
 
-/** Returns the paths in the output of `ldd`: `libm.so.6 => /lib/libm.so.6 (0x…)`, and the loader `/lib64/ld-linux-x86-64.so.2 (0x…)`. */
+/**
+ * Returns the paths in the output of `ldd`: `libm.so.6 => /lib/libm.so.6 (0x…)`, and the loader
+ * `/lib64/ld-linux-x86-64.so.2 (0x…)`.
+ */
 export function librariesIn(output: string): string[] {
   const paths = [...output.matchAll(/^\s+(?:\S+ => )?(\/.+?) \(0x[0-9a-f]+\)$/gm)].map(([, path = '']) => path);
   return [...new Set(paths.map((path) => normalize(path)))];
@@ -39,7 +42,10 @@ export function librariesIn(output: string): string[] {
 
 let files: Promise<ImageMount[]> | undefined;
 
-/** Returns this machine's Node.js and a few tools with their libraries. All but the tools keep their paths, where the loader looks for them. */
+/**
+ * Returns this machine's Node.js and a few tools with their libraries.
+ * All but the tools keep their paths, where the loader looks for them.
+ */
 export const machineFiles = (): Promise<ImageMount[]> => (files ??= findFiles(process.execPath));
 
 async function findFiles(program: string): Promise<ImageMount[]> {

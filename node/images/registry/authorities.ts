@@ -27,7 +27,10 @@ function filesIn(folder: string): string[] {
   }
 }
 
-/** Returns the PEM of all authorities that this machine trusts. Node.js uses only its own list, but companies add theirs to the machine. */
+/**
+ * Returns the PEM of all authorities that this machine trusts.
+ * Node.js uses only its own list, but companies add theirs to the machine.
+ */
 export function trustedAuthorities(environment: NodeJS.ProcessEnv = process.env): string[] {
   const { SSL_CERT_FILE, SSL_CERT_DIR = '', NODE_EXTRA_CA_CERTS } = environment;
   const ofMachine = (SSL_CERT_FILE ? [SSL_CERT_FILE] : bundles).map(readIfThere).find((text) => text !== undefined);

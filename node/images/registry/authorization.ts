@@ -10,7 +10,10 @@ export interface Challenge {
   readonly parameters: Readonly<Record<string, string>>;
 }
 
-/** Reads a header with one challenge, such as `Bearer realm="https://auth.example.com/token",service="example.com"` (RFC 9110, section 11.6.1). */
+/**
+ * Reads a header with one challenge, such as `Bearer realm="https://auth.example.com/token",service="example.com"` (RFC
+ * 9110, section 11.6.1).
+ */
 export function parseChallenge(header: string): Challenge {
   const scheme = /^\s*([A-Za-z]+)/.exec(header)?.[1]?.toLowerCase() ?? '';
   const parameters: Record<string, string> = {};
@@ -49,7 +52,9 @@ async function tokenIn(answer: Answer, host: string): Promise<string> {
   return token;
 }
 
-/** Returns the `Authorization` header for a registry's challenge (distribution's documentation, "Token Authentication"). */
+/**
+ * Returns the `Authorization` header for a registry's challenge (distribution's documentation, "Token Authentication").
+ */
 export async function authorizationFor(
   http: Http,
   challenge: Challenge,

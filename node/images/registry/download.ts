@@ -93,7 +93,10 @@ async function receive(client: RegistryClient, { digest, size }: Descriptor, par
   }
 }
 
-/** Downloads a blob to a file, and checks its digest. It continues an earlier attempt. `onBytes` gets the size of each part. */
+/**
+ * Downloads a blob to a file, and checks its digest.
+ * It continues an earlier attempt. `onBytes` gets the size of each part.
+ */
 export async function download(
   client: RegistryClient,
   blob: Descriptor,

@@ -100,7 +100,9 @@ export function hostsFolders(home = process.env['HOME'] || homedir()): string[] 
   return [join(home, '.config'), '/etc'].flatMap((folder) => programs.map((name) => join(folder, name, 'certs.d')));
 }
 
-/** Returns the settings for a registry such as `docker.io` or `example.com:5000`, from the first folder that has any. */
+/**
+ * Returns the settings for a registry such as `docker.io` or `example.com:5000`, from the first folder that has any.
+ */
 export async function hostsFor(registry: string, folders: readonly string[]): Promise<RegistryHosts> {
   const own = [registry.replace(/:(\d+)$/, '_$1_'), registry].flatMap((name) => folders.map((f) => join(f, name)));
   for (const folder of [...own, ...folders.map((f) => join(f, '_default'))]) {

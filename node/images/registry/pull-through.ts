@@ -15,7 +15,9 @@ export interface PullRequest {
 /** The answer, also one line. */
 export type PullOutcome = { readonly id: string } | { readonly code: ImageErrorCode; readonly message: string };
 
-/** Lets the process at a unix socket pull an image. Resolves with the image's id. The pull stops if this process ends. */
+/**
+ * Lets the process at a unix socket pull an image. Resolves with the image's id. The pull stops if this process ends.
+ */
 export async function pullThrough(socketPath: string, request: PullRequest): Promise<string> {
   const socket = connectUnix(socketPath);
   let answer = '';

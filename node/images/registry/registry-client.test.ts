@@ -20,7 +20,8 @@ async function registryWithImage(t: Test, tls?: Parameters<typeof startRegistry>
 const storeIn = (t: Test): Promise<ImageStore> => ImageStore.open(t.testdir(), { hostsFolders: [] });
 
 void t.test('the pull of a stored image sends only HEAD, unless the registry refuses that', async (t) => {
-  const [registry, store] = [await registryWithImage(t), await storeIn(t)];
+  const registry = await registryWithImage(t);
+  const store = await storeIn(t);
   const name = `${registry.host}/app`;
   const { id } = await store.pull(name);
   registry.putImage('same', image);
@@ -33,7 +34,9 @@ void t.test('the pull of a stored image sends only HEAD, unless the registry ref
 });
 
 void t.test('a registry behind a redirect gets its own token, and not the pull’s credentials', async (t) => {
-  const [gateway, registry, store] = [await registryWithImage(t), await registryWithImage(t), await storeIn(t)];
+  const gateway = await registryWithImage(t);
+  const registry = await registryWithImage(t);
+  const store = await storeIn(t);
   gateway.intercept = ({ url, headers }, response) => {
     if (headers.authorization === undefined) response.writeHead(401, { 'www-authenticate': 'Basic realm="a"' }).end();
     else response.writeHead(307, { location: `http://${registry.host}${url}` }).end();

@@ -117,7 +117,10 @@ export class RegistryClient {
     }
   }
 
-  /** Asks for a manifest's digest by HEAD, which Docker Hub does not count as a pull. Undefined if the registry does not tell it. */
+  /**
+   * Asks for a manifest's digest by HEAD, which Docker Hub does not count as a pull.
+   * Undefined if the registry does not tell it.
+   */
   async digestOf(reference: string): Promise<string | undefined> {
     const { statusCode, headers, body } = await this.#send(`manifests/${reference}`, { accept: manifestTypes }, 'HEAD');
     await body.dump();

@@ -5,8 +5,8 @@ import { ImageError } from '../image-error.ts';
 import { ImageStore } from '../image-store.ts';
 
 /**
- * A process of its own for tests: loads archives into a store, or pulls images whose names begin with an address. Prints each result, and how many
- * layers, temporary files and leases there are then.
+ * A process of its own for tests: loads archives into a store, or pulls images whose names begin with an address.
+ * Prints each result, and how many layers, temporary files and leases there are then.
  */
 const [folder = '', ...archives] = process.argv.slice(2);
 const store = await ImageStore.open(folder);

@@ -7,7 +7,9 @@ import type { CertificatePair } from './request-certificate.ts';
 
 const pemBlocks = /-----BEGIN [^-]+-----[\s\S]+?-----END [^-]+-----\n?/g;
 
-/** Keeps a certificate and its key in one file, like Kubernetes' kubelet. `<name>-current.pem` is a link to the newest. */
+/**
+ * Keeps a certificate and its key in one file, like Kubernetes' kubelet. `<name>-current.pem` is a link to the newest.
+ */
 export class CertificateStore {
   readonly #folder: string;
   readonly #name: string;
@@ -57,6 +59,9 @@ export function lifetimeOf({ cert }: CertificatePair): Lifetime {
 const renewedAfterMin = 0.7;
 const renewedAfterSpread = 0.2;
 
-/** Returns a time between 70 and 90 % of the certificate's life, so that not all nodes renew at once. `chance` is a number from 0 to 1. */
+/**
+ * Returns a time between 70 and 90 % of the certificate's life, so that not all nodes renew at once. `chance` is a
+ * number from 0 to 1.
+ */
 export const renewalMs = ({ fromMs, untilMs }: Lifetime, chance: number): number =>
   fromMs + (untilMs - fromMs) * (renewedAfterMin + renewedAfterSpread * chance);

@@ -41,7 +41,10 @@ export type LimitFiles = Readonly<
 const weightOf = (shares: number): number =>
   1 + Math.floor(((shares - cpuSharesMin) * (weightMax - 1)) / (cpuSharesMax - cpuSharesMin));
 
-/** Returns the files for limits. It also writes absent ones, because the pod may have had a limit before. `isUnified` means version 2 of cgroups. */
+/**
+ * Returns the files for limits.
+ * It also writes absent ones, because the pod may have had a limit before. `isUnified` means version 2 of cgroups.
+ */
 export function limitFiles(limits: CgroupLimits, isUnified: boolean): LimitFiles {
   const { cpuShares = cpuSharesMin, cpuMillis, memoryBytes, pids } = limits;
   const quota = cpuMillis && Math.max(quotaMicrosecondsMin, Math.floor((cpuMillis * periodMicroseconds) / 1000));

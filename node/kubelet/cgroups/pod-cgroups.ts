@@ -59,7 +59,10 @@ export class PodCgroups {
     this.#options = options;
   }
 
-  /** Creates the pod's cgroup or updates its limits. Resolves with its name for the runtime, or '' if that is impossible. */
+  /**
+   * Creates the pod's cgroup or updates its limits.
+   * Resolves with its name for the runtime, or '' if that is impossible.
+   */
   async prepare(pod: Pod): Promise<string> {
     const { driver, pidsMax } = this.#options;
     const path = podCgroupPath(pod);

@@ -89,8 +89,8 @@ export const defaultSettings = Object.fromEntries(
 ) as unknown as KubeletSettings;
 
 /**
- * Settings for clusters on a user's own machine. Its disk may be rather full, so pods are not evicted, and images stay. Tools such as kind do
- * the same.
+ * Settings for clusters on a user's own machine. Its disk may be rather full, so pods are not evicted, and images stay.
+ * Tools such as kind do the same.
  */
 export const localSettings: KubeletSettings = {
   ...defaultSettings,

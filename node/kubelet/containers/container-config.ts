@@ -41,7 +41,10 @@ export interface ContainerConfigInput {
   readonly handler: HandlerFeatures;
 }
 
-/** Returns true if mounts below the volume are read-only, too. Throws if the pod requires that and the runtime cannot do it. */
+/**
+ * Returns true if mounts below the volume are read-only, too.
+ * Throws if the pod requires that and the runtime cannot do it.
+ */
 function isRecursivelyReadOnly({ name, recursiveReadOnly = 'Disabled' }: VolumeMount, isSupported: boolean): boolean {
   if (recursiveReadOnly === 'Disabled') return false;
   if (isSupported || recursiveReadOnly === 'IfPossible') return isSupported;

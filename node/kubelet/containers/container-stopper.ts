@@ -8,7 +8,10 @@ import type { ProbeTarget } from '../probes/probe-runner.ts';
 
 /** extra time for StopContainer after the grace period */
 const stopSlackMs = 30_000;
-/** the minimum time that a container gets after SIGTERM, even if its hook or earlier containers have used up the grace period */
+/**
+ * the minimum time that a container gets after SIGTERM, even if its hook or earlier containers have used up the grace
+ * period
+ */
 const leastGraceMs = 2000;
 
 type StopperOptions = Pick<StarterOptions, 'cri' | 'clock' | 'isSimulated' | 'untilUnused'>;

@@ -58,7 +58,10 @@ function policyResolver({ metadata, spec }: Pod, cluster: ClusterDns, host: Reso
   return { servers: [...servers], searches, options: ['ndots:5'] };
 }
 
-/** Returns a pod's resolver configuration, from its policy and its own dnsConfig. `cut` names the values that were too many. */
+/**
+ * Returns a pod's resolver configuration, from its policy and its own dnsConfig. `cut` names the values that were too
+ * many.
+ */
 export function dnsConfigOf(pod: Pod, cluster: ClusterDns, host: Resolver): { config: Resolver; cut: string[] } {
   const base = policyResolver(pod, cluster, host);
   const { nameservers = [], searches = [], options = [] } = pod.spec?.dnsConfig ?? {};

@@ -24,7 +24,9 @@ function ended(container: Container, attempt: number, end: ContainerStateTermina
   return [{ container, attempt, id, startedAtMs: msOf(startedAt), end: { atMs: msOf(finishedAt), exitCode } }];
 }
 
-/** Returns a container's last run and the one before. While it waits for its next start, the last run is in `lastState`. */
+/**
+ * Returns a container's last run and the one before. While it waits for its next start, the last run is in `lastState`.
+ */
 function runsOf(container: Container, status: ContainerStatus): EarlierContainer[] {
   const { state = {}, lastState, restartCount } = status;
   const id = idOf(status.containerID);
@@ -38,8 +40,8 @@ function runsOf(container: Container, status: ContainerStatus): EarlierContainer
 }
 
 /**
- * Returns the simulated containers of a pod's status. If the runtime does not know them, the pod comes from a snapshot, and they
- * continue with their old ids.
+ * Returns the simulated containers of a pod's status.
+ * If the runtime does not know them, the pod comes from a snapshot, and they continue with their old ids.
  */
 export function earlierContainers({ spec, status = {} }: Pod): EarlierContainer[] {
   const told = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];

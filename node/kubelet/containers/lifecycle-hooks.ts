@@ -9,7 +9,10 @@ import type { ProbeTarget } from '../probes/probe-runner.ts';
 const isPlainAnswer = (error: unknown): boolean =>
   error instanceof Error && /wrong version number|packet length too long/i.test(error.message);
 
-/** Calls the hook's server; every answer counts as success. If the server has no TLS, it is called again without TLS and credentials. */
+/**
+ * Calls the hook's server; every answer counts as success.
+ * If the server has no TLS, it is called again without TLS and credentials.
+ */
 async function callHttp(action: HTTPGetAction, target: ProbeTarget, signal: AbortSignal | undefined): Promise<void> {
   const options = { purpose: 'lifecycle', signal };
   try {
@@ -22,8 +25,8 @@ async function callHttp(action: HTTPGetAction, target: ProbeTarget, signal: Abor
 }
 
 /**
- * Runs a postStart or preStop hook until it ends. Resolves with the reason if it failed, and never rejects. Hooks of simulated containers
- * only sleep.
+ * Runs a postStart or preStop hook until it ends. Resolves with the reason if it failed, and never rejects.
+ * Hooks of simulated containers only sleep.
  */
 export async function runHook(
   hook: LifecycleHandler,

@@ -20,7 +20,10 @@ const isNetwork = (name: string): boolean => name.startsWith('net.');
 const matches = (name: string) => (pattern: string) =>
   pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
 
-/** Returns why a pod may not change its kernel settings. In the host's namespace, it would change them for the whole machine. */
+/**
+ * Returns why a pod may not change its kernel settings.
+ * In the host's namespace, it would change them for the whole machine.
+ */
 function sysctlFault({ spec }: Pod, allowed: readonly string[]): string | undefined {
   for (const { name } of spec?.securityContext?.sysctls ?? []) {
     const key = dottedSysctl(name);

@@ -76,7 +76,8 @@ export function securityContextOf(
   const own = container.securityContext ?? {};
   const shared = pod.spec?.securityContext ?? {};
   const value = (number: number | undefined) => (number === undefined ? undefined : { value: number });
-  const [user, group] = [own.runAsUser ?? shared.runAsUser, own.runAsGroup ?? shared.runAsGroup];
+  const user = own.runAsUser ?? shared.runAsUser;
+  const group = own.runAsGroup ?? shared.runAsGroup;
   // CRI requires a user with each group
   const ofImage = user === undefined && group !== undefined ? imageUser : undefined;
   const groups = [...(shared.supplementalGroups ?? []), ...(shared.fsGroup === undefined ? [] : [shared.fsGroup])];

@@ -20,8 +20,8 @@ interface Mappings {
 }
 
 /**
- * Allocates ranges of the host's user ids for pods with `hostUsers: false`, so that a pod's root has no rights on the host and in
- * other pods. The pod's folder records the range, which is free when the folder is gone.
+ * Allocates ranges of the host's user ids for pods with `hostUsers: false`, so that a pod's root has no rights on the
+ * host and in other pods. The pod's folder records the range, which is free when the folder is gone.
  */
 export class UserNamespaces {
   readonly #podsDir: string;
@@ -52,8 +52,8 @@ export class UserNamespaces {
   }
 
   /**
-   * Changes the owners of new files in the pod's volumes, which belong to the machine's root. Our own runtime does this at a container's start, and this method
-   * while it runs. Other runtimes map the ids of mounts.
+   * Changes the owners of new files in the pod's volumes, which belong to the machine's root. Our own runtime does this
+   * at a container's start, and this method while it runs. Other runtimes map the ids of mounts.
    */
   async giveFiles({ metadata, spec }: Pod): Promise<void> {
     const uid = metadata?.uid ?? '';

@@ -10,7 +10,8 @@ const kibi = 1024;
 
 /** Returns a quantity in Kubernetes' format: `1536Ki`, `2Gi`. */
 export function binaryQuantity(amount: number): string {
-  let [value, unit] = [Math.floor(amount), 0];
+  let value = Math.floor(amount);
+  let unit = 0;
   while (value >= kibi && value % kibi === 0 && unit < 4) {
     value /= kibi;
     unit++;

@@ -114,7 +114,10 @@ export class UsageHistory {
     this.#forgetOld(nowMs);
   }
 
-  /** Returns the series of the node, of a namespace, or all; the newest value last. A value is null where nothing was measured. */
+  /**
+   * Returns the series of the node, of a namespace, or all; the newest value last.
+   * A value is null where nothing was measured.
+   */
   report({ range, namespace, podPrefix = '' }: UsageSelection): object {
     const nowMs = this.#options.clock.nowMs();
     const { periodMs } = usageRanges[range];

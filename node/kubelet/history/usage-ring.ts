@@ -42,7 +42,10 @@ export class UsageRing {
     return { values: this.#values, lastSlot: this.#lastSlot };
   }
 
-  /** Clears the periods between the last value and now, which lie ahead if the clock was set back. Returns the present one. */
+  /**
+   * Clears the periods between the last value and now, which lie ahead if the clock was set back.
+   * Returns the present one.
+   */
   #moveTo(atMs: number): number {
     const { periodMs, slots } = this.#size;
     const slot = Math.floor(atMs / periodMs);

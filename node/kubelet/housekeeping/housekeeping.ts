@@ -48,7 +48,10 @@ const evictionPeriodMs = 10_000;
 const isOver = ({ metadata, status }: Pod): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed' || metadata?.deletionTimestamp !== undefined;
 
-/** The periodic tasks of a node with real containers: it rotates logs, removes images, evicts pods and remembers their use. */
+/**
+ * The periodic tasks of a node with real containers: it rotates logs, removes images, evicts pods and remembers their
+ * use.
+ */
 export class Housekeeping {
   readonly #options: HousekeepingOptions;
   readonly #eviction: EvictionManager;

@@ -35,7 +35,10 @@ export interface DiskUse {
   readonly availableBytes: number;
 }
 
-/** Returns how much to free if the disk is above the upper threshold, to get below the lower one. Both are percentages of its size. */
+/**
+ * Returns how much to free if the disk is above the upper threshold, to get below the lower one.
+ * Both are percentages of its size.
+ */
 export function bytesToFree(
   { capacityBytes, availableBytes }: DiskUse,
   highPercent: number,

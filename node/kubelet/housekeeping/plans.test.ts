@@ -43,7 +43,9 @@ void t.test('partsOf finds the older parts of a log, and the remains of an inter
   const after = (parts: string[]): string => nextPartName('/l/0.log', parts, Date.UTC(2026, 0, 2, 15, 4, 5));
   t.equal(after([]), '/l/0.log.20260102-150405');
   t.equal(after(['0.log.20260102-180000.gz']), '/l/0.log.20260102-180001', 'the clock was set back');
-  const [a, b, c] = ['0.log.20260101-000000', '0.log.20260102-000000', '0.log.20260103-000000'];
+  const a = '0.log.20260101-000000';
+  const b = '0.log.20260102-000000';
+  const c = '0.log.20260103-000000';
   t.strictSame(partsOf('0.log', ['1.log', '0.log', `${b}.gz`, b, c, `${c}.tmp`, `${a}.gz`]), {
     parts: [`${a}.gz`, `${b}.gz`, c],
     leftovers: [`${c}.tmp`, b],

@@ -7,8 +7,9 @@ export const pullErrors: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePu
 const lookMs = 10_000;
 
 /**
- * Ends the back-off of containers whose images have arrived in another way, for example by `kuorum image load`. An image that was already here
- * when its registry refused the pod does not count. Resolves with the time of the next look, or Infinity.
+ * Ends the back-off of containers whose images have arrived in another way, for example by `kuorum image load`. An
+ * image that was already here when its registry refused the pod does not count. Resolves with the time of the next
+ * look, or Infinity.
  */
 export async function lookForImages(record: PodRecord, cri: Pick<CriClient, 'call'>, clock: Clock): Promise<number> {
   const nowMs = elapsedMs(clock);

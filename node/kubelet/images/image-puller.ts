@@ -17,7 +17,9 @@ export class StartError extends Error {
 }
 
 const pullTimeoutMs = 15 * 60_000;
-/** Matches `registry:5000/path/of/image:tag@sha256:…`. Each part has only one possible end, so that no text takes long. */
+/**
+ * Matches `registry:5000/path/of/image:tag@sha256:…`. Each part has only one possible end, so that no text takes long.
+ */
 export const referencePattern =
   /^([a-zA-Z0-9.-]+(:\d+)?\/)?[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[a-z0-9+._-]+:[0-9a-fA-F]{32,})?$/;
 

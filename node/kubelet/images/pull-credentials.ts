@@ -43,7 +43,10 @@ interface Server {
   readonly path: string;
 }
 
-/** Returns `index.docker.io` for `https://index.docker.io/v1/`, because the version of a registry's API is no path of images. */
+/**
+ * Returns `index.docker.io` for `https://index.docker.io/v1/`, because the version of a registry's API is no path of
+ * images.
+ */
 const keyOf = (server: string): string =>
   server
     .replace(/^https?:\/\//, '')
@@ -61,9 +64,14 @@ function parts(key: string): Server {
   };
 }
 
-/** Matches `*` with any text and `?` with any letter. It returns only to the last `*`, so that no pattern takes long. */
+/**
+ * Matches `*` with any text and `?` with any letter. It returns only to the last `*`, so that no pattern takes long.
+ */
 export function matchesWildcards(pattern: string, text: string): boolean {
-  let [at, i, star, starAt] = [0, 0, -1, 0];
+  let at = 0;
+  let i = 0;
+  let star = -1;
+  let starAt = 0;
   while (i < text.length) {
     if (pattern[at] === '*') [star, starAt] = [at++, i];
     else if (pattern[at] === '?' || pattern[at] === text[i]) {
@@ -76,7 +84,8 @@ export function matchesWildcards(pattern: string, text: string): boolean {
 }
 
 function isFor(key: string, repository: string): boolean {
-  const [server, image] = [parts(key), parts(repository)];
+  const server = parts(key);
+  const image = parts(repository);
   return (
     server.port === image.port &&
     server.names.length === image.names.length &&
@@ -94,8 +103,8 @@ function authOf({ username, password, auth }: Login): AuthConfig {
 }
 
 /**
- * Returns all credentials for an image, the most specific first, because some may be outdated. They name no server, because a runtime would
- * compare it with the registry's host, which has another name for Docker Hub.
+ * Returns all credentials for an image, the most specific first, because some may be outdated. They name no server,
+ * because a runtime would compare it with the registry's host, which has another name for Docker Hub.
  */
 export function credentialsFor(image: string, secrets: readonly Secret[]): AuthConfig[] {
   const logins = secrets.flatMap((secret) =>

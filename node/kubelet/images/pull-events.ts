@@ -6,7 +6,10 @@ import { sizeText } from '../../images/size-text.ts';
 
 const eventMs = 15_000;
 
-/** Reports the progress of a long pull regularly, until the caller calls the returned function. Only our own runtime has this. */
+/**
+ * Reports the progress of a long pull regularly, until the caller calls the returned function.
+ * Only our own runtime has this.
+ */
 export function tellProgress(image: string, tell: (message: string) => void, everyMs = eventMs): () => void {
   const look = async (): Promise<void> => {
     const name = nameOf(parseReference(image));

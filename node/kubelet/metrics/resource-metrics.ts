@@ -29,7 +29,10 @@ const cpuOf = ({ labels, stats: { cpu } }: Series): Sample[] =>
 const memoryOf = ({ labels, stats: { memory } }: Series): Sample[] => sampleOf(labels, memory, memory?.workingSetBytes);
 const swapOf = ({ labels, stats: { swap } }: Series): Sample[] => sampleOf(labels, swap, swap?.swapUsageBytes);
 
-/** Returns the answer to GET /metrics/resource for metrics-server. `summary` is undefined if the usage could not be read. */
+/**
+ * Returns the answer to GET /metrics/resource for metrics-server. `summary` is undefined if the usage could not be
+ * read.
+ */
 export function resourceMetrics(summary: Summary | undefined): string {
   const error: Sample[] = [[{}, summary === undefined ? 1 : 0]];
   const errorHelp = '1 if there was an error while getting container metrics, 0 otherwise';
@@ -49,7 +52,9 @@ export function resourceMetrics(summary: Summary | undefined): string {
     }),
   );
   const starts = containers.map(({ labels, startTime }): Sample => [labels, msOf(startTime) / 1000]);
-  const [cpu, memory, swap] = ['Cumulative CPU time in core-seconds', 'Working set in bytes', 'Swap in bytes'];
+  const cpu = 'Cumulative CPU time in core-seconds';
+  const memory = 'Working set in bytes';
+  const swap = 'Swap in bytes';
   return [
     metric('container_cpu_usage_seconds_total', 'counter', cpu, containers.flatMap(cpuOf)),
     metric('container_memory_working_set_bytes', 'gauge', memory, containers.flatMap(memoryOf)),

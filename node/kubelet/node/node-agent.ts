@@ -26,8 +26,8 @@ export const leaseDurationSeconds = 40;
 export const leaseNamespace = 'kube-node-lease';
 
 /**
- * Returns the time until the next multiple of the period. So all nodes of a machine write at the same instants, and the store's members
- * wake up only once.
+ * Returns the time until the next multiple of the period.
+ * So all nodes of a machine write at the same instants, and the store's members wake up only once.
  */
 function untilNext(periodMs: number, nowMs: number): number {
   const restMs = periodMs - (nowMs % periodMs);
@@ -143,7 +143,10 @@ export class NodeAgent {
     await this.updateStatus();
   }
 
-  /** Updates an existing node's labels and annotations, and its CIDR if it has none. Foreign labels and annotations stay. */
+  /**
+   * Updates an existing node's labels and annotations, and its CIDR if it has none.
+   * Foreign labels and annotations stay.
+   */
   async #reconcileMetadata(input: NodeInput): Promise<void> {
     const labels = nodeLabels(input);
     const annotations = nodeAnnotations(input);

@@ -118,8 +118,8 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
   addresses.map(({ type, address }) => `${type} ${address}`).toSorted();
 
 /**
- * Returns a strategic merge patch. It merges addresses by their type, so two of one type must replace all of them. The patch omits them if
- * they are equal in `before`, because a cloud provider may have added one since.
+ * Returns a strategic merge patch. It merges addresses by their type, so two of one type must replace all of them.
+ * The patch omits them if they are equal in `before`, because a cloud provider may have added one since.
  */
 export function nodeStatusPatch(status: NodeStatus, before: NodeStatus = {}): object {
   const { addresses = [], ...others } = status;

@@ -135,7 +135,10 @@ class Planner {
     };
   }
 
-  /** Starts or replaces a container if necessary. Returns true if it runs correctly. With `anywhere`, its end in an earlier sandbox counts. */
+  /**
+   * Starts or replaces a container if necessary. Returns true if it runs correctly.
+   * With `anywhere`, its end in an earlier sandbox counts.
+   */
   keepRunning(container: Container, anywhere = false): boolean {
     const { observed } = this.#input;
     const found = anywhere ? newestOfRound(observed, this.#round, container.name) : this.here(container);

@@ -3,7 +3,10 @@ import type { Pod, ResourceRequirements } from '../../../api/types/core-v1.ts';
 import { containersOf } from './mounted-volumes.ts';
 import type { BackoffEntry } from './restart-backoff.ts';
 
-/** Why a resize waits: it never fits this node, there is no room now, or a container uses more memory than its new limit. */
+/**
+ * Why a resize waits: it never fits this node, there is no room now, or a container uses more memory than its new
+ * limit.
+ */
 export interface ResizePending {
   readonly reason: 'Deferred' | 'Infeasible' | 'Error';
   readonly message: string;
@@ -33,7 +36,10 @@ export interface ProbeResults {
   readonly live: boolean;
 }
 
-/** The kubelet's own memory of a pod, besides the API server's and the runtime's. It is lost at a restart. Its times are `elapsedMs`. */
+/**
+ * The kubelet's own memory of a pod, besides the API server's and the runtime's. It is lost at a restart.
+ * Its times are `elapsedMs`.
+ */
 export interface PodRecord {
   readonly uid: string;
   /** the last state of the API server; undefined for a pod that only the runtime knows */
@@ -55,7 +61,10 @@ export interface PodRecord {
   readonly waiting: Map<string, Waiting>;
   readonly restarts: Map<string, BackoffEntry>;
   readonly pulls: Map<string, BackoffEntry>;
-  /** the ends of the grace periods of stopping containers, by id. Infinity means that the stop failed and must be repeated */
+  /**
+   * the ends of the grace periods of stopping containers, by id.
+   * Infinity means that the stop failed and must be repeated
+   */
   readonly stopping: Map<string, number>;
   /** the failures of running containers by id, such as that of a postStart hook */
   readonly hookFailures: Map<string, string>;
@@ -121,7 +130,9 @@ export const newRecord = (uid: string): PodRecord => ({
   finished: false,
 });
 
-/** Compares a pod with its last version. A container with another image need not wait for the back-off of the old one. */
+/**
+ * Compares a pod with its last version. A container with another image need not wait for the back-off of the old one.
+ */
 export function noteEdits(record: PodRecord, pod: Pod): void {
   if (record.pod === undefined) return;
   const edits = ({ metadata }: Pod) => [metadata?.labels, metadata?.annotations, metadata?.generation];

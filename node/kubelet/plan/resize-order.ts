@@ -17,8 +17,8 @@ const byTurn = (a: Holder, b: Holder): number =>
   priorityOf(b) - priorityOf(a) || isGuaranteed(b) - isGuaranteed(a) || sinceOf(a) - sinceOf(b);
 
 /**
- * Returns the other pods with the resources that they hold when `own` has its turn to grow. Deferred resizes get free room by
- * priority, then Guaranteed pods first, then by their time of waiting.
+ * Returns the other pods with the resources that they hold when `own` has its turn to grow.
+ * Deferred resizes get free room by priority, then Guaranteed pods first, then by their time of waiting.
  */
 export function othersAtTurnOf(
   own: Holder,

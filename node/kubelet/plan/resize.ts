@@ -104,11 +104,15 @@ export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]):
     ...container,
     resources: statuses.find(({ name }) => name === container.name)?.resources ?? container.resources,
   });
-  const [containers, initContainers] = [spec.containers.map(held), spec.initContainers?.map(held)];
+  const containers = spec.containers.map(held);
+  const initContainers = spec.initContainers?.map(held);
   return { ...pod, spec: { ...spec, containers, initContainers } };
 }
 
-/** Returns the pod with the resources that it holds. While a resize waits, those of its status count for restarts and for other pods. */
+/**
+ * Returns the pod with the resources that it holds.
+ * While a resize waits, those of its status count for restarts and for other pods.
+ */
 export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
   const { spec, status = {} } = pod;
   if (pending === undefined || spec === undefined) return pod;
@@ -121,7 +125,8 @@ export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod 
 export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amounts): ResizePending | undefined {
   const wanted = podRequests(pod);
   for (const name of resizable) {
-    const [requested, capacity] = [wanted[name] ?? 0, allocatable[name] ?? 0];
+    const requested = wanted[name] ?? 0;
+    const capacity = allocatable[name] ?? 0;
     if (requested > capacity) {
       const message = `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`;
       return { reason: 'Infeasible', message };

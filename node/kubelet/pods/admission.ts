@@ -39,8 +39,8 @@ export function pressureFailure(pod: Pod, pressures: ReadonlySet<string>): Failu
 }
 
 /**
- * Checks that a pod can run on this node beside its other pods, because the scheduler may have had old data, or a user has set the node's name.
- * Returns the reason in Kubernetes' words if it cannot.
+ * Checks that a pod can run on this node beside its other pods, because the scheduler may have had old data, or a user
+ * has set the node's name. Returns the reason in Kubernetes' words if it cannot.
  */
 export function admissionFailure(
   pod: Pod,

@@ -116,8 +116,8 @@ export class PodActions {
   }
 
   /**
-   * Continues a simulated pod whose status shows containers that the runtime does not know: the pod comes from a snapshot. Returns these
-   * containers.
+   * Continues a simulated pod whose status shows containers that the runtime does not know: the pod comes from a
+   * snapshot. Returns these containers.
    */
   async resume(record: PodRecord, pod: Pod): Promise<EarlierContainer[]> {
     const { resume, simulates, features, machineMemory } = this.#options;

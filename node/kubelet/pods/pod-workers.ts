@@ -65,8 +65,8 @@ const resizeRetryMs = 10_000;
 const isFinal = (status: PodStatus | undefined): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /**
- * Brings each pod to its desired state step by step: it observes the runtime, reports the status, plans, and acts. Long steps, such as a
- * container's grace period, continue in the background and wake the pod when they end.
+ * Brings each pod to its desired state step by step: it observes the runtime, reports the status, plans, and acts.
+ * Long steps, such as a container's grace period, continue in the background and wake the pod when they end.
  */
 export class PodWorkers {
   readonly #options: PodWorkersOptions;

@@ -101,7 +101,9 @@ export async function getHttp(
   // As in Kubernetes, lines may end without a carriage return.
   const lenient = { insecureHTTPParser: true, maxHeaderSize: headerBytesMax };
   const always = { ...lenient, headers: headersOf(action, purpose), signal };
-  let [isSecure, path, at] = [action.scheme === 'HTTPS', escaped(action.path ?? ''), port];
+  let isSecure = action.scheme === 'HTTPS';
+  let path = escaped(action.path ?? '');
+  let at = port;
   const urlOf = (): string => `${isSecure ? 'https' : 'http'}://${hostPort(host, at)}${path}`;
   for (let i = 0; ; i++) {
     const url = urlOf();

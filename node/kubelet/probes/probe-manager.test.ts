@@ -4,7 +4,9 @@ import type { Container, Pod } from '../../../api/types/core-v1.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { ProbeManager } from './probe-manager.ts';
 
-/** Probes a container for 35 s, whose server answers from `upMs` on. Returns the probes and changes with their seconds. */
+/**
+ * Probes a container for 35 s, whose server answers from `upMs` on. Returns the probes and changes with their seconds.
+ */
 async function play(probesOf: Partial<Container>, upMs: number, pod: Pod = {}): Promise<string[]> {
   let nowMs = 0;
   const timers = new Set<{ atMs: number; action: () => void }>();

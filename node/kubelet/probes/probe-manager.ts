@@ -35,7 +35,10 @@ const probeOf: Record<ProbeKind, (container: Container) => Probe | undefined> = 
   readiness: (container) => container.readinessProbe,
 };
 
-/** Kubernetes first probes a container about a second after its start. An earlier probe may succeed, but its failure is repeated quietly. */
+/**
+ * Kubernetes first probes a container about a second after its start.
+ * An earlier probe may succeed, but its failure is repeated quietly.
+ */
 const earlyMs = 1000;
 /** Timers may fire this much too early. */
 const slackMs = 50;
@@ -72,7 +75,10 @@ export class ProbeManager {
     };
   }
 
-  /** Starts the probes of a running container, unless they run already. One that an earlier kubelet reported as ready stays ready. */
+  /**
+   * Starts the probes of a running container, unless they run already.
+   * One that an earlier kubelet reported as ready stays ready.
+   */
   watch(target: ProbeTarget, startedAtMs: number): void {
     const known = this.#watched.get(target.containerId);
     if (known) {

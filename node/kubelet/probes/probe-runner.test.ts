@@ -94,7 +94,8 @@ void t.test('runHook reports why a hook is impossible, and never calls simulated
 });
 
 void t.test('an HTTP probe accepts what Go accepts', async (t) => {
-  let [answer, asked] = ['', ''];
+  let answer = '';
+  let asked = '';
   const server = createTcpServer((socket) => {
     socket.on('error', () => {});
     socket.once('data', (request) => {

@@ -1,7 +1,10 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
-/** Drops a repeated Content-Length of the same value from the heads of an answer. Passes on all else, also different lengths. */
+/**
+ * Drops a repeated Content-Length of the same value from the heads of an answer.
+ * Passes on all else, also different lengths.
+ */
 class HeadFilter {
   readonly #lineBytesMax: number;
   /** the beginning of a line */
@@ -47,7 +50,10 @@ class HeadFilter {
   }
 }
 
-/** Go accepts an answer with several equal Content-Length headers, and Node.js does not. Returns a connection that shows only the first. */
+/**
+ * Go accepts an answer with several equal Content-Length headers, and Node.js does not.
+ * Returns a connection that shows only the first.
+ */
 export function withSingleLength(socket: Socket, headBytesMax: number): Duplex {
   const filter = new HeadFilter(headBytesMax);
   const filtered = new Duplex({

@@ -44,7 +44,9 @@ function isForSimulator(request: Target, simulator: SimulatorPart): boolean {
   return asksForSimulation((sandboxConfig ?? config ?? image)?.annotations);
 }
 
-/** Joins both event streams. It ends when one of them ends, so that the caller connects again to a restarted runtime. */
+/**
+ * Joins both event streams. It ends when one of them ends, so that the caller connects again to a restarted runtime.
+ */
 async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): AsyncGenerator<ContainerEvent> {
   const queue = new MessageQueue<ContainerEvent>();
   const { controller: ending, unlink } = linkedAbort([signal]);
@@ -66,8 +68,9 @@ async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): 
 const updateFor = (podCidr: string): ConfigUpdate => ({ runtimeConfig: { networkConfig: { podCidr } } });
 
 /**
- * Joins a runtime of real containers with the simulator. The simulator runs the pods whose sandbox has an annotation for it. The real
- * runtime answers all questions about the node. `rangesOf` divides the node's pod addresses between the two.
+ * Joins a runtime of real containers with the simulator. The simulator runs the pods whose sandbox has an annotation
+ * for it. The real runtime answers all questions about the node. `rangesOf` divides the node's pod addresses between
+ * the two.
  */
 export function joinRuntimes(
   real: CriClient,

@@ -13,12 +13,15 @@ import { asksForSimulation } from '../../simulator/simulated-process.ts';
 import type { EarlierPod } from '../../simulator/earlier-pod.ts';
 import { startEmbeddedRuntime } from '../../simulator/server.ts';
 
-/** `embedded` simulates containers, and `oci` runs real ones with this machine's runc or crun, both in this process. Otherwise it is another runtime's socket. */
+/**
+ * `embedded` simulates containers, and `oci` runs real ones with this machine's runc or crun, both in this process.
+ * Otherwise it is another runtime's socket.
+ */
 export type RuntimeEndpoint = 'embedded' | 'oci' | `unix://${string}`;
 
 /**
- * How often to ask a runtime for its pods and its health, as in Kubernetes' kubelet. One in this process cannot fail alone, and its events
- * tell every change.
+ * How often to ask a runtime for its pods and its health, as in Kubernetes' kubelet.
+ * One in this process cannot fail alone, and its events tell every change.
  */
 export const periodsFor = (endpoint: RuntimeEndpoint): { readonly relistMs: number; readonly healthMs: number } =>
   endpoint === 'embedded' || endpoint === 'oci'
@@ -45,7 +48,10 @@ export interface RuntimeConnection {
 
 export interface RuntimeConnectionOptions {
   readonly runtimeEndpoint: RuntimeEndpoint;
-  /** the network of real containers in this process: `own` (default) has only pods, and `current` is this process' network */
+  /**
+   * the network of real containers in this process: `own` (default) has only pods, and `current` is this process'
+   * network
+   */
   readonly podNetwork?: 'own' | 'current';
   /** how long real containers in this process may take to end when it stops. If absent, they continue */
   readonly podsEndWithinMs?: number;
@@ -112,8 +118,8 @@ async function removeFormerPods(cri: CriClient): Promise<void> {
 }
 
 /**
- * Connects to the runtime, and starts it if it belongs to this process. A runtime for real containers is joined with the simulator for
- * pods that request it.
+ * Connects to the runtime, and starts it if it belongs to this process.
+ * A runtime for real containers is joined with the simulator for pods that request it.
  */
 export async function connectRuntime(options: RuntimeConnectionOptions): Promise<RuntimeConnection> {
   const { runtimeEndpoint, podCidr, clock, log } = options;

@@ -19,7 +19,10 @@ const anonymous: Caller = { name: 'system:anonymous', groups: ['system:unauthent
 const tokensMax = 1_000;
 const reviewPath = '/apis/authentication.k8s.io/v1/tokenreviews';
 
-/** Returns the user of a certificate that the client CA signed: its last common name, as in Kubernetes, and its organizations. */
+/**
+ * Returns the user of a certificate that the client CA signed: its last common name, as in Kubernetes, and its
+ * organizations.
+ */
 function callerByCertificate({ socket }: IncomingMessage, nowMs: number): Caller | undefined {
   const tls = socket as TLSSocket;
   if (!tls.authorized) return undefined;

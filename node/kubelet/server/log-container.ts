@@ -14,8 +14,8 @@ const pullWords: Readonly<Record<string, string>> = {
 export const runtimeIdOf = (containerId: string): string => containerId.slice(containerId.indexOf('://') + 3);
 
 /**
- * Returns the runtime's id of the container whose log the client wants: the running one, or else the last that ran. If none has run yet,
- * it throws with Kubernetes' words.
+ * Returns the runtime's id of the container whose log the client wants: the running one, or else the last that ran.
+ * If none has run yet, it throws with Kubernetes' words.
  */
 export function logContainerId(pod: Pod, name: string, previous: boolean): string {
   const inPod = `container ${JSON.stringify(name)} in pod ${JSON.stringify(pod.metadata?.name ?? '')}`;

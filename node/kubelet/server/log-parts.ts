@@ -68,7 +68,10 @@ async function countLines(part: string): Promise<number> {
   return count;
 }
 
-/** Returns the older parts that contain the `count` lines before the newest part, and how many lines to skip in the first. */
+/**
+ * Returns the older parts that contain the `count` lines before the newest part, and how many lines to skip in the
+ * first.
+ */
 export async function partsOfTail(
   older: readonly string[],
   count: number,
@@ -84,7 +87,8 @@ export const partsSince = (parts: readonly string[], sinceMs: number): string[] 
   parts.filter((part) => {
     const [, date, time] = /\.(\d{8})-(\d{6})$/.exec(identityOf(part)) ?? [];
     if (date === undefined || time === undefined) return true;
-    const [day, clock] = [date.replace(/(....)(..)/, '$1-$2-'), time.replace(/(..)(..)/, '$1:$2:')];
+    const day = date.replace(/(....)(..)/, '$1-$2-');
+    const clock = time.replace(/(..)(..)/, '$1:$2:');
     // the name has whole seconds
     return Date.parse(`${day}T${clock}Z`) + 1000 >= sinceMs;
   });

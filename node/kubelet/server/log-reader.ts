@@ -73,7 +73,10 @@ async function* olderLines(
   }
 }
 
-/** Returns the lines of one file until its end. With `follow`, that is when the container has ended or the file was replaced. */
+/**
+ * Returns the lines of one file until its end.
+ * With `follow`, that is when the container has ended or the file was replaced.
+ */
 async function* linesOfFile(
   source: LogSource,
   file: LogFile,
@@ -90,7 +93,8 @@ async function* linesOfFile(
       continue;
     }
     if (!wasRunning || wasReplaced) break;
-    // read once more after the container has ended or the file was replaced, because runtimes write their last lines after that
+    // read once more after the container has ended or the file was replaced, because runtimes write their last lines
+    // after that
     wasReplaced = source.open === undefined && (await isReplaced(source.path, file));
     if (!wasReplaced) wasRunning = await source.isRunning();
     await sleep(pollMs, source.clock, source.signal).catch(() => {});
@@ -121,7 +125,10 @@ async function* linesOf(source: LogSource, options: LogOptions): AsyncGenerator<
   }
 }
 
-/** Reads a container's log like Kubernetes' kubelet, but also the files that a rotation has set aside. Rejects if there is no such log. */
+/**
+ * Reads a container's log like Kubernetes' kubelet, but also the files that a rotation has set aside.
+ * Rejects if there is no such log.
+ */
 export async function* readLog(source: LogSource, options: LogOptions): AsyncGenerator<Buffer> {
   const isLimited = options.tailLines !== undefined && !options.follow;
   const left: Progress = {

@@ -26,7 +26,10 @@ const termination = {
   message: 'Pod was terminated in response to imminent node shutdown.',
 };
 const lookMs = 200;
-/** Pods that ignore SIGTERM are killed at the end of their grace, and the API server must still learn that they have ended. */
+/**
+ * Pods that ignore SIGTERM are killed at the end of their grace, and the API server must still learn that they have
+ * ended.
+ */
 const reportMs = 2000;
 
 /** Ends the pods before the machine shuts down: those of low priority first, each group within its time. */

@@ -14,7 +14,10 @@ type ShutdownSettings = Pick<
 
 const systemCriticalPriority = 2_000_000_000;
 
-/** Returns the grace periods, the lowest priority first. Without a list, there is one for ordinary pods and one for critical ones. */
+/**
+ * Returns the grace periods, the lowest priority first.
+ * Without a list, there is one for ordinary pods and one for critical ones.
+ */
 export function shutdownGraces(settings: ShutdownSettings): readonly PriorityGrace[] {
   const { shutdownGracePeriod, shutdownGracePeriodCriticalPods, shutdownGracePeriodByPodPriority } = settings;
   if (shutdownGracePeriodByPodPriority.length > 0) {

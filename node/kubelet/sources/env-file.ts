@@ -4,7 +4,10 @@ import { pathInRoot } from '../../runtime/bundle/path-in-root.ts';
 
 const fileBytesMax = 1024 * 1024;
 
-/** Returns the first value of `key` in lines such as `KEY='value'`, or ''. A value may span lines. Throws at a wrong line before it. */
+/**
+ * Returns the first value of `key` in lines such as `KEY='value'`, or ''. A value may span lines.
+ * Throws at a wrong line before it.
+ */
 export function valueInEnvFile(text: string, key: string): string {
   const lines = text.replaceAll('\r\n', '\n');
   const entry = /[ \t]*(?:#.*|([^=\s](?:[^=\n]*[^=\s])?)=(?:[ \t].*|'([^']*)'[ \t]*(?:#.*)?))?(?:\n|$)/y;
@@ -20,7 +23,9 @@ export function valueInEnvFile(text: string, key: string): string {
   return '';
 }
 
-/** Reads a file that a container has written into a volume. Links do not lead out of the volume, and pipes do not block. */
+/**
+ * Reads a file that a container has written into a volume. Links do not lead out of the volume, and pipes do not block.
+ */
 export async function readEnvFile(volume: string, path: string): Promise<string> {
   const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants;
   const file = await open(await pathInRoot(volume, path), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);

@@ -41,7 +41,10 @@ export function fieldValue(fieldPath: string, pod: Pod, node: NodeFacts, podIps:
 
 const divideUp = (a: bigint, b: bigint): bigint => (a + b - 1n) / b;
 
-/** Returns a container's request or limit in units of the divisor, rounded up. Without a limit, it is the pod's or the node's. */
+/**
+ * Returns a container's request or limit in units of the divisor, rounded up.
+ * Without a limit, it is the pod's or the node's.
+ */
 export function resourceValue(
   selector: ResourceFieldSelector,
   pod: Pod,

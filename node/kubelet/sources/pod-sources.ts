@@ -39,7 +39,9 @@ export interface PodSources {
   /** returns a service account's token that is bound to a pod. Undefined if the API server issues none */
   token(namespace: string, account: string, request: TokenOptions): Promise<string | undefined>;
   trustBundles(query: { readonly name?: string; readonly signerName?: string }): Promise<ClusterTrustBundle[]>;
-  /** returns the certificate for a source of a projected volume; throws MissingSourceError until a signer has issued it */
+  /**
+   * returns the certificate for a source of a projected volume; throws MissingSourceError until a signer has issued it
+   */
   certificate(pod: Pod, place: string, source: PodCertificateProjection): Promise<PodCredentials>;
 }
 

@@ -51,7 +51,10 @@ export class TokenCache {
     return kept.token;
   };
 
-  /** The API server checks tokens by its wall clock, which may or may not be set together with ours. So both clocks count. */
+  /**
+   * The API server checks tokens by its wall clock, which may or may not be set together with ours.
+   * So both clocks count.
+   */
   #ageMs({ issuedMs, receivedMs }: Kept): number {
     return Math.max(machineTimeMs(this.#clock) - issuedMs, this.#clock.monotonicMs() - receivedMs);
   }

@@ -37,7 +37,10 @@ export interface StaticPodsOptions {
   readonly runner: StaticPodRunner;
 }
 
-/** Runs the pods of manifests on this node's disk, even without an API server, and creates mirror pods for them in the API. */
+/**
+ * Runs the pods of manifests on this node's disk, even without an API server, and creates mirror pods for them in the
+ * API.
+ */
 export class StaticPods {
   readonly #options: StaticPodsOptions;
   /** the running pods by namespace and name */
@@ -143,7 +146,10 @@ export class StaticPods {
     return isOfPod && !this.#endedBefore(mirror);
   }
 
-  /** True if the mirror's pod ended before the start of this kubelet, as when the machine shuts down. The pod runs again, with another mirror. */
+  /**
+   * True if the mirror's pod ended before the start of this kubelet, as when the machine shuts down.
+   * The pod runs again, with another mirror.
+   */
   #endedBefore({ metadata, status }: Pod): boolean {
     const uid = metadata?.uid ?? '';
     if (this.#ownMirrors.has(uid)) return false;

@@ -17,7 +17,10 @@ export interface MachineUsage {
 }
 
 const nanosecondsPerTick = 1e7;
-/** The busy ones among the fields of the line `cpu` in /proc/stat: user, nice, system, idle, iowait, irq, softirq, steal. */
+/**
+ * The busy ones among the fields of the line `cpu` in /proc/stat: user, nice, system, idle, iowait, irq, softirq,
+ * steal.
+ */
 const busyFields = [0, 1, 2, 5, 6, 7];
 
 export function cpuNanosecondsIn(stat: string): number {

@@ -99,7 +99,8 @@ const sumOf = (values: readonly (number | undefined)[]): number => values.reduce
 function sumOfContainers(containers: readonly ContainerStats[]): Pick<PodStats, 'cpu' | 'memory'> {
   const cpus = containers.flatMap(({ cpu }) => cpu ?? []);
   const memories = containers.flatMap(({ memory }) => memory ?? []);
-  const [cpu, memory] = [cpus[0], memories[0]];
+  const cpu = cpus[0];
+  const memory = memories[0];
   const hasRates = cpus.some(({ usageNanoCores }) => usageNanoCores !== undefined);
   return {
     ...(cpu && {

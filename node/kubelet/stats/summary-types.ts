@@ -1,4 +1,6 @@
-/** The answer to GET /stats/summary: stats/v1alpha1 of k8s.io/kubelet. Times are RFC 3339; unknown values are absent. */
+/**
+ * The answer to GET /stats/summary: stats/v1alpha1 of k8s.io/kubelet. Times are RFC 3339; unknown values are absent.
+ */
 export interface CpuStats {
   readonly time: string;
   /** averaged over the time since the last reading */

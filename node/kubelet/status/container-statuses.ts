@@ -101,7 +101,8 @@ function stateOf(
   );
   const failed = ending ? undefined : record.waiting.get(container.name);
   const latest = isNew ? before : found;
-  // report a replaced container as running until the new one runs; otherwise, a pod that never restarts would count as ended
+  // report a replaced container as running until the new one runs; otherwise, a pod that never restarts would count as
+  // ended
   if (
     latest &&
     record.replaced.has(latest.id) &&

@@ -110,7 +110,10 @@ const simulatedCondition = 'kuorum.dev/Simulated';
 /** The kubelet's temporary conditions. */
 const passing = new Set([...resizeConditions, simulatedCondition]);
 
-/** Returns the conditions. Foreign ones stay. The kubelet's own keep their transition time while their status is the same. */
+/**
+ * Returns the conditions. Foreign ones stay.
+ * The kubelet's own keep their transition time while their status is the same.
+ */
 function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: string): PodCondition[] {
   const before = input.pod.status?.conditions ?? [];
   const observedGeneration = input.pod.metadata?.generation;
@@ -151,7 +154,10 @@ function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: st
   return [...ours, ...before.filter(({ type }) => !types.has(type) && !passing.has(type))];
 }
 
-/** Returns the resources that the containers have together, for a pod that names none itself. Undefined if they have none. */
+/**
+ * Returns the resources that the containers have together, for a pod that names none itself.
+ * Undefined if they have none.
+ */
 function sumsOf(pod: Pod, { containers, init }: ContainerStatuses): ResourceRequirements | undefined {
   const now = withResourcesOf(pod, [...containers, ...init]);
   const lists = (['requests', 'limits'] as const)

@@ -10,7 +10,9 @@ export const hasOwnNetwork = process.env[marker] === 'own';
 /** Flags of `unshare` for namespaces with which all processes and mounts of a test end. */
 export const ownNamespaces = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
-/** Runs this test file again in its own namespaces, because the kubelet sends probes and must be in its pods' network. */
+/**
+ * Runs this test file again in its own namespaces, because the kubelet sends probes and must be in its pods' network.
+ */
 export async function inOwnNetwork(t: Test, timeoutMs = 300_000): Promise<void> {
   const shell = ['sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
   const args = [...ownNamespaces, ...shell, process.execPath, ...process.execArgv, process.argv[1] ?? ''];

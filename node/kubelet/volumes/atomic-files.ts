@@ -87,7 +87,10 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
   await removeOthers(folder, new Set([...tops, '..data', version]));
 }
 
-/** Removes earlier versions and links of files that no longer exist. Other entries are the places of mounts, which would go with them. */
+/**
+ * Removes earlier versions and links of files that no longer exist.
+ * Other entries are the places of mounts, which would go with them.
+ */
 async function removeOthers(folder: string, kept: ReadonlySet<string>): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {
     const isOurs = entry.isSymbolicLink() || entry.name.startsWith('..');

@@ -40,7 +40,10 @@ function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: 
   }
 }
 
-/** Returns the path of a folder or device of the node. Its files get the pod's group, unless the root folder already has it. */
+/**
+ * Returns the path of a folder or device of the node.
+ * Its files get the pod's group, unless the root folder already has it.
+ */
 async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace): Promise<string> {
   const { path, fsType } = spec?.local ?? { path: '' };
   if (spec?.volumeMode === 'Block') return hostPathOf({ path, type: 'BlockDevice' }, place);

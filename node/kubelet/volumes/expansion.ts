@@ -16,7 +16,8 @@ const sizeOf = (capacity: Readonly<Record<string, string>> | undefined): number 
 
 /** Returns the size to which the node must expand the volume. Undefined if it has its claim's size. */
 function bytesToExpand(volume: PersistentVolume, claim: PersistentVolumeClaim): number | undefined {
-  const [size, known] = [sizeOf(volume.spec?.capacity), sizeOf(claim.status?.capacity)];
+  const size = sizeOf(volume.spec?.capacity);
+  const known = sizeOf(claim.status?.capacity);
   return known > 0 && size > known ? size : undefined;
 }
 
@@ -45,7 +46,10 @@ export interface ExpansionOptions {
   readonly nodeName: string;
 }
 
-/** Does the node's part of an expansion by `grow`, if the volume has grown. After a failure, the pod continues with the old size. */
+/**
+ * Does the node's part of an expansion by `grow`, if the volume has grown.
+ * After a failure, the pod continues with the old size.
+ */
 export async function expandVolume(
   { client, recorder, nodeName }: ExpansionOptions,
   pod: Pod,
@@ -67,7 +71,9 @@ export async function expandVolume(
   recorder.event(pods, pod, 'Normal', 'FileSystemResizeSuccessful', message);
 }
 
-/** Expands the `local` volumes of a running pod whose claims ask for more. Only a file system on a device needs work. */
+/**
+ * Expands the `local` volumes of a running pod whose claims ask for more. Only a file system on a device needs work.
+ */
 export async function expandLocalVolumes(options: ExpansionOptions, pod: Pod, podDir: string): Promise<void> {
   if (pod.status?.phase !== 'Running') return;
   const { sources } = options;

@@ -37,7 +37,10 @@ async function create(path: string, type: string): Promise<void> {
   await writeFile(path, '', { flag: 'a', mode: 0o644 });
 }
 
-/** Returns the path itself if it exists or can be created. Otherwise the node keeps it among its own files, as a node of kind does. */
+/**
+ * Returns the path itself if it exists or can be created.
+ * Otherwise the node keeps it among its own files, as a node of kind does.
+ */
 async function locate(path: string, type: string, standIn: string): Promise<string> {
   if (await statOf(path)) return path;
   if (await statOf(standIn)) return standIn;
@@ -52,7 +55,9 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
   }
 }
 
-/** Returns the place of a path of the machine, after it has checked the type. Creates the path if the type allows that. */
+/**
+ * Returns the place of a path of the machine, after it has checked the type. Creates the path if the type allows that.
+ */
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;
   if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; write the whole path, from /`);

@@ -11,7 +11,8 @@ import type { KubeClient } from '../../../client/types.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 
 /**
- * The volumes of the default class. The node finds them by name, since the cluster may have moved after a volume got its path.
+ * The volumes of the default class.
+ * The node finds them by name, since the cluster may have moved after a volume got its path.
  *
  *     pvc-…/         a volume, made for its first pod
  *     .made/id       a link to a random id, which the provisioner copies into new volumes

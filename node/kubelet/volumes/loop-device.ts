@@ -13,8 +13,8 @@ const holderFile = 'holder';
 const heldAs = 3;
 
 /**
- * A device that is detached while it is open disappears with its last process. So a process holds it for the pod, and nothing remains on the machine if
- * the node is killed.
+ * A device that is detached while it is open disappears with its last process.
+ * So a process holds it for the pod, and nothing remains on the machine if the node is killed.
  */
 const script = readFileSync(new URL('./hold-loop-device.sh', import.meta.url), 'utf8');
 
@@ -36,7 +36,10 @@ async function holderIn(folder: string): Promise<{ readonly pid: string; readonl
   return pid !== '' && (await isHeld(pid, device)) ? { pid, device } : undefined;
 }
 
-/** Turns a file into a block device of at least this size. `folder` belongs to the pod, with which the device ends. Pods with the same file share a device. */
+/**
+ * Turns a file into a block device of at least this size. `folder` belongs to the pod, with which the device ends.
+ * Pods with the same file share a device.
+ */
 export async function fileAsDevice(file: string, bytes: number, folder: string): Promise<string> {
   const known = await holderIn(folder);
   if (known !== undefined) return known.device;
@@ -47,7 +50,8 @@ export async function fileAsDevice(file: string, bytes: number, folder: string):
     await handle.close();
   }
   const holder = spawn('sh', ['-c', script, 'sh', file], { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-  let [device, problem] = ['', ''];
+  let device = '';
+  let problem = '';
   holder.stdout.on('data', (text: Buffer) => (device += text.toString()));
   holder.stderr.on('data', (text: Buffer) => (problem += text.toString()));
   await once(holder.stdout, 'close');
@@ -67,5 +71,8 @@ export async function releaseDevices(podDir: string): Promise<void> {
   }
 }
 
-/** Returns the folder for a device of a pod's volume. It is deleted with the pod, but the device's files are not, so it is not among the pod's own volumes. */
+/**
+ * Returns the folder for a device of a pod's volume.
+ * It is deleted with the pod, but the device's files are not, so it is not among the pod's own volumes.
+ */
 export const deviceFolderOf = (podDir: string, volume: string): string => join(podDir, volumesFolder, volume);

@@ -11,8 +11,8 @@ const ofRuntime = ['/etc/hostname', '/etc/resolv.conf'].map((containerPath) => (
 const placeOf = ({ containerPath }: Mount): string => resolve('/', containerPath);
 
 /**
- * Creates the places for mounts inside volumes of ConfigMaps, Secrets and the like. The runtime cannot create them, because these
- * volumes are read-only. No container can write to them either, so they contain no links of a stranger.
+ * Creates the places for mounts inside volumes of ConfigMaps, Secrets and the like. The runtime cannot create them,
+ * because these volumes are read-only. No container can write to them either, so they contain no links of a stranger.
  */
 export async function makeMountPoints(mounts: readonly Mount[], isOfObjects: (mount: Mount) => boolean): Promise<void> {
   const innermostFirst = mounts.toSorted((a, b) => placeOf(b).length - placeOf(a).length);

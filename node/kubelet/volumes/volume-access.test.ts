@@ -106,7 +106,8 @@ void t.test('a container’s termination message can be the end of its log', asy
 });
 
 void t.test('mounts inside a volume of objects get places, which survive an update', async (t) => {
-  const [outer, inner] = [await folderOf(t), await folderOf(t)];
+  const outer = await folderOf(t);
+  const inner = await folderOf(t);
   const write = (name: string) =>
     writeAtomically(outer, new Map([[name, { data: Buffer.from('x'), mode: undefined }]]), { mode: 0o644 });
   await write('old');
@@ -148,7 +149,8 @@ void t.test('variables come from files that containers have written', async (t) 
   );
   t.throws(() => valueInEnvFile(text, 'E'), /at line 8/);
   t.equal(valueInEnvFile("A='1'\n", 'Z'), '');
-  const [volume, outside] = [await folderOf(t), await folderOf(t)];
+  const volume = await folderOf(t);
+  const outside = await folderOf(t);
   await writeFile(join(outside, 'file'), "A='1'");
   await symlink(join(outside, 'file'), join(volume, 'link'));
   await t.rejects(readEnvFile(volume, 'link'), { code: 'ENOENT' });

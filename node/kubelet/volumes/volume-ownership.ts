@@ -8,7 +8,10 @@ const execute = 0o110;
 export const mayRead = 0o440;
 export const mayWrite = 0o660;
 
-/** A kubelet that is not root cannot change owners, and its simulated containers do not need that. Other pods may remove files meanwhile. */
+/**
+ * A kubelet that is not root cannot change owners, and its simulated containers do not need that.
+ * Other pods may remove files meanwhile.
+ */
 const asFarAsAllowed = (error: NodeJS.ErrnoException): undefined => {
   if (error.code !== 'EPERM' && error.code !== 'ENOENT' && error.code !== 'EROFS') throw error;
 };
@@ -24,7 +27,10 @@ export async function giveTo(path: string, user: number, group: number): Promise
   });
 }
 
-/** Gives a file, or a folder with its content, to a group, with rights to read or write. New files in the folder also belong to the group. */
+/**
+ * Gives a file, or a folder with its content, to a group, with rights to read or write.
+ * New files in the folder also belong to the group.
+ */
 export async function giveToGroup(path: string, group: number, rights: number): Promise<void> {
   const found = await lstat(path).catch(asFarAsAllowed);
   if (found === undefined) return;
@@ -39,8 +45,8 @@ export async function giveToGroup(path: string, group: number, rights: number): 
 }
 
 /**
- * Gives a persistent volume to the pod's group, if it has one. With `fsGroupChangePolicy: OnRootMismatch`, this skips the files of
- * a volume whose root folder already has the right group.
+ * Gives a persistent volume to the pod's group, if it has one. With `fsGroupChangePolicy: OnRootMismatch`, this skips
+ * the files of a volume whose root folder already has the right group.
  */
 export async function giveToPod(
   path: string,

@@ -145,7 +145,10 @@ class PortRules {
     options: IptablesOptions,
     writer: RuleWriter,
   ) {
-    [this.#service, this.#port, this.#options, this.#writer] = [service, port, options, writer];
+    this.#service = service;
+    this.#port = port;
+    this.#options = options;
+    this.#writer = writer;
     this.#bucket = hashOf(keyOf(service)) % bucketsCount;
     this.#protocol = (port.protocol ?? 'TCP').toLowerCase();
     this.#id = `${keyOf(service)}/${this.#protocol}/${port.port}`;
@@ -205,8 +208,8 @@ class PortRules {
   }
 
   /**
-   * The kernel cannot see the end of a UDP flow, so a flow would stay with an endpoint that is gone. Each set of endpoints has its own zone in conntrack, in which all
-   * flows begin anew.
+   * The kernel cannot see the end of a UDP flow, so a flow would stay with an endpoint that is gone.
+   * Each set of endpoints has its own zone in conntrack, in which all flows begin anew.
    */
   #zone(): number {
     const all = [...this.#chosen.cluster, ...this.#chosen.local].map(targetOf);
@@ -243,7 +246,10 @@ class PortRules {
     return `-p ${this.#protocol} -j DNAT --to-destination ${targetOf(place)}`;
   }
 
-  /** Returns the chain for clients outside the cluster. With the policy Local, only pods and this node reach endpoints on other nodes. */
+  /**
+   * Returns the chain for clients outside the cluster.
+   * With the policy Local, only pods and this node reach endpoints on other nodes.
+   */
   #external(isLocal: boolean): string | undefined {
     const cluster = this.#pool('cluster');
     const local = isLocal ? this.#pool('local') : undefined;

@@ -32,7 +32,8 @@ function apply(script: string, chains: Map<string, string[]>): void {
 void t.test('restoreScript writes the difference, in which no rule points to a missing chain', (t) => {
   for (const bytesMax of [200, 100_000]) {
     const chains = new Map<string, string[]>();
-    const [first, second] = [rulesOf('a', 'b', 'c'), rulesOf('a', 'd')];
+    const first = rulesOf('a', 'b', 'c');
+    const second = rulesOf('a', 'd');
     apply(restoreScript(noRules, first, {}, bytesMax), chains);
     apply(restoreScript(first, second, {}, bytesMax), chains);
     const fresh = new Map<string, string[]>();

@@ -61,8 +61,9 @@ export const hookLines = (
   );
 
 /**
- * Returns the input of `iptables-restore --noflush` that turns one state into the next. Each `COMMIT` ends a transaction. An ordinary user's may have
- * only some 200 KB, so large changes become several, in which packets never reach an incomplete rule.
+ * Returns the input of `iptables-restore --noflush` that turns one state into the next. Each `COMMIT` ends a
+ * transaction. An ordinary user's may have only some 200 KB, so large changes become several, in which packets never
+ * reach an incomplete rule.
  */
 export function restoreScript(
   before: WrittenRules,

@@ -16,7 +16,8 @@ function run(program: string, args: readonly string[], input = ''): Promise<stri
   return new Promise((resolve, reject) => {
     const env = { ...process.env, PATH: searchPath() };
     const child = spawn(program, args, { env, stdio: ['pipe', 'pipe', 'pipe'] });
-    const [output, errors]: [Buffer[], Buffer[]] = [[], []];
+    const output: Buffer[] = [];
+    const errors: Buffer[] = [];
     child.stdout.on('data', (chunk: Buffer) => output.push(chunk));
     child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
     child.on('error', (error) => reject(new Error(`cannot run ${program}: ${error.message}`, { cause: error })));
@@ -41,7 +42,9 @@ export class IptablesTables {
   #written: IptablesRules | undefined;
 
   constructor(frame: IptablesFrame, family: Family, log: Log) {
-    [this.#frame, this.#family, this.#log] = [frame, family, log];
+    this.#frame = frame;
+    this.#family = family;
+    this.#log = log;
   }
 
   async apply(rules: IptablesRules): Promise<void> {

@@ -6,7 +6,10 @@ import { play, playsNot } from '../testing/play-in-namespaces.ts';
 
 t.setTimeout(400_000); // for a file that hangs; busy machines are slow
 
-/** nft can do more: its rules know which endpoint a UDP flow has, and which pods have no route. Undefined is left to chance. */
+/**
+ * nft can do more: its rules know which endpoint a UDP flow has, and which pods have no route.
+ * Undefined is left to chance.
+ */
 const less: Readonly<Record<string, string | undefined>> = {
   'and all others stay': undefined,
   'connections to a pod that is gone end': 'silence',

@@ -1,4 +1,7 @@
-/** The common part of all Services' rules: one table for each address family, with maps from addresses and ports to chains. */
+/**
+ * The common part of all Services' rules: one table for each address family, with maps from addresses and ports to
+ * chains.
+ */
 import type { Family } from '../endpoint-places.ts';
 import { familyWords, masqueradeMark } from './rule-part.ts';
 import type { TableFrame } from './rule-table.ts';
@@ -64,7 +67,8 @@ function baseRules(table: string, options: BaseOptions): string[] {
       `${own} udp dport vmap @flow-ports`,
       ...onMachine('udp dport vmap @flow-ports'),
     ],
-    // while a node is cut off, its pods can be deleted; nothing else would tell their clients, whose connections would hang for 15 minutes
+    // while a node is cut off, its pods can be deleted; nothing else would tell their clients, whose connections would
+    // hang for 15 minutes
     gone:
       podCidrs.length === 0
         ? []

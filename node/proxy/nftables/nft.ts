@@ -7,7 +7,10 @@ export type RunNft = (script: string) => Promise<string>;
 const errorBytesMax = 500;
 const program = 'nft';
 
-/** Names the programs whose rules this machine's kernel has refused in a trial, such as `nft,iptables`. A node does without them. */
+/**
+ * Names the programs whose rules this machine's kernel has refused in a trial, such as `nft,iptables`.
+ * A node does without them.
+ */
 export const refusedVariable = 'KUORUM_REFUSED_RULES';
 const refusedHere = (): readonly string[] => process.env[refusedVariable]?.split(',') ?? [];
 
@@ -15,7 +18,10 @@ export const hasNft = (refused = refusedHere()): boolean => isInstalled(program)
 export const hasIptables = (refused = refusedHere()): boolean =>
   isInstalled('iptables-restore') && !refused.includes('iptables');
 
-/** True if the kernel can lead connections to Services. Otherwise a process forwards them, which is slower, and NetworkPolicies have no effect. */
+/**
+ * True if the kernel can lead connections to Services.
+ * Otherwise a process forwards them, which is slower, and NetworkPolicies have no effect.
+ */
 export const hasServiceRules = (refused = refusedHere()): boolean => hasNft(refused) || hasIptables(refused);
 
 /** Runs nft in this process' network namespace. */
@@ -23,7 +29,8 @@ export const runNft: RunNft = (script) =>
   new Promise((resolve, reject) => {
     const env = { ...process.env, PATH: searchPath() };
     const child = spawn('sh', ['-c', nftFromInput], { env, stdio: ['pipe', 'pipe', 'pipe'] });
-    const [output, errors]: [Buffer[], Buffer[]] = [[], []];
+    const output: Buffer[] = [];
+    const errors: Buffer[] = [];
     child.stdout.on('data', (chunk: Buffer) => output.push(chunk));
     child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
     child.on('error', (error) => reject(new Error(`cannot run ${program}: ${error.message}`, { cause: error })));

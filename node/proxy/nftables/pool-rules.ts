@@ -43,8 +43,8 @@ function balanced({ protocol, places }: Pool, ip: string): string {
 }
 
 /**
- * The kernel cannot see the end of a UDP flow, so a flow would stay with an endpoint that is gone. Therefore its zone in conntrack names the
- * endpoint. When its slot gets another endpoint, the next packet begins a new flow.
+ * The kernel cannot see the end of a UDP flow, so a flow would stay with an endpoint that is gone. Therefore its zone
+ * in conntrack names the endpoint. When its slot gets another endpoint, the next packet begins a new flow.
  */
 function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pick: string; readonly zone: string } {
   const zoneOf = (place: EndpointPlace): string => String(1 + (hashOf(target(place)) % zonesMax));
@@ -91,7 +91,10 @@ function affineRules(pool: Pool, family: Family, seconds: number): Parts {
   };
 }
 
-/** Returns the chain `pool.id`, which sends new connections to one of the endpoints. For UDP, also returns `zone/…`, which runs before conntrack. */
+/**
+ * Returns the chain `pool.id`, which sends new connections to one of the endpoints.
+ * For UDP, also returns `zone/…`, which runs before conntrack.
+ */
 export function poolRules(pool: Pool, family: Family): Parts {
   const { ip } = familyWords[family];
   if (pool.followsFlows) {

@@ -38,8 +38,10 @@ void t.test('RuleBook writes chains before their references, and deletes them af
 });
 
 void t.test('the first Service by name gets a contested address, in any order of events', (t) => {
-  const [a, b] = [part({}, lead('goto a')), part({}, lead('goto b'))];
-  const [first, second] = [new RuleBook('ip t'), new RuleBook('ip t')];
+  const a = part({}, lead('goto a'));
+  const b = part({}, lead('goto b'));
+  const first = new RuleBook('ip t');
+  const second = new RuleBook('ip t');
   first.change(new Map([['a', a]]));
   t.strictSame(first.change(new Map([['b', b]])), []);
   second.change(new Map([['b', b]]));

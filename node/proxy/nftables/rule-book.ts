@@ -20,7 +20,8 @@ export const withGone = (
 
 /**
  * Knows the rules of all Services, and computes the steps from one state to the next. Between two steps,
- * packets never reach an incomplete rule: a new chain is written before any rule points to it, and an old one is removed after the last rule to it.
+ * packets never reach an incomplete rule: a new chain is written before any rule points to it, and an old one is
+ * removed after the last rule to it.
  */
 export class RuleBook {
   /** `ip kuorum-proxy-a` */
@@ -33,11 +34,15 @@ export class RuleBook {
     this.#table = table;
   }
 
-  /** Returns the steps that apply `changed`. They remove parts that are undefined. Chains may refer to each other, so all are emptied before the first is deleted. */
+  /**
+   * Returns the steps that apply `changed`. They remove parts that are undefined.
+   * Chains may refer to each other, so all are emptied before the first is deleted.
+   */
   change(changed: ReadonlyMap<string, RulePart | undefined>): Step[] {
     const chains: Step[] = [];
     const elements = new Map<string, string | undefined>();
-    const [emptied, removed]: [Step[], Step[]] = [[], []];
+    const emptied: Step[] = [];
+    const removed: Step[] = [];
     const before = new Map([...changed.keys()].map((owner) => [owner, this.#parts.get(owner) ?? emptyPart] as const));
     for (const [owner, part = emptyPart] of changed) {
       const old = before.get(owner) ?? emptyPart;
@@ -56,7 +61,9 @@ export class RuleBook {
     return [...chains, ...this.#elementSteps(elements), ...emptied, ...removed];
   }
 
-  /** Declares sets and chains first, because rules refer to them. Then each changed chain gets all its rules at once. */
+  /**
+   * Declares sets and chains first, because rules refer to them. Then each changed chain gets all its rules at once.
+   */
   #chainSteps(old: RulePart, part: RulePart): Step[] {
     const declared = [
       ...Object.entries(part.sets).flatMap(([name, type]) =>
@@ -97,7 +104,8 @@ export class RuleBook {
   #elementSteps(changes: ReadonlyMap<string, string | undefined>): Step[] {
     return [...changes].flatMap(([key, before]) => {
       const space = key.indexOf(' ');
-      const [container, element] = [key.slice(0, space), key.slice(space + 1)];
+      const container = key.slice(0, space);
+      const element = key.slice(space + 1);
       const claims = this.#claims.get(container)?.get(element);
       const after = verdictOf(claims);
       if (claims?.size === 0) this.#claims.get(container)?.delete(element);

@@ -7,7 +7,10 @@ import type { Family } from '../endpoint-places.ts';
 import { RuleBook, transactions, type Step } from './rule-book.ts';
 import { familyWords, type RulePart } from './rule-part.ts';
 
-/** The longest transaction of an ordinary user, whose netlink socket accepts some 200 KB. Rules grow when they become messages. */
+/**
+ * The longest transaction of an ordinary user, whose netlink socket accepts some 200 KB.
+ * Rules grow when they become messages.
+ */
 const bytesMaxOfUsers = 24_000;
 const bytesMaxOfRoot = 500_000;
 const bytesMaxLeast = 3_000;
@@ -39,8 +42,8 @@ export interface RuleTableOptions {
 }
 
 /**
- * Manages the rules in the kernel, which outlive this process. So a new process writes a second table. When that is in effect, it deletes the
- * old table, and no connection notices. It does the same after a failed change.
+ * Manages the rules in the kernel, which outlive this process. So a new process writes a second table.
+ * When that is in effect, it deletes the old table, and no connection notices. It does the same after a failed change.
  */
 export class RuleTable {
   readonly #options: RuleTableOptions;

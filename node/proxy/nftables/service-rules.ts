@@ -13,7 +13,10 @@ export interface ProxyView extends NodeView {
   readonly podCidrs: readonly string[];
   /** addresses of the machine around this node that route to Services: `127.25.43.0/24`; absent: none */
   readonly machineRange?: string;
-  /** cluster addresses at which something else answers while their Service has no endpoints, such as that of the built-in nameserver */
+  /**
+   * cluster addresses at which something else answers while their Service has no endpoints, such as that of the
+   * built-in nameserver
+   */
   readonly answeredElsewhere?: readonly string[];
   /** false if the kernel lacks hashes. Then UDP flows keep their endpoint, even if it is gone */
   readonly hasHashes?: boolean;
@@ -111,7 +114,10 @@ class PortRules {
     return id;
   }
 
-  /** Returns the verdict without an endpoint. With the policy Local, other nodes may have one, so packets are dropped, not refused. */
+  /**
+   * Returns the verdict without an endpoint.
+   * With the policy Local, other nodes may have one, so packets are dropped, not refused.
+   */
   #refusalOf(chain: string | undefined): Way['refusal'] {
     if (chain !== undefined) return undefined;
     return this.#chosen.cluster.length > 0 ? 'drop' : 'goto refuse';
@@ -123,8 +129,8 @@ class PortRules {
   }
 
   /**
-   * Returns the destination for clients outside the cluster. They reach any endpoint through this node, or with the policy Local only one on this node, which then sees
-   * their address. Pods and this node always reach all endpoints.
+   * Returns the destination for clients outside the cluster. They reach any endpoint through this node, or with the
+   * policy Local only one on this node, which then sees their address. Pods and this node always reach all endpoints.
    */
   #external(): Way {
     const cluster = this.#pool('cluster');

@@ -1,4 +1,7 @@
-/** Finds out which traffic NetworkPolicies allow: https://kubernetes.io/docs/concepts/services-networking/network-policies/ */
+/**
+ * Finds out which traffic NetworkPolicies allow:
+ * https://kubernetes.io/docs/concepts/services-networking/network-policies/
+ */
 import { ipFamily } from '../../../api/meta/ip.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';

@@ -3,8 +3,8 @@ import { familyWords } from '../nftables/rule-part.ts';
 import type { TableFrame } from '../nftables/rule-table.ts';
 
 /**
- * Returns the frame of the rules for packets that pass through the node, after Services have chosen their endpoints. A node and its
- * own pods always reach each other, and open connections stay open.
+ * Returns the frame of the rules for packets that pass through the node, after Services have chosen their endpoints.
+ * A node and its own pods always reach each other, and open connections stay open.
  */
 export function policyFrame(family: Family): TableFrame {
   const { ip, addressType } = familyWords[family];

@@ -1,4 +1,7 @@
-/** The endpoints that clients of a Service reach. Pods a, b and c are on the node of the proxy, r is on another one, x is no pod. */
+/**
+ * The endpoints that clients of a Service reach.
+ * Pods a, b and c are on the node of the proxy, r is on another one, x is no pod.
+ */
 const answersOf = (client: string, outside: string): Readonly<Record<string, string | RegExp>> => ({
   'each endpoint answers': 'a,b',
   'the node is a client, too': 'a,b',

@@ -1,4 +1,7 @@
-/** Plays one place of `networks.sh`. It reads each command as a line of JSON, listens or connects, and answers with `[id, text]`. */
+/**
+ * Plays one place of `networks.sh`.
+ * It reads each command as a line of JSON, listens or connects, and answers with `[id, text]`.
+ */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -14,7 +17,8 @@ export interface PlaceCommand {
 }
 
 /** How many own connections, and with which pauses, must succeed before a silent packet counts as dropped. */
-const [ownConnections, pauseMs] = [15, 50];
+const ownConnections = 15;
+const pauseMs = 50;
 const plain = (address = ''): string => address.replace('::ffff:', '');
 const answer = (id: number, text: string): boolean => process.stdout.write(`${JSON.stringify([id, text])}\n`);
 const flows = new Map<string, UdpSocket>();

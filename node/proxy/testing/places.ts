@@ -41,7 +41,10 @@ class Place {
   }
 }
 
-/** All places of `networks.sh`. Each has a server on port 8080 for TCP and UDP that answers with its name and the client's address. */
+/**
+ * All places of `networks.sh`.
+ * Each has a server on port 8080 for TCP and UDP that answers with its name and the client's address.
+ */
 export class Places {
   readonly #places = new Map(placeNames.map((name) => [name, new Place(name)]));
 

@@ -1,4 +1,6 @@
-/** Plays a node of `networks.sh` without nft, which forwards connections itself. Prints the clients' results as JSON. */
+/**
+ * Plays a node of `networks.sh` without nft, which forwards connections itself. Prints the clients' results as JSON.
+ */
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { silentLog } from '../../../base/log.ts';

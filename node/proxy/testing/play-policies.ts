@@ -1,4 +1,7 @@
-/** Plays the node of `networks.sh` with rules of NetworkPolicies, by nft or `iptables`. Prints as JSON which places reach which. */
+/**
+ * Plays the node of `networks.sh` with rules of NetworkPolicies, by nft or `iptables`.
+ * Prints as JSON which places reach which.
+ */
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicySpec } from '../../../api/types/networking-v1.ts';
 import { silentLog } from '../../../base/log.ts';

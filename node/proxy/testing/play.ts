@@ -1,4 +1,6 @@
-/** Plays the node of `networks.sh` with rules of Services, by nft or `iptables`. Prints the clients' results as JSON. */
+/**
+ * Plays the node of `networks.sh` with rules of Services, by nft or `iptables`. Prints the clients' results as JSON.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
@@ -140,7 +142,9 @@ async function answersOf(ask: () => Promise<string>, times = 24): Promise<string
 
 async function play(family: Family): Promise<Record<string, string>> {
   const seen: Record<string, string> = {};
-  const [services, at, ip] = [new Services(family), addresses[family], clusterIps[family]];
+  const services = new Services(family);
+  const at = addresses[family];
+  const ip = clusterIps[family];
   await services.set({}, ['a', 'b']);
   seen['each endpoint answers'] = await answersOf(() => places.tcp('c', ip, 80));
   seen['the node is a client, too'] = await answersOf(() => places.tcp('node', ip, 80));
@@ -181,10 +185,8 @@ async function play(family: Family): Promise<Record<string, string>> {
   seen['and drops what others could answer'] = await places.tcp('x', at.node, 30080);
   seen['but not from pods (kubernetes#131765)'] = await answersOf(() => places.tcp('c', at.node, 30080), 3);
 
-  const [balancer, status] = [
-    family === 'IPv4' ? '203.0.113.9' : 'fd00:203::9',
-    { loadBalancer: { ingress: [{ ip: '' }] } },
-  ];
+  const balancer = family === 'IPv4' ? '203.0.113.9' : 'fd00:203::9';
+  const status = { loadBalancer: { ingress: [{ ip: '' }] } };
   status.loadBalancer.ingress[0]!.ip = balancer;
   await services.set({ type: 'LoadBalancer' }, ['a'], status);
   seen['a load balancer’s address'] = await answersOf(() => places.tcp('x', balancer, 80), 3);

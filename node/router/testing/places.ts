@@ -1,4 +1,7 @@
-/** Plays the machine, the node or the pod of `networks.sh`, as the argument says. The pod's answers go to standard output. */
+/**
+ * Plays the machine, the node or the pod of `networks.sh`, as the argument says.
+ * The pod's answers go to standard output.
+ */
 import { Resolver } from 'node:dns/promises';
 import { existsSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -23,7 +26,9 @@ const network = {
   serviceCidr: '10.96.0.0/16,fd00:10:96::/112',
   nodeCidr: '10.95.0.0/24,fd00:10:95::/112',
 };
-const [outside, outsideV6, pod] = ['203.0.113.7', 'fd77::7', '10.244.1.5'];
+const outside = '203.0.113.7';
+const outsideV6 = 'fd77::7';
+const pod = '10.244.1.5';
 
 const untilThere = async (name: string): Promise<void> => {
   while (!existsSync(join(runDir, name))) await sleep(20);

@@ -38,7 +38,8 @@ export interface CapabilityRequest {
 /** Throws if an added name is unknown. A container cannot get capabilities that the runtime lacks. */
 export function capabilitiesFor({ add, drop, isPrivileged, available }: CapabilityRequest): string[] {
   if (isPrivileged) return [...available];
-  const [added, dropped] = [add.map(fullName), drop.map(fullName)];
+  const added = add.map(fullName);
+  const dropped = drop.map(fullName);
   const unknown = added.find((name) => name !== 'ALL' && !names.includes(name));
   if (unknown !== undefined) throw new Error(`unknown capability "${unknown}"`);
   const wanted = new Set(dropped.includes('ALL') ? [] : added.includes('ALL') ? names : ordinary);

@@ -54,7 +54,9 @@ export interface ContainerSpecInput {
 
 const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** Returns the pod's command, or else that of the image. With a command of the pod, the image's arguments do not apply. */
+/**
+ * Returns the pod's command, or else that of the image. With a command of the pod, the image's arguments do not apply.
+ */
 function argumentsOf({ command = [], args = [], image }: ContainerConfig, { Entrypoint, Cmd }: ImageConfig): string[] {
   const all =
     command.length > 0 ? [...command, ...args] : [...(Entrypoint ?? []), ...(args.length > 0 ? args : (Cmd ?? []))];
@@ -149,7 +151,10 @@ function processOf(input: ContainerSpecInput, security: LinuxContainerSecurityCo
 const usersOf = ({ namespaces, ids }: ContainerSpecInput) =>
   namespaces.user === undefined || ids === undefined ? undefined : inUserNamespace(namespaces.user, ids);
 
-/** Makes a container's OCI runtime configuration from its image and its CRI configuration. Throws if this machine cannot provide it. */
+/**
+ * Makes a container's OCI runtime configuration from its image and its CRI configuration.
+ * Throws if this machine cannot provide it.
+ */
 export function containerSpec(input: ContainerSpecInput): OciSpec {
   const { config, devices, machine } = input;
   const security = config.linux?.securityContext ?? {};

@@ -40,7 +40,8 @@ async function below(hostPath: string, path: string): Promise<OciDevice[]> {
   const found: OciDevice[] = [];
   for (const name of (await readdir(hostPath).catch(unlessClosed))?.toSorted() ?? []) {
     if (path === '/dev' && (ownFolders.includes(name) || ownDevices.includes(name))) continue;
-    const [source, target] = [join(hostPath, name), join(path, name)];
+    const source = join(hostPath, name);
+    const target = join(path, name);
     const entry = await lstat(source).catch(unlessClosed);
     if (entry === undefined) continue;
     if (entry.isDirectory()) found.push(...(await below(source, target)));

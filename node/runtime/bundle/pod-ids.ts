@@ -25,7 +25,8 @@ export function podIdsOf({ usernsOptions }: Partial<NamespaceOption> = {}): PodI
   if (usernsOptions === undefined || usernsOptions.mode === namespaceMode.node) return undefined;
   if (usernsOptions.mode !== namespaceMode.pod)
     throw refuse('a user namespace can only be that of the pod or the node');
-  const [users, groups] = [onlyRange('uids', usernsOptions.uids), onlyRange('gids', usernsOptions.gids)];
+  const users = onlyRange('uids', usernsOptions.uids);
+  const groups = onlyRange('gids', usernsOptions.gids);
   if (users.first !== groups.first || users.count !== groups.count) {
     throw refuse('uids and gids of a user namespace must have the same mapping');
   }

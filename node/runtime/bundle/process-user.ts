@@ -37,7 +37,8 @@ type Wanted = Pick<
 
 /** Returns the user of a container's process: the pod's, else the image's (`name`, `1000:staff`), else root. */
 export function processUser(wanted: Wanted, imageUser: string, files: UserFiles): OciUser {
-  const [users, groups] = [lines(files.passwd), lines(files.group)];
+  const users = lines(files.passwd);
+  const groups = lines(files.group);
   const ownChoice = wanted.runAsUser?.value.toString() ?? (wanted.runAsUsername || undefined);
   const [name = '', groupName = ''] = ownChoice === undefined ? imageUser.split(':') : [ownChoice];
   const asked = name === '' ? '0' : name;

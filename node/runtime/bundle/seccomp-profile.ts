@@ -72,14 +72,21 @@ const allow = (names: string, more: Partial<OciSeccompRule> = {}): OciSeccompRul
   ...more,
 });
 
-const [algFamily, vsockFamily] = [38, 40];
-/** All families of sockets but these two. They are ranges, because runc joins several conditions on one argument with "or". */
+const algFamily = 38;
+const vsockFamily = 40;
+/**
+ * All families of sockets but these two.
+ * They are ranges, because runc joins several conditions on one argument with "or".
+ */
 const socketFamilies = [
   { op: 'SCMP_CMP_LT', value: algFamily },
   { op: 'SCMP_CMP_EQ', value: algFamily + 1 },
   { op: 'SCMP_CMP_GT', value: vsockFamily },
 ];
-/** personalities of Linux and of 32-bit programs, with and without fixed addresses; the last one asks for the present one */
+/**
+ * personalities of Linux and of 32-bit programs, with and without fixed addresses; the last one asks for the present
+ * one
+ */
 const personalities = [0, 0x8, 0x20000, 0x20008, 0xffffffff];
 /** the flags of clone(2) that make namespaces */
 const namespaceFlags = 0x7e020000;

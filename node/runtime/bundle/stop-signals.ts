@@ -1,4 +1,7 @@
-/** By the numbers of CRI's enumeration Signal, which are not those of the kernel. 0 is the image's or the runtime's own choice. */
+/**
+ * By the numbers of CRI's enumeration Signal, which are not those of the kernel. 0 is the image's or the runtime's own
+ * choice.
+ */
 const names =
   'DEFAULT ABRT ALRM BUS CHLD CLD CONT FPE HUP ILL INT IO IOT KILL PIPE POLL PROF PWR QUIT SEGV STKFLT STOP SYS TERM TRAP ' +
   'TSTP TTIN TTOU URG USR1 USR2 VTALRM WINCH XCPU XFSZ';

@@ -11,12 +11,13 @@ export interface UserHere {
 const countOf = (ranges: readonly IdRange[]): number => ranges.reduce((sum, { count }) => sum + count, 0);
 
 /**
- * Maps a process' user to one that exists in this user namespace. If root is the only user, it replaces all others, because it also owns the
- * files of images then. Otherwise, an unknown id is an error.
+ * Maps a process' user to one that exists in this user namespace. If root is the only user, it replaces all others,
+ * because it also owns the files of images then. Otherwise, an unknown id is an error.
  */
 export function userHere(user: OciUser, uids: readonly IdRange[], gids: readonly IdRange[]): UserHere {
   const additionalGids = (user.additionalGids ?? []).filter((gid) => hasId(gids, gid));
-  const [hasUser, hasGroup] = [hasId(uids, user.uid), hasId(gids, user.gid)];
+  const hasUser = hasId(uids, user.uid);
+  const hasGroup = hasId(gids, user.gid);
   if (hasUser && hasGroup) return { user: { ...user, additionalGids }, isReplaced: false };
   if (countOf(uids) === 1) return { user: { uid: 0, gid: 0, additionalGids: [] }, isReplaced: true };
   const [kind, id, ranges] = hasUser ? ['group', user.gid, gids] : ['user', user.uid, uids];

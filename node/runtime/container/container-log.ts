@@ -10,7 +10,9 @@ export type OutputName = 'stdout' | 'stderr';
 const entryBytesMax = 16 * 1024;
 const newline = 10;
 
-/** The text of one stream so far, as entries of CRI's log format: `<time> <stream> F|P <text>`. P: the line continues. */
+/**
+ * The text of one stream so far, as entries of CRI's log format: `<time> <stream> F|P <text>`. P: the line continues.
+ */
 class LogEntries {
   readonly #stream: OutputName;
   #rest = Buffer.alloc(0);

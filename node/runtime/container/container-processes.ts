@@ -12,7 +12,10 @@ export function isRootedIn(containerId: string, mounts: string): boolean {
 
 const killRoundsMax = 500;
 
-/** Kills what is left of a container whose init process has ended. Where that process had no process namespace of its own, others keep running. */
+/**
+ * Kills what is left of a container whose init process has ended.
+ * Where that process had no process namespace of its own, others keep running.
+ */
 export async function killRest(containerId: string): Promise<void> {
   for (let round = 0; round < killRoundsMax; round++) {
     let killed = 0;

@@ -21,8 +21,8 @@ async function measured(folders: readonly string[], ...options: string[]): Promi
 }
 
 /**
- * Measures the files in each folder, without other file systems that are mounted below it. Resolves with a function for the result of a
- * folder. One program for all of them takes less time than one for each.
+ * Measures the files in each folder, without other file systems that are mounted below it.
+ * Resolves with a function for the result of a folder. One program for all of them takes less time than one for each.
  */
 export async function diskUsages(folders: readonly string[]): Promise<(folder: string) => DiskUsage> {
   const [kilobytes, files] = await Promise.all([measured(folders, '-k'), measured(folders, '--inodes')]);

@@ -19,7 +19,8 @@ void t.test('a folder that a layer does not declare keeps its mode from lower la
   registry.putImage('latest', makeImage([lower, ['tmp/a', 'opt/a', 'opt/', 'new/a'], ['tmp/b']]));
   const store = await ImageStore.open(join(folder, 'store'), { hostsFolders: [] });
   const { layers } = await store.pull(`${registry.host}/app`);
-  const [root, names] = [join(folder, 'root'), ['tmp', 'opt', 'new']];
+  const root = join(folder, 'root');
+  const names = ['tmp', 'opt', 'new'];
   for (const name of names) await chmod(join(root, name), 0o755);
   await inheritFolders(root, layers);
   t.strictSame(await Promise.all(names.map((name) => modeOf(root, name))), ['1777', '755', '755']);

@@ -11,7 +11,10 @@ async function entryAt(root: string, path: string): Promise<Stats | undefined> {
   return found?.isDirectory() && (await pathInRoot(root, path)) !== join(root, path) ? undefined : found;
 }
 
-/** Gives folders that a layer does not declare the mode and owner from the nearest layer that does. `layers`: lowest first. */
+/**
+ * Gives folders that a layer does not declare the mode and owner from the nearest layer that does. `layers`: lowest
+ * first.
+ */
 export async function inheritFolders(root: string, layers: readonly string[]): Promise<void> {
   const lists = await Promise.all(layers.map(undeclaredIn));
   for (const path of new Set(lists.slice(1).flatMap((list) => [...list]))) {
@@ -30,8 +33,8 @@ export async function inheritFolders(root: string, layers: readonly string[]): P
 const ofKernel = ['/dev', '/proc', '/sys'];
 
 /**
- * Creates the folders that an image declares as VOLUME, and returns mounts that keep them writable under a read-only root: each folder on
- * itself. They never cover a volume of the pod, because its data would seem lost.
+ * Creates the folders that an image declares as VOLUME, and returns mounts that keep them writable under a read-only
+ * root: each folder on itself. They never cover a volume of the pod, because its data would seem lost.
  */
 export async function declaredVolumes(
   root: string,

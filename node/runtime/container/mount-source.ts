@@ -5,8 +5,9 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { Mount } from '../../cri/types.ts';
 
 /**
- * Creates a missing folder, as containerd does. Nodes of `kuorum up` cannot write everywhere: there, a mount that is read-only gets
- * an empty folder in `folder`. Many machines have no /lib/modules, for example, which kube-proxy's DaemonSet mounts.
+ * Creates a missing folder, as containerd does. Nodes of `kuorum up` cannot write everywhere: there, a mount that is
+ * read-only gets an empty folder in `folder`. Many machines have no /lib/modules, for example, which kube-proxy's
+ * DaemonSet mounts.
  *
  * The result has no links, because some OCI runtimes refuse them.
  */

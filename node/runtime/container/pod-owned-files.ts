@@ -24,8 +24,9 @@ function isOfPod({ hostPath }: Mount, podUid: string): boolean {
 }
 
 /**
- * Makes files belong to the users of a pod with `hostUsers: false`. Those of the image and of the pod get other owners. Files that stay
- * when the pod is gone keep theirs, so the ids of their mounts are mapped. Throws where this machine cannot do that.
+ * Makes files belong to the users of a pod with `hostUsers: false`. Those of the image and of the pod get other owners.
+ * Files that stay when the pod is gone keep theirs, so the ids of their mounts are mapped. Throws where this machine
+ * cannot do that.
  */
 export async function ownedByPod(rootPath: string, mounts: readonly Mount[], owner: PodOwner): Promise<Mount[]> {
   const { podUid, ids, machine, commands } = owner;

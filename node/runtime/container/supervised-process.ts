@@ -15,9 +15,9 @@ import type { TerminalSize } from './terminal.ts';
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 
 /**
- * The shell waits for the container, so that the exit code is known also while no runtime runs. It ends when a runtime has seen the code:
- * until then it holds the pipes open, and with them the output that nobody has read. A container whose input stays open has a `sleep`
- * that holds the other end.
+ * The shell waits for the container, so that the exit code is known also while no runtime runs. It ends when a runtime
+ * has seen the code: until then it holds the pipes open, and with them the output that nobody has read. A container
+ * whose input stays open has a `sleep` that holds the other end.
  */
 const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
 
@@ -147,7 +147,8 @@ export class SupervisedProcess {
     const { folder, log, onLogError } = this.#options;
     const path = join(folder, stream);
     const pipe = new Socket({ fd: openSync(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
-    // after a power failure there is no writer, but the kernel reports the end of a pipe only to readers that have had one
+    // after a power failure there is no writer, but the kernel reports the end of a pipe only to readers that have had
+    // one
     closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
     this.#pipes.push(pipe);
     try {

@@ -14,8 +14,8 @@ export interface TerminalSize {
 }
 
 /**
- * The command with a terminal of its own, by script(1), which passes all keys on to that of the container. The terminal's name is in
- * `nameFile` once it does.
+ * The command with a terminal of its own, by script(1), which passes all keys on to that of the container.
+ * The terminal's name is in `nameFile` once it does.
  */
 export function withTerminal(command: readonly string[], nameFile: string): string[] {
   if (!isInstalled('script')) {

@@ -1,5 +1,6 @@
 /**
- * Keeps a container's mounts to what pods may read and write. A mount of /home/ann, with ~/.kube/cache among the shown paths, becomes:
+ * Keeps a container's mounts to what pods may read and write.
+ * A mount of /home/ann, with ~/.kube/cache among the shown paths, becomes:
  *
  *     /mnt                  a cover: a read-only folder of the container, with only a place for each mount below it
  *     /mnt/src              /home/ann/src
@@ -14,7 +15,9 @@ import { isAtOrBelow, isBelow, mountsIn } from '../../namespaces/machine-mounts.
 import { entriesOf } from './path-rules.ts';
 import type { PathRules } from './path-rules.ts';
 
-/** True if the path is on a read-only mount. crun and newer runc would make a container's copy of that mount writable. */
+/**
+ * True if the path is on a read-only mount. crun and newer runc would make a container's copy of that mount writable.
+ */
 async function isReadOnly(path: string): Promise<boolean> {
   const code = await access(path, constants.W_OK).catch((error: unknown) => (error as NodeJS.ErrnoException).code);
   if (code !== 'EACCES') return code === 'EROFS';
@@ -30,7 +33,10 @@ async function makePlace(path: string, like: Stats): Promise<void> {
   if (!like.isDirectory()) await writeFile(path, '');
 }
 
-/** A cover also hides dot entries that appear later, so a home gets one. But pods could not add files to a writable home then. */
+/**
+ * A cover also hides dot entries that appear later, so a home gets one.
+ * But pods could not add files to a writable home then.
+ */
 async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Promise<string[]> {
   const homes = rules.paths.homes.filter((home) => isAtOrBelow(home, hostPath) && !rules.hides(home));
   const areReadOnly = await Promise.all(homes.map(async (home) => readonly === true || (await isReadOnly(home))));
@@ -77,7 +83,10 @@ async function withCovers(mount: Mount, rules: PathRules, folder: string): Promi
 
 const bidirectional = 2;
 
-/** Returns the mounts that the container gets for those that it asks for, whose sources have no links. `folder` is the container's own. */
+/**
+ * Returns the mounts that the container gets for those that it asks for, whose sources have no links. `folder` is the
+ * container's own.
+ */
 export async function guardMounts(mounts: readonly Mount[], rules: PathRules, folder: string): Promise<Mount[]> {
   const guarded = mounts.map(async (mount, i): Promise<Mount[]> => {
     // covers would spread to the node and hide the kubelet's keys from it. Only privileged containers have such mounts

@@ -1,7 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The place of a number in a file: the whole file, after a word at the start of a line, or in the group of a pattern. `factor` converts its unit. */
+/**
+ * The place of a number in a file: the whole file, after a word at the start of a line, or in the group of a pattern.
+ * `factor` converts its unit.
+ */
 interface Place {
   readonly file: string;
   readonly word?: string | RegExp;
@@ -22,8 +25,10 @@ const of = (controller: string, file: string, word?: string | RegExp, factor?: n
   controller,
   ...at(file, word, factor),
 });
-const [microseconds, ticks] = [1e3, 1e7];
-const [ioBytes, ioCount] = ['blkio.throttle.io_service_bytes_recursive', 'blkio.throttle.io_serviced_recursive'];
+const microseconds = 1e3;
+const ticks = 1e7;
+const ioBytes = 'blkio.throttle.io_service_bytes_recursive';
+const ioCount = 'blkio.throttle.io_serviced_recursive';
 
 /** The kernel's counters for a cgroup and its descendants. Times are nanoseconds; 0 means no limit. */
 const sources = {

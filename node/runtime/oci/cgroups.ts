@@ -15,7 +15,10 @@ const textOf = (...path: string[]): Promise<string> => readFile(join(...path), '
 
 const limited = ['cpu', 'cpuset', 'memory'] as const;
 
-/** In version 2 a container is one level deeper, so that its parent still tells how it ended after the OCI runtime has removed it. */
+/**
+ * In version 2 a container is one level deeper, so that its parent still tells how it ended after the OCI runtime has
+ * removed it.
+ */
 const leaf = '/run';
 
 /** The cgroups of containers, by paths below the place that this runtime may use. The OCI runtime makes them. */

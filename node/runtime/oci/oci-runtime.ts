@@ -65,7 +65,9 @@ export class OciCommands {
     return [this.runtime.path, ...this.#options, ...log, ...args];
   }
 
-  /** In the foreground, for a supervisor. The container's cgroups stay until `remove`, where the runtime can do that. */
+  /**
+   * In the foreground, for a supervisor. The container's cgroups stay until `remove`, where the runtime can do that.
+   */
   foreground(folder: string, id: string): string[] {
     const keep = this.runtime.name === 'runc' ? ['--keep'] : [];
     return this.line(logIn(folder), 'run', '--no-new-keyring', ...keep, '--pid-file', 'pid', '--bundle', folder, id);

@@ -1,4 +1,7 @@
-/** Machine code by Node.js' name of the architecture. It ignores SIGCHLD, so that the kernel reaps processes, and then sleeps. */
+/**
+ * Machine code by Node.js' name of the architecture.
+ * It ignores SIGCHLD, so that the kernel reaps processes, and then sleeps.
+ */
 const programs: Readonly<Record<string, { readonly machine: number; readonly code: string }>> = {
   x64: {
     machine: 62,
@@ -42,8 +45,8 @@ const headBytes = 64 + 56;
 export const hasReaperProgram = (architecture: string): boolean => architecture in programs;
 
 /**
- * The init process of pods whose containers see each other's processes: a static program of some 200 bytes. Another program would need
- * files of the machine, which containers could then read through /proc/1/root.
+ * The init process of pods whose containers see each other's processes: a static program of some 200 bytes.
+ * Another program would need files of the machine, which containers could then read through /proc/1/root.
  */
 export function reaperProgram(architecture: string): Buffer {
   const program = programs[architecture];

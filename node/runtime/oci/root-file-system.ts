@@ -92,8 +92,8 @@ export interface RootOptions {
 }
 
 /**
- * Lays the image's layers (lowest first) over each other at `rootfs` in `folder`, with what the container writes in `upper`.
- * Where overlayfs refuses, the container gets a copy.
+ * Lays the image's layers (lowest first) over each other at `rootfs` in `folder`, with what the container writes in
+ * `upper`. Where overlayfs refuses, the container gets a copy.
  */
 export async function makeRoot(
   folder: string,

@@ -101,7 +101,10 @@ async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }
   };
 }
 
-/** Serves the ports of the node that route to pods. This process forwards their traffic, so the machine's firewall does not change. */
+/**
+ * Serves the ports of the node that route to pods.
+ * This process forwards their traffic, so the machine's firewall does not change.
+ */
 export class HostPorts {
   readonly #folder: string;
   readonly #network: string | undefined;

@@ -1,6 +1,6 @@
 /**
- * A range of 127.0.0.0/8 that leads out of pods: the machine around the node has Services there, and the node's Service proxy serves them for pods.
- * `localhost` remains the pod's own.
+ * A range of 127.0.0.0/8 that leads out of pods: the machine around the node has Services there, and the node's Service
+ * proxy serves them for pods. `localhost` remains the pod's own.
  */
 
 import { isIPv4 } from 'node:net';
@@ -15,8 +15,8 @@ export const machineRangeIn = (routes: string): string | undefined => /^127\.\S+
 export const machineSysctls: Readonly<Record<string, string>> = { 'net.ipv4.conf.all.route_localnet': '1' };
 
 /**
- * For `ip -batch` in the pod. The last rule keeps out what the setting above would let in: packets to the pod's localhost. `addresses`: those of the
- * gateway, then the pod's; of each, the first of IPv4 counts
+ * For `ip -batch` in the pod. The last rule keeps out what the setting above would let in: packets to the pod's
+ * localhost. `addresses`: those of the gateway, then the pod's; of each, the first of IPv4 counts
  */
 export function machineRoute(range: string | undefined, addresses: readonly string[]): string[] {
   const [gateway, own] = addresses.filter(isIPv4);

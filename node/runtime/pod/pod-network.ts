@@ -22,8 +22,8 @@ const links = (namespace: string, ...lines: string[]): Promise<string> =>
   inNetwork(namespace, ['ip', '-batch', '-'], `${lines.join('\n')}\n`);
 
 /**
- * Where the machine has loaded br_netfilter, as Docker does, a bridge applies the rules for Services itself, and drops what a pod sends to itself
- * through a Service.
+ * Where the machine has loaded br_netfilter, as Docker does, a bridge applies the rules for Services itself, and drops
+ * what a pod sends to itself through a Service.
  */
 const withoutBridgeFilters =
   'for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e "$file" ] || echo 0 >"$file"; done';
@@ -70,15 +70,18 @@ const routeTo = (address: string): string => `route replace ${single(address)} d
 const withoutRoute = (route: string): string[] => [`route replace ${route}`, `route delete ${route}`];
 
 /**
- * Only pods that exist have a route. Packets to others of the range are refused at once, because the kernel would look for them for 3 s, and the
- * rules for Services can end connections to pods that are gone.
+ * Only pods that exist have a route. Packets to others of the range are refused at once, because the kernel would look
+ * for them for 3 s, and the rules for Services can end connections to pods that are gone.
  */
 const onlyPods = ({ range, isV6 }: Gateway): string[] => [
   `route replace unreachable ${range} metric 4294967295`,
   ...withoutRoute(`${range} dev ${bridge} proto kernel metric ${isV6 ? 256 : 0}`),
 ];
 
-/** Without a fixed hardware address, a bridge changes it when a port is added, and packets from pods with the old one get lost. */
+/**
+ * Without a fixed hardware address, a bridge changes it when a port is added, and packets from pods with the old one
+ * get lost.
+ */
 function hardwareAddressFor({ address }: Gateway): string {
   const bytes = (parseIp(address) ?? []).slice(-4);
   return ['0a', '58', ...bytes.map((byte) => byte.toString(16).padStart(2, '0'))].join(':');
@@ -135,7 +138,9 @@ export class PodNetwork {
     };
   }
 
-  /** `cidr`: one range, or one for each family with a comma between them; `taken`: addresses of pods that run already */
+  /**
+   * `cidr`: one range, or one for each family with a comma between them; `taken`: addresses of pods that run already
+   */
   async setPodCidr(cidr: string, taken: readonly string[]): Promise<void> {
     if (cidr === '' || cidr === this.podCidr) return;
     const addresses = new PodAddresses(cidr);

@@ -75,7 +75,10 @@ export class Sandboxes {
     this.#options = options;
   }
 
-  /** Opens the sandboxes, also those of an earlier runtime. After a reboot, these are not ready, because their namespaces are gone. */
+  /**
+   * Opens the sandboxes, also those of an earlier runtime.
+   * After a reboot, these are not ready, because their namespaces are gone.
+   */
   static async open(options: SandboxesOptions): Promise<Sandboxes> {
     await makePassable(options.folder);
     const sandboxes = new Sandboxes(options);

@@ -9,7 +9,10 @@ export type PodNamespace = 'network' | 'ipc';
 /** Makes the user namespace first. It owns the others then, so the pod's root can change them. */
 const script = readFileSync(new URL('./make-user-namespace.sh', import.meta.url), 'utf8');
 
-/** Makes the pod's namespaces, each held by a file in `folder`, and the user namespace that owns them. The script `prepare` runs in them. */
+/**
+ * Makes the pod's namespaces, each held by a file in `folder`, and the user namespace that owns them.
+ * The script `prepare` runs in them.
+ */
 export async function makeOwnedNamespaces(
   folder: string,
   { first, count }: PodIds,

@@ -17,7 +17,10 @@ export interface OpenFiles {
 
 const mountsOf = (pid: number): Promise<string> => readlink(`/proc/${pid}/ns/mnt`).catch(() => '');
 
-/** The resource usage of containers' processes, from /proc. Processes belong to a container if they share the mount namespace of its init process. */
+/**
+ * The resource usage of containers' processes, from /proc.
+ * Processes belong to a container if they share the mount namespace of its init process.
+ */
 export class ProcessUsages {
   readonly #pids: ReadonlyMap<string, readonly number[]>;
 
@@ -43,7 +46,8 @@ export class ProcessUsages {
   }
 
   async openFilesOf(first: number): Promise<OpenFiles> {
-    let [files, sockets] = [0, 0];
+    let files = 0;
+    let sockets = 0;
     for (const pid of await this.pidsOf(first)) {
       const folder = `/proc/${pid}/fd`;
       for (const fd of await readdir(folder).catch(() => [])) {
@@ -57,7 +61,8 @@ export class ProcessUsages {
 
 /** `stats`: texts of /proc/PID/stat. The kernel adds the time of ended processes to their parents. */
 export function usageIn(stats: readonly string[]): ProcessUsage {
-  let [cpuNs, rssBytes] = [0, 0];
+  let cpuNs = 0;
+  let rssBytes = 0;
   for (const text of stats) {
     // the name stands in brackets and may contain anything; after it comes field 3
     const fields = text

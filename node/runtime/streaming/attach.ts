@@ -35,7 +35,10 @@ export interface AttachOptions {
   readonly clock: Clock;
 }
 
-/** Connects a client with a container's init process until one of them ends. If the container's input stays open, the end of the client's ends the connection. */
+/**
+ * Connects a client with a container's init process until one of them ends.
+ * If the container's input stays open, the end of the client's ends the connection.
+ */
 export async function joinAttach(
   process: SupervisedProcess,
   streams: CommandStreams,

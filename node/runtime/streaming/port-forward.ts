@@ -9,8 +9,8 @@ import type { SpdyStream } from './spdy-server.ts';
 const loopback = ['127.0.0.1', '::1'];
 
 /**
- * kubectl ends its half of the stream when its client has gone, and tells nothing more. So the server gets this long for the rest of its
- * answer; containerd gives it one second.
+ * kubectl ends its half of the stream when its client has gone, and tells nothing more.
+ * So the server gets this long for the rest of its answer; containerd gives it one second.
  */
 const lastAnswerMs = 5000;
 
@@ -46,7 +46,10 @@ async function forward(dialer: NetworkDialer, port: number, data: Duplex, error:
   }
 }
 
-/** Serves a client that has named its ports in the request. It has one connection and two channels for each, which begin with the port. */
+/**
+ * Serves a client that has named its ports in the request.
+ * It has one connection and two channels for each, which begin with the port.
+ */
 export async function servePortChannels(
   streams: readonly Duplex[],
   ports: readonly number[],
@@ -63,7 +66,10 @@ export async function servePortChannels(
   await dialer.close();
 }
 
-/** Serves a client of portforward.k8s.io: it opens two streams for each connection, whose headers name the port and the connection. */
+/**
+ * Serves a client of portforward.k8s.io: it opens two streams for each connection, whose headers name the port and the
+ * connection.
+ */
 export async function servePortForward(
   socket: Duplex,
   head: Buffer,

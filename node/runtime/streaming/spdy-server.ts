@@ -1,6 +1,7 @@
 /**
- * The server's side of SPDY/3.1 as clients of Kubernetes speak it: they open streams, both sides send data and ends. Neither keeps flow
- * control windows (moby/spdystream does not), so a stream without a reader blocks the connection once its buffer is full.
+ * The server's side of SPDY/3.1 as clients of Kubernetes speak it: they open streams, both sides send data and ends.
+ * Neither keeps flow control windows (moby/spdystream does not), so a stream without a reader blocks the connection
+ * once its buffer is full.
  */
 import { Duplex } from 'node:stream';
 import {

@@ -23,7 +23,10 @@ const streamsMs = 30_000;
 
 export type StreamName = keyof CommandStreams;
 
-/** A command that a client can join: the streams that the client must open, and the function that serves them. It resolves with the client's status. */
+/**
+ * A command that a client can join: the streams that the client must open, and the function that serves them.
+ * It resolves with the client's status.
+ */
 export interface RemoteCommand {
   readonly kind: 'exec' | 'attach';
   readonly wanted: readonly StreamName[];
@@ -71,7 +74,10 @@ export interface StreamingEntrance {
   readonly port: number;
 }
 
-/** Accepts clients of exec, attach and port-forward. CRI gives each client an address, which works once and for one minute. */
+/**
+ * Accepts clients of exec, attach and port-forward.
+ * CRI gives each client an address, which works once and for one minute.
+ */
 export class StreamingServer {
   readonly #clock: Clock;
   #port = 0;

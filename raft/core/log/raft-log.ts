@@ -129,7 +129,9 @@ export class RaftLog {
     return lastNew;
   }
 
-  /** The last index at or before `index` whose term is at most `term`: where two logs may still agree (see replication). */
+  /**
+   * The last index at or before `index` whose term is at most `term`: where two logs may still agree (see replication).
+   */
   findConflictByTerm(index: LogIndex, term: Term): { index: LogIndex; term: Term } {
     let at = Math.min(index, this.lastIndex);
     for (; at > 0; at--) {

@@ -24,7 +24,9 @@ export class Tracker {
     this.switchTo(configuration, lastIndex);
   }
 
-  /** Keeps what is known of members that stay; new ones start at the end of the log and count as active for one round. */
+  /**
+   * Keeps what is known of members that stay; new ones start at the end of the log and count as active for one round.
+   */
   switchTo(configuration: Configuration, lastIndex: LogIndex): void {
     this.configuration = configuration;
     const members = [...allVoters(configuration), ...configuration.learners].sort();

@@ -12,12 +12,12 @@ const termsOfVotesMax = 256;
  * Checks Raft's invariants (figure 3 of the paper) after each step of a member. It only compares changes,
  * each once, so that `observe` can be called hundreds of thousands of times a second.
  *
- * Log matching is checked by an equivalent local statement: an entry, identified by index and term, has one content and one
- * predecessor on all members. By induction, two logs that share an entry then share all earlier ones.
+ * Log matching is checked by an equivalent local statement: an entry, identified by index and term, has one content and
+ * one predecessor on all members. By induction, two logs that share an entry then share all earlier ones.
  *
  * Call `observe` after every call into a member, before its messages are delivered. Call `sent` with each message
- * when it really leaves, which may be after a write to the disk. Call `restarted` when a member starts again. All of a term's
- * leaders must be observed. The first observed state of a member counts as correct.
+ * when it really leaves, which may be after a write to the disk. Call `restarted` when a member starts again.
+ * All of a term's leaders must be observed. The first observed state of a member counts as correct.
  */
 export class RaftInvariants {
   /** the leader of each term */
@@ -63,7 +63,9 @@ export class RaftInvariants {
     member.remember(view);
   }
 
-  /** Call this when a member starts again. `diskLost` means that it has lost durable data (a wiped or repaired disk). */
+  /**
+   * Call this when a member starts again. `diskLost` means that it has lost durable data (a wiped or repaired disk).
+   */
   restarted(id: NodeId, diskLost = false): void {
     const member = this.#members.get(id);
     if (member === undefined) return;
@@ -234,7 +236,10 @@ export class RaftInvariants {
     return known;
   }
 
-  /** Checks that members have equal configurations at equal indexes. A restart or a snapshot must not restore an older one. */
+  /**
+   * Checks that members have equal configurations at equal indexes.
+   * A restart or a snapshot must not restore an older one.
+   */
   #checkConfiguration(member: MemberShadow, view: MemberView): void {
     // while a snapshot replaces the log, its configuration already applies
     if (view.durableIndex === 0 || view.applied === 0) return;
@@ -245,13 +250,16 @@ export class RaftInvariants {
       const place = this.#configurations.findLastIndex(({ index }) => index < since) + 1;
       this.#configurations.splice(place, 0, { index: since, members: membersOf(view) });
     } else if (!areMembers(known.members, view)) {
-      const [seen, expected] = [textOfMembers(view), textOfMembers(known.members)];
+      const seen = textOfMembers(view);
+      const expected = textOfMembers(known.members);
       const text = `${view.id} takes part in ${seen} at ${view.applied}, where ${expected} is in force since ${known.index}`;
       throw new InvariantViolation('state-machine safety', text);
     }
   }
 
-  /** Checks that a candidate has applied every committed configuration change, because the change may decide who votes. */
+  /**
+   * Checks that a candidate has applied every committed configuration change, because the change may decide who votes.
+   */
   #campaigns(view: MemberView): void {
     for (let i = view.applied + 1; i <= view.commit; i++) {
       if (view.entryAt(i)?.type !== 'conf-change') continue;

@@ -53,7 +53,9 @@ export class TestMember {
     this.node = this.#open();
   }
 
-  /** Takes a Ready: applies or queues its committed entries, queues its write, and returns the messages to send at once. */
+  /**
+   * Takes a Ready: applies or queues its committed entries, queues its write, and returns the messages to send at once.
+   */
   takeReady(): Ready {
     const ready = this.node.ready();
     this.writes.push(ready);

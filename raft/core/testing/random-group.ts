@@ -171,7 +171,10 @@ export function runRandomGroup(name: string, seed: number): void {
   makeProgress(group);
 }
 
-/** Checks that, after the faults, there is a leader and a new entry reaches every voter within a bounded number of ticks. */
+/**
+ * Checks that, after the faults, there is a leader and a new entry reaches every voter within a bounded number of
+ * ticks.
+ */
 function makeProgress(group: CheckedGroup): void {
   group.cut.clear();
   group.settle();

@@ -124,13 +124,14 @@ function memberConfig(options: Call['options'], randomValue: number): MemberConf
   };
 }
 
-/** Creates the group. With spare members it starts from a snapshot at index 1, because they could not learn its configuration otherwise. */
+/**
+ * Creates the group.
+ * With spare members it starts from a snapshot at index 1, because they could not learn its configuration otherwise.
+ */
 function createGroup(scenario: Scenario, { options }: Call): void {
-  const [voters, learners, spare] = [
-    list(options.get('voters')),
-    list(options.get('learners')),
-    list(options.get('spare')),
-  ];
+  const voters = list(options.get('voters'));
+  const learners = list(options.get('learners'));
+  const spare = list(options.get('spare'));
   const confState: ConfState = { voters, votersOutgoing: [], learners, learnersNext: [], autoLeave: false };
   const randoms = list(options.get('random'));
   scenario.async = options.get('async') === 'on';
@@ -183,7 +184,9 @@ function inject(scenario: Scenario, { options }: Call): void {
   const [index = 0, logTerm = 0] = (options.get('after') ?? '').split('@').map(Number);
   const entries = list(options.get('entries')).map((text) => text.split('@').map(Number));
   const type = (options.get('type') ?? 'app') as Message['type'];
-  const [from, to, term] = [options.get('from') ?? '', options.get('to') ?? '', number(options.get('term'), 0)];
+  const from = options.get('from') ?? '';
+  const to = options.get('to') ?? '';
+  const term = number(options.get('term'), 0);
   if (type !== 'app') {
     const given = options.has('index')
       ? { index: number(options.get('index'), 0) }

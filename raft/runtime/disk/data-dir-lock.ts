@@ -32,7 +32,9 @@ interface Claim {
   readonly nonce: string;
 }
 
-/** Processes that start at the same moment may see each other and all give up, so each tries again after a random time. */
+/**
+ * Processes that start at the same moment may see each other and all give up, so each tries again after a random time.
+ */
 const attemptsMax = 8;
 const stepBackMsMax = 60;
 /** claims of this process; any other claim with our pid is from an earlier process */
@@ -106,7 +108,10 @@ function isAlive({ pid, startTime, nonce }: Claim): boolean {
   return stat.state !== 'Z' && stat.state !== 'X' && (startTime === '0' || startTime === stat.startTime);
 }
 
-/** Fields 3 and 22 of /proc/<pid>/stat (proc(5)): a later process of the same pid started later. undefined without /proc. */
+/**
+ * Fields 3 and 22 of /proc/<pid>/stat (proc(5)): a later process of the same pid started later. undefined without
+ * /proc.
+ */
 function statOf(pid: number): { state: string; startTime: string } | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');

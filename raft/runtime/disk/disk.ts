@@ -40,7 +40,9 @@ export interface Disk {
   lock(dir: string): Promise<DataDirLock>;
 }
 
-/** Uses the file descriptor for each entry's writes, because a FileHandle's methods take several times as long to start. */
+/**
+ * Uses the file descriptor for each entry's writes, because a FileHandle's methods take several times as long to start.
+ */
 class SystemFile implements DiskFile {
   readonly writevSynced: DiskFile['writevSynced'];
   readonly #handle: FileHandle;

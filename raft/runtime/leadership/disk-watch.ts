@@ -4,9 +4,9 @@ import type { LeadershipHost } from './leadership-host.ts';
 type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
 
 /**
- * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries on its own. So its
- * clients wait. After an election timeout it hands over leadership, if another member has had
- * more on disk for half of that time. If all disks are slow, a new leader would not help.
+ * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries on its own.
+ * So its clients wait. After an election timeout it hands over leadership, if another member has had more on disk for
+ * half of that time. If all disks are slow, a new leader would not help.
  */
 export class DiskWatch {
   readonly #host: Host;

@@ -6,13 +6,16 @@ import { RaftUnavailableError } from '../types.ts';
 import type { NodeStatus } from '../types.ts';
 import type { LeadershipHost } from './leadership-host.ts';
 
-/** Steps of the core's early countdown per heartbeat. With 100 ms, the first member campaigns 5 ms after a connection closes. */
+/**
+ * Steps of the core's early countdown per heartbeat.
+ * With 100 ms, the first member campaigns 5 ms after a connection closes.
+ */
 const earlyStepsPerHeartbeat = 20;
 
 /**
  * The delay before the first campaign of a member that has reached a quorum and never heard of a leader; undefined
- * without a quorum, or if the member is not a voter. The delay depends on the member's rank, so members do not split the vote. It
- * never disturbs an existing leader: the member hears from it first, and others refuse the pre-vote.
+ * without a quorum, or if the member is not a voter. The delay depends on the member's rank, so members do not split
+ * the vote. It never disturbs an existing leader: the member hears from it first, and others refuse the pre-vote.
  */
 function firstCampaignDelayMs(
   id: NodeId,

@@ -4,7 +4,9 @@ import type { NodeId } from '../../core/types.ts';
 /** By then, each live peer has answered a new leader. */
 const settledTicks = 8;
 
-/** Records how long each peer has been connected and when it last answered. Membership changes check this, as in etcd. */
+/**
+ * Records how long each peer has been connected and when it last answered. Membership changes check this, as in etcd.
+ */
 export class PeerLinks {
   readonly #clock: Clock;
   readonly #since = new Map<NodeId, number>();

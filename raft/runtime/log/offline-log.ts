@@ -83,7 +83,9 @@ async function lastWritten(dataDir: string): Promise<number> {
   return (await stat(newest.file)).mtimeMs;
 }
 
-/** Reads the log in `dataDir` without changing it. Throws CorruptFileError or WrongDataDirError, or if there is no log. */
+/**
+ * Reads the log in `dataDir` without changing it. Throws CorruptFileError or WrongDataDirError, or if there is no log.
+ */
 export async function readOfflineLog(dataDir: string, metadata: WalMetadata, log: Log): Promise<OfflineLog> {
   const writtenAtMs = await lastWritten(dataDir);
   const { wal, state } = await openWal(options(dataDir, metadata, log, readOnlyDisk));

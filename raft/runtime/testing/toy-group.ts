@@ -123,7 +123,9 @@ export class ToyGroup {
     return [...this.live.values()].find(({ member }) => member.status().role !== 'leader')!;
   }
 
-  /** Proposes until the node has applied the value, because a leader may lose a proposal when it loses its leadership. */
+  /**
+   * Proposes until the node has applied the value, because a leader may lose a proposal when it loses its leadership.
+   */
   async write(node: ToyNode, value: string, timeoutMs = defaultTimeoutMs): Promise<void> {
     let askAgainAt = 0;
     const isApplied = (): true | undefined => {

@@ -3,8 +3,8 @@ import type { Entry, EntryType, Message, MessageType, SnapshotMeta } from '../..
 import { messageOf } from '../../../base/message-of.ts';
 
 /**
- * Encodes batches of messages as msgpack arrays, with positions instead of names and numbers for types. Append new fields
- * and types at the end; readers treat missing fields as absent.
+ * Encodes batches of messages as msgpack arrays, with positions instead of names and numbers for types.
+ * Append new fields and types at the end; readers treat missing fields as absent.
  */
 const messageTypes: readonly MessageType[] = [
   'pre-vote',
@@ -80,7 +80,10 @@ function snapshotOf(wire: Partial<SnapshotMeta>): SnapshotMeta {
   return isValid ? (wire as SnapshotMeta) : refuse('snapshot');
 }
 
-/** Checks each field, because the core does not. Their order is that of `wholeMessage`, so that V8 uses one shape for all messages. */
+/**
+ * Checks each field, because the core does not.
+ * Their order is that of `wholeMessage`, so that V8 uses one shape for all messages.
+ */
 function fromWire(wire: unknown): Message {
   if (!Array.isArray(wire)) throw new RangeError('a peer sent something else than a message');
   const w = wire as unknown[];

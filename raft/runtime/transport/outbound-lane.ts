@@ -17,7 +17,10 @@ const backoffMaxMs = 200;
 /** The delay after a refusal, which rarely changes: the peer belongs to another cluster, for example. */
 const backoffRefusedMs = 2_000;
 const acceptTimeoutMs = 2_000;
-/** The time to decide if a peer is gone. A dead process refuses a connection at once, and a live one accepts it within this time. */
+/**
+ * The time to decide if a peer is gone.
+ * A dead process refuses a connection at once, and a live one accepts it within this time.
+ */
 const verdictMs = 200;
 /** A stream that lasted this long reconnects at once; after shorter ones, the delay grows. */
 const stableMs = 500;
@@ -36,7 +39,10 @@ export interface LaneOptions {
   readonly onRemoved: () => void;
 }
 
-/** One stream to one peer that reconnects whenever it breaks. It never blocks: it drops messages that do not fit the queue. */
+/**
+ * One stream to one peer that reconnects whenever it breaks.
+ * It never blocks: it drops messages that do not fit the queue.
+ */
 export class OutboundLane {
   readonly #options: LaneOptions;
   #call: GrpcStream | undefined;

@@ -44,7 +44,10 @@ export const identityFields = (own: Identity, to: NodeId, lane: Lane | 'snapshot
   ...(own.urls !== undefined && own.urls.length > 0 && { [names.urls]: own.urls.join(',') }),
 });
 
-/** Returns the caller's id. Throws GrpcError if the caller is of another cluster, means another member, or uses another protocol. */
+/**
+ * Returns the caller's id.
+ * Throws GrpcError if the caller is of another cluster, means another member, or uses another protocol.
+ */
 export function checkCaller(own: Identity, call: CallContext): NodeId {
   const version = call.metadata(names.version);
   const cluster = call.metadata(names.cluster);

@@ -63,7 +63,8 @@ async function start(t: Teardown, id: string, change: Partial<TransportOptions> 
 
 /** The longest time, in ms, that this process could not run its timers. */
 function watchStalls(): { end(): number } {
-  let [seenMs, longestMs] = [systemClock.monotonicMs(), 0];
+  let seenMs = systemClock.monotonicMs();
+  let longestMs = 0;
   const look = (): void => {
     const nowMs = systemClock.monotonicMs();
     longestMs = Math.max(longestMs, nowMs - seenMs);
@@ -254,7 +255,8 @@ void t.test(
     let calm = 0;
     for (let tries = 0; calm < 2 && tries < 20; tries++) {
       await sleep(600); // a connection that breaks at once when it is made is no stable one
-      const [before, stall] = [made, watchStalls()];
+      const before = made;
+      const stall = watchStalls();
       cut();
       await eventually('both lanes made again', () => made >= before + 2 || undefined);
       await eventually('connection', () => a.transport.isUp('b') || undefined);

@@ -17,7 +17,10 @@ export interface SnapshotMark {
   readonly index: LogIndex;
   readonly term: Term;
   readonly confState: ConfState;
-  /** the entry before the first one in the log. It may be older than `index`, because the log keeps entries for slow followers */
+  /**
+   * the entry before the first one in the log.
+   * It may be older than `index`, because the log keeps entries for slow followers
+   */
   readonly logStart: { readonly index: LogIndex; readonly term: Term };
 }
 
@@ -58,7 +61,10 @@ export function encodeEntries(entries: readonly Entry[]): Buffer[] {
   return records;
 }
 
-/** Copies the data, so that a few entries do not keep a whole segment in memory. Returns undefined if the payload is malformed. */
+/**
+ * Copies the data, so that a few entries do not keep a whole segment in memory.
+ * Returns undefined if the payload is malformed.
+ */
 export function decodeEntries(payload: Buffer): Entry[] | undefined {
   const entries: Entry[] = [];
   let at = 0;

@@ -16,8 +16,9 @@ export const defaultSegmentBytes = 16 * 1024 * 1024;
 /** The approximate limit of one write and sync, so that the first waiting caller does not wait long. */
 const groupBytesMax = 16 * 1024 * 1024;
 /**
- * A write that extends a file must also sync the file system's journal, which doubles its time. So a small write that does so adds
- * this many zeros, which the next ones overwrite. Large writes add none, because that would double their bytes.
+ * A write that extends a file must also sync the file system's journal, which doubles its time. So a small write that
+ * does so adds this many zeros, which the next ones overwrite. Large writes add none, because that would double their
+ * bytes.
  */
 const spareBytesMax = 256 * 1024;
 const smallWriteBytesMax = 16 * 1024;
@@ -52,7 +53,9 @@ export interface WalOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;
-  /** For tests and fault injection. The log awaits it before each operation, and treats its errors as those of the disk. */
+  /**
+   * For tests and fault injection. The log awaits it before each operation, and treats its errors as those of the disk.
+   */
   readonly diskFault?: DiskFault;
   readonly faultPoint?: ReachFaultPoint;
 }
@@ -219,7 +222,10 @@ export class Wal {
     return this.#queue.splice(0, count);
   }
 
-  /** Separate calls if faults are injected, because those happen between write and sync, and for data that is not synced yet. */
+  /**
+   * Separate calls if faults are injected, because those happen between write and sync, and for data that is not synced
+   * yet.
+   */
   #syncedWrite(): DiskFile['writevSynced'] {
     const { fsync, diskFault, faultPoint } = this.#options;
     const alone = fsync && diskFault === undefined && faultPoint === undefined && this.#unsyncedFrom === this.#size;

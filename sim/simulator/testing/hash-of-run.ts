@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto';
 import { createSimulator } from '../simulator.ts';
 
-/** Returns a hash of the trace of a short run with load and faults of every layer. As a script, prints that of a given seed. */
+/**
+ * Returns a hash of the trace of a short run with load and faults of every layer.
+ * As a script, prints that of a given seed.
+ */
 export function hashOfRun(seed: number): string {
   const hash = createHash('sha256');
   const sim = createSimulator({ seed, trace: (timeUs, who, what) => void hash.update(`${timeUs} ${who} ${what}\n`) });

@@ -21,8 +21,8 @@ const isTable = (name: string): boolean => /\.(ldb|sst)$/.test(name);
 const isLog = (name: string): boolean => /\.log$|^MANIFEST-/.test(name);
 
 /**
- * Checks all checksums in the files of a LevelDB database. It does not use LevelDB, because opening changes the files, and LevelDB silently drops
- * damaged records of a log. Reads one file at a time.
+ * Checks all checksums in the files of a LevelDB database. It does not use LevelDB, because opening changes the files,
+ * and LevelDB silently drops damaged records of a log. Reads one file at a time.
  */
 export function checkLevelFiles(directory: string): LevelFilesReport {
   const names = readdirSync(directory).filter((name) => isTable(name) || isLog(name));

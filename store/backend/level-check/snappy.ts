@@ -3,8 +3,9 @@ import { readVarint } from './varint.ts';
 const bytesMax = 256 * 1024 * 1024;
 
 /**
- * Snappy's raw format: the length of the content, then pieces. Each piece is either literal or a copy of earlier output. The two
- * low bits of its first byte tell which. https://github.com/google/snappy/blob/main/format_description.txt
+ * Snappy's raw format: the length of the content, then pieces. Each piece is either literal or a copy of earlier
+ * output. The two low bits of its first byte tell which.
+ * https://github.com/google/snappy/blob/main/format_description.txt
  *
  *     0c 08 61 62 63 15 03     12 bytes: the literal "abc", then 9 bytes from 3 back: abcabcabcabc
  *

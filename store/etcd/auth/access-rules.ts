@@ -69,7 +69,10 @@ const rules: Readonly<Record<string, AccessRule | ((request: unknown) => AccessR
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': 'open',
 };
 
-/** Returns a method's rule as a function of its request; undefined if the handler checks access itself. Throws for unknown methods. */
+/**
+ * Returns a method's rule as a function of its request; undefined if the handler checks access itself.
+ * Throws for unknown methods.
+ */
 export function accessRule(path: string): ((request: unknown) => AccessRule) | undefined {
   const rule = Object.hasOwn(rules, path) ? rules[path] : undefined;
   if (rule === undefined) throw new Error(`${path} has no rule of who may call it: see access-rules.ts`);

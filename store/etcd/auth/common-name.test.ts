@@ -35,7 +35,9 @@ for (const grpcServer of ['lean', 'grpc-js'] as const) {
         clients.push(client);
         return client;
       };
-      const [root, u, stranger] = [await clientOf('root'), await clientOf('u'), await clientOf('stranger')];
+      const root = await clientOf('root');
+      const u = await clientOf('u');
+      const stranger = await clientOf('stranger');
       await enableAuth(root);
       await addUser(root, 'u', 'mine/', 2);
       await root.call('Auth/UserAdd', { name: 'cert', options: { noPassword: true } });

@@ -11,7 +11,9 @@ const fails = /^[A-Z_]+: (?!.*(?:permission denied|user name is empty))/;
 const key = bytes('secret');
 const id = 4711n;
 
-/** The answers to an anonymous user and to a user without rights. `any` matches every answer but a refusal of access. */
+/**
+ * The answers to an anonymous user and to a user without rights. `any` matches every answer but a refusal of access.
+ */
 type Row = readonly [method: string, request: object, anonymous: string | RegExp, withoutRights: string | RegExp];
 const any = /^OK$|^[A-Z_]+: (?!.*(?:permission denied|user name is empty))/;
 const reason = (text: string): string => `rpc error: code = ${text}`;

@@ -7,7 +7,9 @@ export interface TokenProvider {
   prefix(): string;
   /** Returns the token after an authentication was applied. Throws if this member cannot create tokens. */
   issue(user: string, applied: Authenticated): string | Promise<string>;
-  /** Returns the token's user; undefined if the token is invalid or expired. `revision` is the auth store's current one. */
+  /**
+   * Returns the token's user; undefined if the token is invalid or expired. `revision` is the auth store's current one.
+   */
   owner(token: string, revision: number): AuthInfo | undefined | Promise<AuthInfo | undefined>;
   /** called after this member has applied an authentication */
   given(user: string, token: string): void;

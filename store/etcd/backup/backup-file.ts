@@ -45,8 +45,8 @@ export interface BackupRecord extends EtcdRevision {
 }
 
 /**
- * A snapshot of etcd or Kuorum: a bbolt database, with its SHA-256 unless it is a copy of a member's file. `open` reads the whole file
- * and refuses a damaged one. It blocks while it reads, so use it only in commands.
+ * A snapshot of etcd or Kuorum: a bbolt database, with its SHA-256 unless it is a copy of a member's file. `open` reads
+ * the whole file and refuses a damaged one. It blocks while it reads, so use it only in commands.
  */
 export class BackupFile {
   readonly file: string;

@@ -20,9 +20,9 @@ function requestOf(command: Uint8Array | undefined): Uint8Array {
 }
 
 /**
- * Writes each command that the machine applies to `<dataDir>/member/wal` in etcd's format, because etcd's robustness suite reads
- * the history there. The file grows without a bound, so this is only for tests. A snapshot leaves a gap, which the suite fills
- * from the other members.
+ * Writes each command that the machine applies to `<dataDir>/member/wal` in etcd's format, because etcd's robustness
+ * suite reads the history there. The file grows without a bound, so this is only for tests. A snapshot leaves a gap,
+ * which the suite fills from the other members.
  */
 export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
   const folder = join(dataDir, 'member', 'wal');

@@ -7,8 +7,8 @@ import { loadProto } from '../../../wire/proto/load.ts';
 import type { LooseCommand } from '../machine/command.ts';
 
 /**
- * Reads the log of a real etcd, `member/wal` beside `member/snap/db`. etcd writes its database shortly after it has answered. So after
- * a kill, some acknowledged changes are only in the log.
+ * Reads the log of a real etcd, `member/wal` beside `member/snap/db`. etcd writes its database shortly after it has
+ * answered. So after a kill, some acknowledged changes are only in the log.
  *
  *     frame:   | length u56, padding u8 | record | padding … |      little-endian; a length of 0 ends what was written
  *     record:  type 2 is an entry, 4 begins the checksum anew, which continues over the data of all records
@@ -136,8 +136,9 @@ function commandOf(request: Request): LooseCommand | undefined {
 }
 
 /**
- * Returns the changes of keys and leases in a real etcd's log after the entry `applied`, the last one in its database `file`. There are none if the file is a
- * snapshot or was copied without the log. Throws if users or roles have changed: then etcd must first write its database itself.
+ * Returns the changes of keys and leases in a real etcd's log after the entry `applied`, the last one in its database
+ * `file`. There are none if the file is a snapshot or was copied without the log. Throws if users or roles have
+ * changed: then etcd must first write its database itself.
  */
 export function changesBehind(file: string, applied: number): readonly LooseCommand[] {
   const folder = join(dirname(file), '..', 'wal');

@@ -38,7 +38,10 @@ export interface RestoreOptions {
   readonly bootstrap: Bootstrap;
   /** accepts files with a wrong or missing hash */
   readonly skipHashCheck?: boolean;
-  /** added to the revision, and earlier revisions are compacted. So clients that saw newer revisions than the backup's notice it and start again */
+  /**
+   * added to the revision, and earlier revisions are compacted.
+   * So clients that saw newer revisions than the backup's notice it and start again
+   */
   readonly bumpRevision?: number;
   /** distinguishes this cluster from others that are restored from the same file */
   readonly salt?: string;

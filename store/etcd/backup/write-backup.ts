@@ -10,8 +10,8 @@ import { backupBuckets } from './backup-export.ts';
 const confState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 /**
- * Writes a snapshot file, as `etcdctl snapshot save` does, of a store in which these commands ran. The file gets its name only when it
- * is complete.
+ * Writes a snapshot file, as `etcdctl snapshot save` does, of a store in which these commands ran.
+ * The file gets its name only when it is complete.
  */
 export async function writeBackup(file: string, commands: readonly LooseCommand[]): Promise<void> {
   const backend = new MemoryBackend();

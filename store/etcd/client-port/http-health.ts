@@ -13,7 +13,10 @@ const corrupt = 2;
 const logPollMs = 10;
 const logTimeoutMs = 5000;
 
-/** Waits for the writes of the log that are under way. Reads here do not need the log, but etcd's do, so its checks notice a stuck one. */
+/**
+ * Waits for the writes of the log that are under way.
+ * Reads here do not need the log, but etcd's do, so its checks notice a stuck one.
+ */
 async function logWritten({ node, clock }: MemberContext): Promise<void> {
   const deadlineMs = clock.monotonicMs() + logTimeoutMs;
   const wanted = node.status().lastIndex;
@@ -53,7 +56,9 @@ export async function health(context: MemberContext, query: URLSearchParams): Pr
   return good ? plain(200, body) : plain(503, `${body}\n`, { 'x-content-type-options': 'nosniff' });
 }
 
-/** `/livez` and `/readyz` run all their checks, or one named by a sub-path. `?verbose` lists them, `?exclude=` skips one */
+/**
+ * `/livez` and `/readyz` run all their checks, or one named by a sub-path. `?verbose` lists them, `?exclude=` skips one
+ */
 export async function probe(
   context: MemberContext,
   kind: keyof typeof checksOf,

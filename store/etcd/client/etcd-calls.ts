@@ -12,7 +12,9 @@ export interface StartedCall<Res> {
   cancel(): void;
 }
 
-/** Returns a method's path. `KV/Put` belongs to etcdserverpb, and others have their full name: `/v3lockpb.Lock/Lock`. */
+/**
+ * Returns a method's path. `KV/Put` belongs to etcdserverpb, and others have their full name: `/v3lockpb.Lock/Lock`.
+ */
 const pathOf = (method: string): string => (method.startsWith('/') ? method : `/etcdserverpb.${method}`);
 
 export function codecOf(path: string): ProtoMethod {
@@ -22,8 +24,8 @@ export function codecOf(path: string): ProtoMethod {
 }
 
 /**
- * Calls one member's etcd API by grpc-js, without retries. The clients of tests and of `kuorum chaos` use this class, so that they do not
- * share code with the tested server.
+ * Calls one member's etcd API by grpc-js, without retries.
+ * The clients of tests and of `kuorum chaos` use this class, so that they do not share code with the tested server.
  */
 export class EtcdCalls {
   readonly #client: grpc.Client;

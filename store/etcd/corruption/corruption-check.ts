@@ -14,9 +14,9 @@ const activate = 1;
 const everybody = '0'.repeat(16);
 
 /**
- * Finds members whose data differ although they applied the same log, because of a damaged disk or a bug. The leader asks the others for
- * their hash at its own revision. It names members that differ from the majority in the log and in the alarm CORRUPT.
- * Then no member accepts writes until an operator has replaced the member and disarmed the alarm.
+ * Finds members whose data differ although they applied the same log, because of a damaged disk or a bug. The leader
+ * asks the others for their hash at its own revision. It names members that differ from the majority in the log and in
+ * the alarm CORRUPT. Then no member accepts writes until an operator has replaced the member and disarmed the alarm.
  */
 export class CorruptionCheck {
   readonly #context: MemberContext;

@@ -10,8 +10,8 @@ export type Verdict =
   | { readonly kind: 'split'; readonly groups: readonly (readonly string[])[] };
 
 /**
- * Finds members whose data differs from the majority's (etcd's rule for compaction hashes). Answers for other revisions do
- * not count:
+ * Finds members whose data differs from the majority's (etcd's rule for compaction hashes).
+ * Answers for other revisions do not count:
  *
  *     of three: A 7, B 7, C 9 → C is odd        A 7, B 8, C 9 → split        A 7, B 9, C silent → split
  *     of five:  A 7, B 7, C 7, D 9, E silent → D is odd

@@ -18,8 +18,9 @@ export interface ArrivalOptions {
 }
 
 /**
- * A member arrives in its cluster by publishing its client URLs through the log. Once its own store shows them, it has all that
- * was committed before its first start. Until then its store is empty or partial, and says nothing about the cluster.
+ * A member arrives in its cluster by publishing its client URLs through the log. Once its own store shows them, it has
+ * all that was committed before its first start. Until then its store is empty or partial, and says nothing about the
+ * cluster.
  */
 export class Arrival {
   /** resolves when the member has arrived and a quorum has answered since its start */

@@ -32,7 +32,10 @@ export interface MemberHash {
 
 /** A member's requests to its peers. */
 export interface AskPeer {
-  /** Returns true after the promotion, and false if the peer does not lead or does not answer. Throws the leader's refusal. */
+  /**
+   * Returns true after the promotion, and false if the peer does not lead or does not answer.
+   * Throws the leader's refusal.
+   */
   promote(leader: string, id: string): Promise<boolean>;
   /** undefined if the peer does not lead or does not answer */
   leaseTime(leader: string, id: bigint): Promise<LeaseTimeAnswer | undefined>;

@@ -8,7 +8,10 @@ export interface LessorOptions {
   readonly leases: () => ReadonlyMap<bigint, Lease>;
   /** the term that this member leads as far as it knows; undefined if it does not lead */
   readonly leadingTerm: () => number | undefined;
-  /** resolves when a quorum has confirmed our leadership, and this member has applied everything that was committed before the call */
+  /**
+   * resolves when a quorum has confirmed our leadership, and this member has applied everything that was committed
+   * before the call
+   */
   readonly confirm: () => Promise<void>;
   readonly revoke: (id: bigint, expiry: { term: number; renewals: number }) => Promise<unknown>;
 }
@@ -19,9 +22,10 @@ const revokesPerCheckMax = 500;
 const heartbeatSecondsMax = 60;
 
 /**
- * Tracks the time of leases. Time is not part of the replicated state: the leader counts from the grant or the last renewal, and
- * only the leader proposes to revoke expired leases. With a new leader all leases start again. So a lease may last longer than
- * requested, but never shorter. And a renewal need not be in the log, if its order with the lease's end is clear:
+ * Tracks the time of leases. Time is not part of the replicated state: the leader counts from the grant or the last
+ * renewal, and only the leader proposes to revoke expired leases. With a new leader all leases start again. So a lease
+ * may last longer than requested, but never shorter. And a renewal need not be in the log, if its order with the
+ * lease's end is clear:
  *
  *     keep-alive ──▶ a quorum confirms our leadership ──▶ all earlier entries are applied: does the lease still exist?
  *
@@ -57,7 +61,10 @@ export class Lessor {
     this.#expiresAtMs.delete(id);
   }
 
-  /** Restarts a lease's time and returns its seconds, or 0 if the lease is gone. Undefined means that the log must decide. */
+  /**
+   * Restarts a lease's time and returns its seconds, or 0 if the lease is gone.
+   * Undefined means that the log must decide.
+   */
   async renew(id: bigint): Promise<number | undefined> {
     const term = this.#options.leadingTerm();
     if (term === undefined) return undefined;

@@ -53,7 +53,8 @@ const failure = (action: Promise<unknown>): Promise<string> =>
 
 void t.test('requests of one turn share an entry, and each gets its own outcome', async (t) => {
   const { proposer, proposed, arrived } = make();
-  const [first, second] = [proposer.submit(put), failure(proposer.submit(put))];
+  const first = proposer.submit(put);
+  const second = failure(proposer.submit(put));
   await turn();
   const third = proposer.submit(put);
   await turn();

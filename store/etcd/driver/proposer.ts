@@ -52,8 +52,9 @@ const repeatAfterMs = 1500;
  * entry. An entry that may be lost with a leader is proposed again with the same number, and applied once
  * (see Sessions). So clients of other members notice a change of leader only as a delay.
  *
- * Proposals reach the log in order. So a proposal is lost if a later one is applied first, and only then do we repeat it:
- * copies of proposals that are merely slow would slow down everything. Proposals wait in order while the log is full.
+ * Proposals reach the log in order. So a proposal is lost if a later one is applied first, and only then do we repeat
+ * it: copies of proposals that are merely slow would slow down everything. Proposals wait in order while the log is
+ * full.
  */
 export class Proposer {
   readonly #options: ProposerOptions;
@@ -146,7 +147,9 @@ export class Proposer {
     this.#learn(proposal);
   }
 
-  /** The entry was applied before. If its callers still wait, a snapshot contained it, and snapshots have no outcomes. */
+  /**
+   * The entry was applied before. If its callers still wait, a snapshot contained it, and snapshots have no outcomes.
+   */
   repeated(session: bigint, { sequence, proposal }: Arrived): void {
     if (session !== this.#options.session) return;
     const entry = this.#pending.get(sequence);
@@ -218,7 +221,8 @@ export class Proposer {
       entry.ownTerm = this.#ownTerm();
       this.#underWay.set(proposal, entry);
     } catch {
-      // without a leader, or with a full log, try again after the next election, the next applied entry or the next sweep
+      // without a leader, or with a full log, try again after the next election, the next applied entry or the next
+      // sweep
       this.#isHeldUp = true;
       this.#sweeps.expect(this.#clock.monotonicMs() + sweepEveryMs);
     }

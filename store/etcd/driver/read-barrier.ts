@@ -10,8 +10,8 @@ const attemptMs = 2000;
 const passing: ReadonlySet<RaftUnavailableError['kind']> = new Set(['no-leader', 'leader-changed', 'timeout']);
 
 /**
- * Provides linearizable read points. It waits for a new leader up to the request timeout. Reads that arrive together share
- * one barrier in the Raft node.
+ * Provides linearizable read points. It waits for a new leader up to the request timeout.
+ * Reads that arrive together share one barrier in the Raft node.
  */
 export class ReadBarrier {
   readonly #node: RaftNode;

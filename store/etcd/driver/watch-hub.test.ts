@@ -7,7 +7,9 @@ import { WatchHub } from './watch-hub.ts';
 import type { Watcher, WatchOutlet } from './watch-hub.ts';
 
 const b = keyBytes;
-/** The hub feeds those that lag in turns of the event loop; a timer may come before those, where the machine is busy. */
+/**
+ * The hub feeds those that lag in turns of the event loop; a timer may come before those, where the machine is busy.
+ */
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 20; i++) await new Promise((resolve) => setImmediate(resolve));
 };

@@ -176,7 +176,9 @@ export class WatchHub {
     for (const outlet of this.#outlets) this.#maybeProgress(outlet);
   }
 
-  /** Call it after a snapshot. Watchers continue with the new history; those that start at a future revision still wait. */
+  /**
+   * Call it after a snapshot. Watchers continue with the new history; those that start at a future revision still wait.
+   */
   restored(): void {
     for (const outlet of this.#outlets) {
       for (const watcher of outlet.watchers) {
@@ -251,18 +253,21 @@ export class WatchHub {
 
   /**
    * Sends a slice of the history to the next watcher, and to all others that have missed part of the
-   * same slice, because thousands can reconnect at once after a failover. Returns false if no watcher can receive events now.
+   * same slice, because thousands can reconnect at once after a failover.
+   * Returns false if no watcher can receive events now.
    */
   #feed(): boolean {
     const store = this.#store();
     const missed = new Map<Watcher, Missed>();
     const index = new WatcherIndex<Watcher>();
-    let [from, until] = [0, -1];
+    let from = 0;
+    let until = -1;
     for (const watcher of this.#lagging) {
       const { outlet, next } = watcher;
       if (outlet.blocked) continue;
       if (next < store.compactRevision) {
-        // notify first: without this watcher the outlet may count as up to date and report progress, which is wrong for this one
+        // notify first: without this watcher the outlet may count as up to date and report progress, which is wrong for
+        // this one
         outlet.sink.compacted(watcher, store.compactRevision);
         this.cancel(watcher);
         continue;
@@ -279,7 +284,10 @@ export class WatchHub {
     return missed.size > 0;
   }
 
-  /** Collects missed events until each watcher, or all together, have enough for this turn. Returns the last revision it read. */
+  /**
+   * Collects missed events until each watcher, or all together, have enough for this turn.
+   * Returns the last revision it read.
+   */
   #gather(index: WatcherIndex<Watcher>, missed: ReadonlyMap<Watcher, Missed>, from: number, until: number): number {
     const store = this.#store();
     let bytes = 0;

@@ -26,8 +26,8 @@ function deleteFrom<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
 }
 
 /**
- * Finds the watchers of a key, by the key itself and by its prefixes with the lengths that watchers use. It only searches other ranges,
- * which are few, one by one.
+ * Finds the watchers of a key, by the key itself and by its prefixes with the lengths that watchers use.
+ * It only searches other ranges, which are few, one by one.
  */
 export class WatcherIndex<W extends Ranged> {
   readonly #singles = new Map<KeyName, Set<W>>();

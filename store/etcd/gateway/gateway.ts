@@ -79,7 +79,10 @@ class Route {
     return this.#options.maxRequestBytes * jsonOverhead;
   }
 
-  /** Reads the whole body up to a limit, because some clients read the answer only after that. Ignores text after a value. */
+  /**
+   * Reads the whole body up to a limit, because some clients read the answer only after that.
+   * Ignores text after a value.
+   */
   async #each({ parts }: HttpRequest, take: (text: string) => void): Promise<string | undefined> {
     const splitter = new JsonSplitter(this.#bytesMax);
     let bytes = 0;
@@ -135,7 +138,10 @@ async function* watched(requests: AsyncIterable<unknown>, onFault: () => void): 
   }
 }
 
-/** Writes each message as a line `{"result":…}`. A later error is a line `{"error":…}`; an error before the first message is the whole answer. */
+/**
+ * Writes each message as a line `{"result":…}`.
+ * A later error is a line `{"error":…}`; an error before the first message is the whole answer.
+ */
 async function streamAnswer(
   route: Route,
   method: StreamMethod<unknown, unknown>,

@@ -187,7 +187,8 @@ void t.test('users and roles survive a restart and a snapshot', async (t) => {
 });
 
 void t.test('two machines with the same entries have the same records', async (t) => {
-  const [one, two] = [await open(), await open()];
+  const one = await open();
+  const two = await open();
   for (const opened of [one, two]) {
     populate(opened);
     for (let i = 0; i < 50; i++) {

@@ -40,7 +40,10 @@ message Authenticate {
 
 export interface Authenticate {
   name: string;
-  /** a random text of the asked member, which becomes the token together with the entry's index; '' without simple tokens */
+  /**
+   * a random text of the asked member, which becomes the token together with the entry's index; '' without simple
+   * tokens
+   */
   token: string;
   /** the auth revision at which the password was checked. The check is valid only for this revision */
   checkedRevision: number;

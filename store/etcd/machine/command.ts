@@ -69,8 +69,8 @@ export interface Entry {
 export interface LeaseRevoke {
   id: bigint;
   /**
-   * Set if the leader revokes an expired lease. The command is valid only if the entry was appended in that leader's term,
-   * and if the lease was not renewed meanwhile. So a deposed leader cannot revoke (etcd PR 17425).
+   * Set if the leader revokes an expired lease. The command is valid only if the entry was appended in that leader's
+   * term, and if the lease was not renewed meanwhile. So a deposed leader cannot revoke (etcd PR 17425).
    */
   expiry: { term: number; renewals: number } | undefined;
 }

@@ -1,7 +1,7 @@
 /**
- * The records in the backend. The first letter of a key is the record's kind, and keys of values sort by revision. A new
- * kind, like a new command in the log, must increase `storeFormatVersion` (data-version.ts), so that older programs refuse the data
- * instead of ignoring records.
+ * The records in the backend. The first letter of a key is the record's kind, and keys of values sort by revision. A
+ * new kind, like a new command in the log, must increase `storeFormatVersion` (data-version.ts), so that older programs
+ * refuse the data instead of ignoring records.
  *
  *     r <revision 8 bytes> <sub 4 bytes>   a value, or a tombstone (version 0)
  *     l <lease 8 bytes>                    a lease

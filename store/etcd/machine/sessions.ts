@@ -17,8 +17,8 @@ export interface SessionRecord {
 }
 
 /**
- * Remembers applied entries, so that an entry that was proposed twice is applied once. It is part of the replicated state, so all
- * members decide the same.
+ * Remembers applied entries, so that an entry that was proposed twice is applied once.
+ * It is part of the replicated state, so all members decide the same.
  */
 export class Sessions {
   readonly #sessions = new Map<string, Session>();

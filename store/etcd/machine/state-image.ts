@@ -3,8 +3,8 @@ import { indexKey, jsonValue, parseJson } from './records.ts';
 
 /**
  * Turns an image into one that replaces the log up to `index`. Its own applied index may be lower if the last entries
- * had no effect on the store (for example a new leader's empty one), but never higher. Otherwise it throws before the end, so that
- * nothing is replaced.
+ * had no effect on the store (for example a new leader's empty one), but never higher.
+ * Otherwise it throws before the end, so that nothing is replaced.
  */
 export async function* imageAsOf(
   index: number,

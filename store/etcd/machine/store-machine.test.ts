@@ -86,8 +86,8 @@ void t.test(
 );
 
 /**
- * Found by simulation: an image may hold records that a compaction has not cleaned up yet. Where the receiver forgot them in
- * memory only, they came back when all newer ones of their key were gone.
+ * Found by simulation: an image may hold records that a compaction has not cleaned up yet.
+ * Where the receiver forgot them in memory only, they came back when all newer ones of their key were gone.
  */
 void t.test('the open clean-up of a restored image also happens on the disk', async (t) => {
   class NotCleanedUp extends MemoryBackend {

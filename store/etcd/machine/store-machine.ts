@@ -263,7 +263,10 @@ export class StoreMachine implements StateMachine {
     }
   }
 
-  /** Opens a snapshot that is at least as new as the last `apply`; close it after use. `swept` is true if it needs no clean-up after a compaction. */
+  /**
+   * Opens a snapshot that is at least as new as the last `apply`; close it after use. `swept` is true if it needs no
+   * clean-up after a compaction.
+   */
   async openBackup(): Promise<{ snapshot: BackendSnapshot; swept: boolean }> {
     await this.#writer.flush();
     const swept = !this.#state.mvcc.compactPending && this.#writer.bufferedBytes === 0;
@@ -348,8 +351,8 @@ export class StoreMachine implements StateMachine {
   }
 
   /**
-   * The records with the position of the state; the applied index is last. We write them once per batch, because they change with every entry, and a
-   * session can remember thousands of entries after a missing one.
+   * The records with the position of the state; the applied index is last. We write them once per batch, because they
+   * change with every entry, and a session can remember thousands of entries after a missing one.
    */
   #closing(index: number): WriteOp[] {
     const { mvcc, sessions } = this.#state;

@@ -83,7 +83,8 @@ void t.test('a restart of all members loses nothing', async (t) => {
 void t.test('each member renews leases, and returns their remaining time', async (t) => {
   const { cluster, clients } = await three(t);
   const leader = await cluster.leader();
-  const [follower, other] = [(leader + 1) % 3, (leader + 2) % 3];
+  const follower = (leader + 1) % 3;
+  const other = (leader + 2) % 3;
   const grant = async (): Promise<bigint> =>
     (await clients[0]!.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL: 100 })).ID;
   const left = async (ID: bigint): Promise<number> =>

@@ -5,7 +5,10 @@ import { type EtcdMemberOptions, memberDefaults } from '../options/member-option
 import type { MemberContext } from '../driver/member-context.ts';
 import { keepSpace } from './space-keeper.ts';
 
-/** Starts a member's periodic tasks: compaction, comparison with peers, clearing NOSPACE. Returns a function that stops them. */
+/**
+ * Starts a member's periodic tasks: compaction, comparison with peers, clearing NOSPACE.
+ * Returns a function that stops them.
+ */
 export function startHousekeeping(
   context: MemberContext,
   { autoCompaction, corruptionCheck = memberDefaults.corruptionCheck }: EtcdMemberOptions,

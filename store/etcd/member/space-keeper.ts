@@ -10,8 +10,8 @@ const deactivate = 2;
 /**
  * Clears the alarm NOSPACE once there is space again, which etcd leaves to an operator. It uses a command, so all
  * members clear it at the same place in the log. The member that raised the alarm clears it by its own quota. If
- * that member is gone or has restarted, the leader clears it, if it saw the store nearly full by its own quota. Alarms of clients
- * stay, because they do not mean that the store was full.
+ * that member is gone or has restarted, the leader clears it, if it saw the store nearly full by its own quota.
+ * Alarms of clients stay, because they do not mean that the store was full.
  */
 export function keepSpace(context: MemberContext): () => void {
   const { clock, machine, node, limits, log, proposer, space } = context;

@@ -55,8 +55,8 @@ async function readStore(dataDir: string): Promise<{ identity: Identity; state: 
 }
 
 /**
- * Reads all data of a stopped member. Rejects with the reason if it is damaged, in use or not a member's. It changes only what
- * opening the store changes.
+ * Reads all data of a stopped member. Rejects with the reason if it is damaged, in use or not a member's.
+ * It changes only what opening the store changes.
  */
 export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor> {
   checkDataVersion(dataDir);
@@ -88,7 +88,10 @@ export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor>
   };
 }
 
-/** Returns the survivor with the latest term and then the longest log. It has everything that any of them knows to be committed. */
+/**
+ * Returns the survivor with the latest term and then the longest log.
+ * It has everything that any of them knows to be committed.
+ */
 export function bestSurvivor(survivors: readonly Survivor[]): Survivor | undefined {
   return [...survivors].sort(
     (a, b) => b.log.lastTerm - a.log.lastTerm || b.log.lastIndex - a.log.lastIndex || b.commit - a.commit,

@@ -2,7 +2,10 @@
 export const grpcServers = ['lean', 'grpc-js'] as const;
 export type GrpcServerName = (typeof grpcServers)[number];
 
-/** Reads the choice from the environment, for processes without a flag, such as the replicas of `kuorum up`. Throws for an unknown name. */
+/**
+ * Reads the choice from the environment, for processes without a flag, such as the replicas of `kuorum up`.
+ * Throws for an unknown name.
+ */
 export function grpcServerFrom(environment: Readonly<Record<string, string | undefined>>): GrpcServerName {
   const name = environment['ETCD_GRPC_SERVER'] ?? grpcServers[0];
   const known = grpcServers.find((one) => one === name);

@@ -39,7 +39,10 @@ export interface EtcdMemberOptions {
   readonly initialCluster: Readonly<Record<string, readonly string[]>>;
   /** 'vacant' is like 'existing', but `initialCluster` may name more members than exist. Our peer URLs identify us */
   readonly initialClusterState?: 'new' | 'existing' | 'vacant';
-  /** the names in `initialCluster` that formed the cluster, and from which its id follows; default all. The others join it */
+  /**
+   * the names in `initialCluster` that formed the cluster, and from which its id follows; default all.
+   * The others join it
+   */
   readonly founders?: readonly string[];
   readonly initialClusterToken?: string;
   readonly heartbeatMs?: number;
@@ -69,7 +72,9 @@ export interface EtcdMemberOptions {
   readonly grpcServer?: GrpcServerName;
   /** without it, history stays until a client compacts */
   readonly autoCompaction?: AutoCompaction | undefined;
-  /** comparisons of the members' data. With `initial`, a member compares before it serves clients. Default: all of them */
+  /**
+   * comparisons of the members' data. With `initial`, a member compares before it serves clients. Default: all of them
+   */
   readonly corruptionCheck?: CorruptionCheckTimes & { readonly initial: boolean };
   /** limits of a client's connection */
   readonly connections?: ConnectionLimits;
@@ -118,7 +123,10 @@ export type BootstrapOptions = Pick<
   'name' | 'initialCluster' | 'founders' | 'initialClusterToken' | 'initialAdvertisePeerUrls'
 >;
 
-/** Computes the ids of a new cluster's members; every member gets the same result. Throws if flags contradict each other. */
+/**
+ * Computes the ids of a new cluster's members; every member gets the same result.
+ * Throws if flags contradict each other.
+ */
 export function bootstrapOf(options: BootstrapOptions): Bootstrap {
   const { name, initialCluster, initialAdvertisePeerUrls } = options;
   const token = options.initialClusterToken ?? memberDefaults.initialClusterToken;

@@ -30,8 +30,8 @@ const optionsOf = (place: number, more: Partial<EtcdMemberOptions> = {}): EtcdMe
 });
 
 /**
- * The data directories of three members, as the commands of a local cluster leave them. Members start by the real identifyMember and
- * tell joining ones what they tell in a cluster; the membership is kept here in place of a log.
+ * The data directories of three members, as the commands of a local cluster leave them. Members start by the real
+ * identifyMember and tell joining ones what they tell in a cluster; the membership is kept here in place of a log.
  */
 class Folders {
   readonly #random: Random;

@@ -74,8 +74,8 @@ export const knownIdsOf = ({ members, removed }: KnownMembers): KnownIds => new 
 /**
  * True if the data belongs to the cluster that the flags describe.
  *
- * Kuorum 0.1.0 did not tell joining members that a cluster was restored. We recognize such a cluster by its members: ids
- * depend on peer URLs and the cluster's token, so no other cluster has all the ids that follow from the flags.
+ * Kuorum 0.1.0 did not tell joining members that a cluster was restored. We recognize such a cluster by its members:
+ * ids depend on peer URLs and the cluster's token, so no other cluster has all the ids that follow from the flags.
  */
 export function isOfCluster(
   { clusterId, restoredFor, joined }: Identity,
@@ -97,8 +97,8 @@ async function readKnownIds(backend: Backend): Promise<KnownIds> {
 }
 
 /**
- * Returns the identity in the data, with the cluster that it was restored for. Refuses another cluster's data. Only the store
- * shows which member the data belongs to; see `checkOwner`.
+ * Returns the identity in the data, with the cluster that it was restored for. Refuses another cluster's data.
+ * Only the store shows which member the data belongs to; see `checkOwner`.
  */
 async function checkFound(
   found: Identity,
@@ -132,7 +132,9 @@ export function checkOwner(
   );
 }
 
-/** Asks a peer about its cluster. Returns undefined if it is down or still starting. Repeats the request to a slow peer. */
+/**
+ * Asks a peer about its cluster. Returns undefined if it is down or still starting. Repeats the request to a slow peer.
+ */
 async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promise<ClusterInfo | undefined> {
   for (let attempt = 0; attempt < slowAttempts; attempt++) {
     let slow = false;

@@ -53,7 +53,8 @@ async function setUp(t: { teardown(fn: () => unknown): unknown }, allowed: TlsAl
 }
 
 void t.test('running and starting members connect with certificates of a new authority', async (t) => {
-  const [old, next] = [await TestCa.make('CN=old'), await TestCa.make('CN=next')];
+  const old = await TestCa.make('CN=old');
+  const next = await TestCa.make('CN=next');
   const { write, start, members, put, revisionOf } = await setUp(t);
   await write(old, 'one');
   await Promise.all([0, 1, 2].map(start));

@@ -32,9 +32,9 @@ async function strangersOf(
 }
 
 /**
- * Old data from before a restore matches the flags, but the peers refuse the member, which would wait forever for a leader.
- * So until there is a leader, it asks the peers for their cluster, and fails if that is another one. A new member
- * without data keeps waiting, because its peers may be replaced next. Returns a function that stops this.
+ * Old data from before a restore matches the flags, but the peers refuse the member, which would wait forever for a
+ * leader. So until there is a leader, it asks the peers for their cluster, and fails if that is another one. A new
+ * member without data keeps waiting, because its peers may be replaced next. Returns a function that stops this.
  */
 export function failAmongStrangers(
   context: MemberContext,

@@ -14,7 +14,8 @@ async function* upTo(count: number): AsyncGenerator<number> {
 
 void t.test('concurrent requests get their answers in order', async (t) => {
   const { sent, stream } = streamOf(upTo(20));
-  let [working, most] = [0, 0];
+  let working = 0;
+  let most = 0;
   await answerInOrder(stream, 5, async (request) => {
     most = Math.max(most, ++working);
     await new Promise((resolve) => setTimeout(resolve, (request * 7) % 5));

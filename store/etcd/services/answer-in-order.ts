@@ -1,8 +1,8 @@
 import type { ServerStream } from '../../../wire/grpc/server.ts';
 
 /**
- * Handles up to `max` requests of a stream at the same time, and sends the answers in the order of the requests. Rejects when it is the
- * turn of a failed one.
+ * Handles up to `max` requests of a stream at the same time, and sends the answers in the order of the requests.
+ * Rejects when it is the turn of a failed one.
  */
 export async function answerInOrder<Req, Res>(
   stream: ServerStream<Req, Res>,

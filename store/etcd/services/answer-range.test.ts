@@ -23,7 +23,8 @@ void t.test('a long answer in slices has the same bytes', async (t) => {
 
   // writes continue meanwhile, which are not in it
   const [all] = await Promise.all([list(), client.call('KV/DeleteRange', { key: bytes('k000001') })]);
-  const [first, last] = [all.header!.revision === keys / opsMax + 1 ? names : names.toSpliced(1, 1), await list()];
+  const first = all.header!.revision === keys / opsMax + 1 ? names : names.toSpliced(1, 1);
+  const last = await list();
   t.strictSame(namesOf(all), first);
   t.match(all, { count: first.length, more: false });
   t.strictSame(namesOf(last), names.toSpliced(1, 1));

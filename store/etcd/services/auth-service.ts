@@ -34,7 +34,9 @@ async function checkPassword(context: MemberContext, { name, password }: Authent
   return revision;
 }
 
-/** Checks the password on this member. The log gets only the result, which is valid if users and roles have not changed. */
+/**
+ * Checks the password on this member. The log gets only the result, which is valid if users and roles have not changed.
+ */
 async function authenticate(context: MemberContext, request: AuthenticateRequest, peer: string): Promise<object> {
   await context.barrier.wait();
   const { tokens } = context.auth;

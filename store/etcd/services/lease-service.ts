@@ -23,7 +23,10 @@ const leaseBytes = 1024;
 /** the TTL of a missing lease */
 const goneTtl = -1;
 
-/** Renewals that one stream handles at the same time. A client's leases use one stream and share confirmations; the limit leaves room for writes. */
+/**
+ * Renewals that one stream handles at the same time.
+ * A client's leases use one stream and share confirmations; the limit leaves room for writes.
+ */
 const renewalsMax = 64;
 
 /** Like etcd, a lease lasts longer than an election. */
@@ -79,8 +82,8 @@ async function leases(context: MemberContext, call: Caller): Promise<object> {
 }
 
 /**
- * A leader answers keep-alives from memory after a quorum has confirmed its leadership (see Lessor). On other members they
- * go through the log like any write.
+ * A leader answers keep-alives from memory after a quorum has confirmed its leadership (see Lessor).
+ * On other members they go through the log like any write.
  */
 export const leaseMethods = (context: MemberContext): Method[] => [
   unary(context, '/etcdserverpb.Lease/LeaseGrant', async (request: LeaseGrantRequest, call) =>

@@ -18,7 +18,10 @@ export function answerLeaseTime(
   return { remainingS: lessor.remainingS(BigInt.asIntN(64, idToBigint(request.id))) ?? null };
 }
 
-/** A lease's remaining time; undefined if it has ended. Asks the current leader, because only the leader sees each renewal. */
+/**
+ * A lease's remaining time; undefined if it has ended.
+ * Asks the current leader, because only the leader sees each renewal.
+ */
 export async function leaseTime(context: MemberContext, id: bigint): Promise<number | undefined> {
   const { node, lessor, clock, askPeer, membership } = context;
   const deadlineMs = clock.monotonicMs() + membership.options.timeoutMs;

@@ -16,8 +16,8 @@ export function putBytes(t: TxnRequest): number {
 }
 
 /**
- * Refuses a write that would exceed the quota, and raises the alarm that makes all members refuse writes. The size is that of
- * the records, so a compaction frees space at once, without defragmentation.
+ * Refuses a write that would exceed the quota, and raises the alarm that makes all members refuse writes.
+ * The size is that of the records, so a compaction frees space at once, without defragmentation.
  */
 export function ensureSpace(context: MemberContext, bytes: number): Promise<never> | undefined {
   const { quotaBackendBytes } = context.limits;

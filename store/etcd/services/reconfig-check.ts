@@ -3,8 +3,8 @@ import type { MemberChange } from '../machine/member-change.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 
 /**
- * Implements etcd's --strict-reconfig-check: it refuses a change that would leave the cluster without a quorum of healthy members,
- * as seen by the member that got the request.
+ * Implements etcd's --strict-reconfig-check: it refuses a change that would leave the cluster without a quorum of
+ * healthy members, as seen by the member that got the request.
  */
 export interface ClusterView {
   /** the id of this member */

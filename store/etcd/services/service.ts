@@ -23,7 +23,10 @@ function rethrown(error: unknown): never {
   throw toGrpcError(error);
 }
 
-/** `complete` changes the answer of a handler that returns a promise. It saves the handler a further promise for each call. */
+/**
+ * `complete` changes the answer of a handler that returns a promise.
+ * It saves the handler a further promise for each call.
+ */
 export function unary<Req, Res>(
   context: MemberContext,
   path: string,

@@ -41,7 +41,10 @@ export async function addUser(
   await client.call('Auth/UserGrantRole', { user: name, role: name }, as);
 }
 
-/** The member's answer to a request of any method: `OK`, the code and text of the error, or the reason for a cancelled watch. */
+/**
+ * The member's answer to a request of any method: `OK`, the code and text of the error, or the reason for a cancelled
+ * watch.
+ */
 export function answerOf(url: string, path: string, request: object, metadata: Fields = {}): Promise<string> {
   const client = new grpc.Client(new URL(url).host, grpc.credentials.createInsecure());
   const { request: encode, response: decode } = etcd.methods.get(path)!;

@@ -154,7 +154,10 @@ export class HistoryExplainer {
     return { skipped, revisions: last - begin - faults.length, keys, faults, doubts };
   }
 
-  /** True if a write may have been refused. That is impossible if the next revision changes the same keys, and no later write explains that. */
+  /**
+   * True if a write may have been refused.
+   * That is impossible if the next revision changes the same keys, and no later write explains that.
+   */
   #wasRefused(place: number, expected: readonly Expected[], revision: number): boolean {
     if (!changesSameKeys(this.#mvcc, revision + 1, expected)) return true;
     return this.#writes.slice(place + 1, place + 1 + laterWrites).some((write) => {

@@ -55,8 +55,8 @@ class LastValues {
 }
 
 /**
- * Compares the store's values at its compaction with the possible results of the log's first writes. The first `older` writes are
- * from before the compaction. Later ones may be too, if they have no effect after it.
+ * Compares the store's values at its compaction with the possible results of the log's first writes.
+ * The first `older` writes are from before the compaction. Later ones may be too, if they have no effect after it.
  */
 export function compareLastValues(mvcc: MvccStore, writes: readonly Write[], older: number): ValueComparison {
   const revision = Math.max(1, mvcc.compactRevision);

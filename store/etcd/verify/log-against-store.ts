@@ -81,7 +81,8 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
   const values = compareLastValues(stored.mvcc, writes, history?.skipped ?? 0);
   for (const what of [...values.faults, ...(history?.faults ?? [])]) add(what);
   const keys = new Set([...values.keys, ...(history?.keys ?? [])]).size;
-  const [first, last] = [applied[0]?.index, applied.at(-1)?.index];
+  const first = applied[0]?.index;
+  const last = applied.at(-1)?.index;
   const begins = 'the log begins later than the store: ';
   const found = faults.list(directory);
   if (found.length > 0 && findSoundReading(stored.mvcc, writes) !== 'impossible') {
@@ -99,8 +100,9 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
 }
 
 /**
- * Compares the log with the store for the entries in both. If the log is complete, it replays everything; otherwise it checks
- * the effects of the remaining entries. Then it applies the rest of the log to `stored`, in memory. `directory` is the store's.
+ * Compares the log with the store for the entries in both. If the log is complete, it replays everything; otherwise it
+ * checks the effects of the remaining entries. Then it applies the rest of the log to `stored`, in memory. `directory`
+ * is the store's.
  */
 export async function compareLogAndStore(
   directory: string,

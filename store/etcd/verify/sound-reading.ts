@@ -5,8 +5,9 @@ import { differenceFrom, expectedOf } from './write-effects.ts';
 import type { Write } from './write-effects.ts';
 
 /**
- * The limit of coincidences in a reading. Each is a write that was probably applied, but did not create a revision that matches it:
- * it was a copy of an entry from before the log, or an older write had the same value. A log has only a few.
+ * The limit of coincidences in a reading. Each is a write that was probably applied, but did not create a revision that
+ * matches it: it was a copy of an entry from before the log, or an older write had the same value. A log has only a
+ * few.
  */
 const chancesMax = 4;
 /** the limit of repeated commands, so that a search through equal values ends */
@@ -15,7 +16,8 @@ const stepsMax = 500_000;
 export type Verdict = 'possible' | 'impossible' | 'unknown';
 
 /**
- * Decides if any reading of the log explains the store. It goes backwards from the end, where we know the store's revision:
+ * Decides if any reading of the log explains the store.
+ * It goes backwards from the end, where we know the store's revision:
  *
  *     revision   41 ── 42 ── 43          each write either created its revision,
  *     writes       a=1   c=2   a=3       or had no effect

@@ -36,7 +36,10 @@ function bring(from: string, to: string, link: boolean): void {
   copyFileSync(from, to);
 }
 
-/** Makes a copy of the store that we can open, because opening changes the files. Tables never change, so the copy links them. */
+/**
+ * Makes a copy of the store that we can open, because opening changes the files.
+ * Tables never change, so the copy links them.
+ */
 export function copyStore(store: string): StoreCopy {
   const directory = place(store);
   const remove = (): void => rmSync(directory, { recursive: true, force: true });

@@ -81,7 +81,8 @@ function* togetherFaults(directory: string, raft: RaftReport, store: StoreReport
 
 async function verifyMember(directory: string): Promise<VerifyReport> {
   const version = checkDataVersion(directory);
-  const [raftDir, storeDir] = [join(directory, 'raft'), join(directory, 'store')];
+  const raftDir = join(directory, 'raft');
+  const storeDir = join(directory, 'store');
   const lines = version === undefined ? [] : [`written by kuorum ${version.kuorum}`];
   if (!existsSync(storeDir)) {
     const faults = [{ file: storeDir, what: 'it is missing' }];
@@ -119,8 +120,8 @@ async function verifyKind(directory: string, kind: DirectoryKind): Promise<Verif
 }
 
 /**
- * Reads a member's whole data directory, or just its log or store. It checks all checksums and compares the parts with each
- * other, without changing anything. Rejects if a process has it open, or if a newer program wrote it.
+ * Reads a member's whole data directory, or just its log or store. It checks all checksums and compares the parts with
+ * each other, without changing anything. Rejects if a process has it open, or if a newer program wrote it.
  */
 export async function verifyDirectory(directory: string, kind: DirectoryKind): Promise<VerifyReport> {
   const member = kind === 'member' ? directory : dirname(directory);

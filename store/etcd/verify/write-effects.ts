@@ -13,8 +13,8 @@ export interface Write {
   /** True if it was surely applied. The store may have refused others for reasons that are not in the log. */
   readonly certain: boolean;
   /**
-   * True if there is no older copy of its entry. Otherwise, a copy from before the log may have been applied, and this one
-   * refused. That is rare, because entries are repeated only after the loss of a leader.
+   * True if there is no older copy of its entry. Otherwise, a copy from before the log may have been applied, and this
+   * one refused. That is rare, because entries are repeated only after the loss of a leader.
    */
   readonly isFirstCopy: boolean;
 }

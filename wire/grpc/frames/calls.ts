@@ -16,10 +16,16 @@ import type { PlainHead } from './plain-http.ts';
 
 /** The most bytes of incomplete messages in all calls of a connection. */
 const assemblingBytesMax = 64 * 1024 * 1024;
-/** The most bytes of answers that wait for a client. Above that, new calls are refused, unless the client is reading, as during a large range. */
+/**
+ * The most bytes of answers that wait for a client.
+ * Above that, new calls are refused, unless the client is reading, as during a large range.
+ */
 const queuedBytesMax = 32 * 1024 * 1024;
 const queuedBytesEverMax = 1024 * 1024 * 1024;
-/** The number of checks by `expire`, about two seconds, in which a client must read. A paused server does not check, so pauses do not count. */
+/**
+ * The number of checks by `expire`, about two seconds, in which a client must read.
+ * A paused server does not check, so pauses do not count.
+ */
 const idleLooksMax = 20;
 
 export interface CallTableOptions {

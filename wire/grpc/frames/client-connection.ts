@@ -36,7 +36,10 @@ export interface ClientConnectionOptions {
   readonly onClosed?: () => void;
   /** the limit of an answer's message */
   readonly messageBytesMax?: number;
-  /** Writes the output that has collected until then. By default that is the end of the turn, so that all its requests leave in one write. */
+  /**
+   * Writes the output that has collected until then.
+   * By default that is the end of the turn, so that all its requests leave in one write.
+   */
   readonly soon?: (write: () => void) => void;
 }
 
@@ -50,8 +53,8 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   readonly #assemblers = new Map<ClientCall, MessageAssembler>();
   readonly #messageBytesMax: number;
   /**
-   * The header blocks of calls that wait for the connection, and whose requests wait for window. Calls cancelled before then never reach the
-   * server. Undefined once connected.
+   * The header blocks of calls that wait for the connection, and whose requests wait for window.
+   * Calls cancelled before then never reach the server. Undefined once connected.
    */
   #early: Map<ClientCall, Buffer> | undefined = new Map();
   #isGoing = false;

@@ -9,7 +9,10 @@ import { needsTls, unixPathOf } from '../unix-path.ts';
 /** Opens a connection to a host in another way. The result emits `connect` when it is open. */
 export type Dial = (place: { readonly host: string; readonly port: number }) => Duplex;
 
-/** Connects to `http://h:1`, `https://h:1`, `unix:///run/s.sock` or `unixs:///run/s.sock`. Earlier writes wait for the connection. */
+/**
+ * Connects to `http://h:1`, `https://h:1`, `unix:///run/s.sock` or `unixs:///run/s.sock`.
+ * Earlier writes wait for the connection.
+ */
 export function openSocket(url: string, tls: ClientTls | undefined, dial?: Dial): Socket {
   const path = unixPathOf(url);
   const place = path === undefined ? addressOf(url) : { path };

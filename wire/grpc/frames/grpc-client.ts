@@ -95,8 +95,8 @@ export class GrpcClient {
   }
 
   /**
-   * Makes a call with a streamed answer, and yields its messages. The server sends them only as fast as they are read. Ends when `signal`
-   * aborts, and rejects with a GrpcError if the call fails.
+   * Makes a call with a streamed answer, and yields its messages. The server sends them only as fast as they are read.
+   * Ends when `signal` aborts, and rejects with a GrpcError if the call fails.
    */
   async *serverStream(
     path: string,
@@ -150,7 +150,10 @@ export class GrpcClient {
     return connection;
   }
 
-  /** Returns the header block for a call with a time limit. The client keeps the blocks, because there are few different ones. */
+  /**
+   * Returns the header block for a call with a time limit.
+   * The client keeps the blocks, because there are few different ones.
+   */
   #timedBlock(path: string, timeout: string): Buffer {
     const key = `${timeout}${path}`;
     const known = this.#blocks.get(key);

@@ -214,7 +214,8 @@ void t.test(
     const { url } = await serve(t);
     const session = http2.connect(url);
     t.teardown(() => session.destroy());
-    let [asking, asked] = [false, 0];
+    let asking = false;
+    let asked = 0;
     const measure = (): void => {
       if (asking) return;
       asking = session.ping(() => (asking = false));
@@ -282,7 +283,8 @@ void t.test('h2spec passes', { skip: lacking('h2spec') }, async (t) => {
     await Promise.race([wholeBody(request, 1 << 20), sleep(1000)]);
     return plainText(200, 'an answer of some bytes');
   };
-  // one case begins as many calls as it may, and one more: of the usual 100,000 a busy machine would not recover in time
+  // one case begins as many calls as it may, and one more: of the usual 100,000 a busy machine would not recover in
+  // time
   const { port } = await serve(t, { http, limits: { maxConcurrentCalls: 100 } });
   const args = ['-h', '127.0.0.1', '-p', String(port), '-o', '30'];
   const { stdout } = await promisify(execFile)(findPeer('h2spec')!, args, { maxBuffer: 1e7 }).catch(

@@ -145,8 +145,8 @@ class SocketServer implements GrpcServer {
   }
 
   /**
-   * Returns when to check silent peers again, which may be up to a quarter later than their limits. It prefers times at which other
-   * periodic work runs, too.
+   * Returns when to check silent peers again, which may be up to a quarter later than their limits.
+   * It prefers times at which other periodic work runs, too.
    */
   #nextLook(nowMs: number): number {
     const { silenceMs, answerMs } = this.#keepAliveLimits;

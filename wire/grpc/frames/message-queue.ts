@@ -4,8 +4,8 @@ import { WaitingWriters } from '../../http2/waiting-writers.ts';
 const highBytes = 256 * 1024;
 
 /**
- * The messages of a stream that wait for their reader. The flow-control window bounds their size, or `hasRoom` and `drained` do, if the writer
- * respects them.
+ * The messages of a stream that wait for their reader.
+ * The flow-control window bounds their size, or `hasRoom` and `drained` do, if the writer respects them.
  */
 export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undefined> {
   readonly #onTaken: () => void;

@@ -5,7 +5,10 @@ import { prefixBytes } from './message-assembler.ts';
 
 /** Writes messages, each in one frame if there is room. */
 export abstract class MessageWriter<Stream extends SendingStream> extends FrameWriter<Stream> {
-  /** Returns true if it sent the message in one frame with these flags. Otherwise the message waits for room, and `sentAll` follows. */
+  /**
+   * Returns true if it sent the message in one frame with these flags.
+   * Otherwise the message waits for room, and `sentAll` follows.
+   */
   protected message(stream: Stream, message: Uint8Array, flags: number): boolean {
     const total = message.length + prefixBytes;
     const hasRoom = this.windows.take(stream, total);

@@ -1,7 +1,10 @@
 import { GrpcError, grpcCode } from '../server.ts';
 import type { HttpRequest } from '../server.ts';
 
-/** Returns a request's whole body. Throws a GrpcError: resourceExhausted if it is too large, cancelled if the client disconnects. */
+/**
+ * Returns a request's whole body.
+ * Throws a GrpcError: resourceExhausted if it is too large, cancelled if the client disconnects.
+ */
 export async function wholeBody(
   { parts, signal }: Pick<HttpRequest, 'parts' | 'signal'>,
   bytesMax: number,

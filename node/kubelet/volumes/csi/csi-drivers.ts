@@ -40,7 +40,10 @@ const lookMs = 10_000;
 
 const foldersMax = 1000;
 
-/** Returns the stamps of all sockets in a folder and below it by path, and the folders. Names with a leading dot do not count. */
+/**
+ * Returns the stamps of all sockets in a folder and below it by path, and the folders.
+ * Names with a leading dot do not count.
+ */
 async function socketsIn(root: string): Promise<{ sockets: Map<string, string>; folders: string[] }> {
   const sockets = new Map<string, string>();
   const folders = [root];

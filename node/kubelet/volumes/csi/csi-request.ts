@@ -38,7 +38,9 @@ export function capabilityOf(
   return { mount: { fsType: source.fsType ?? '', mountFlags, volumeMountGroup }, ...access };
 }
 
-/** True if the pod's group becomes the owner. By default, this needs a volume with one writer and a known file system. */
+/**
+ * True if the pod's group becomes the owner. By default, this needs a volume with one writer and a known file system.
+ */
 export function takesGroup(driver: CSIDriver | undefined, { source, mode }: WantedVolume): boolean {
   const policy = driver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
   return policy === 'File' || (policy !== 'None' && mode.startsWith('ReadWriteOnce') && Boolean(source.fsType));

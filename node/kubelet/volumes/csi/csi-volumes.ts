@@ -84,7 +84,10 @@ function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
   return { name, source, isBlock: false, readonly, mode: 'ReadWriteOnce', mountFlags: [] };
 }
 
-/** A driver may trust the attributes of persistent volumes, which only administrators write. So it must allow inline volumes by name. */
+/**
+ * A driver may trust the attributes of persistent volumes, which only administrators write.
+ * So it must allow inline volumes by name.
+ */
 function checkLifecycleMode({ wanted, driver }: Mounting): void {
   const mode = wanted.claim === undefined ? 'Ephemeral' : 'Persistent';
   const listed = driver?.spec.volumeLifecycleModes ?? [];
@@ -101,7 +104,10 @@ function checkLifecycleMode({ wanted, driver }: Mounting): void {
 /** Stages and publishes volumes of CSI drivers for pods, and unmounts them. */
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
-  /** CSI allows one call at a time for a volume. A pod's calls also stay together, so that no other pod unstages the volume between them */
+  /**
+   * CSI allows one call at a time for a volume.
+   * A pod's calls also stay together, so that no other pod unstages the volume between them
+   */
   readonly #turns = new OnePerKey();
   #inUse = new Set<string>();
 
@@ -140,8 +146,8 @@ export class CsiVolumes {
   }
 
   /**
-   * Maintains mounted volumes: expands those whose claims have grown, and publishes them again if their drivers require that, for example to
-   * renew a certificate.
+   * Maintains mounted volumes: expands those whose claims have grown, and publishes them again if their drivers require
+   * that, for example to renew a certificate.
    */
   async refresh(pod: Pod, podDir: string): Promise<void> {
     const mounted = new Set(await readdir(podVolumes(podDir)).catch(() => []));

@@ -41,8 +41,8 @@ async function takeAway(path: string): Promise<void> {
 }
 
 /**
- * Starts a CSI driver whose volumes are folders, which it mounts at the requested places. Its block volumes are empty devices. It records
- * each call.
+ * Starts a CSI driver whose volumes are folders, which it mounts at the requested places.
+ * Its block volumes are empty devices. It records each call.
  */
 export async function startFolderDriver(kubeletDir: string, name = 'folders.kuorum.test') {
   const endpoint = join(kubeletDir, 'csi.sock');
