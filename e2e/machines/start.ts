@@ -88,7 +88,7 @@ const kuorum = 'node /home/user/kuorum/bin/kuorum.cjs';
 const asUser = `setpriv --reuid user --regid user --init-groups env HOME=/home/user ${kuorum}`;
 const until = (condition: string): string => `until ${condition}; do sleep 2; done`;
 const limit = until('grep -r --include=memory.max 104857600 /sys/fs/cgroup/system.slice/kuorum.service');
-const replica = "pgrep -f '[c]omponent replica-1'";
+const replica = "pgrep -f '[k]uorum replica-1'";
 const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
 
 /** Root types these. The user has no session, and the package that notifies systemd is missing. */
