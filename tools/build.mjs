@@ -155,6 +155,8 @@ const onlyHelp = {
 const onlyCommand = (...wanted) => ({
   name: 'only-command',
   setup(build) {
+    const moved = wanted.find((path) => !existsSync(join(root, 'cli', 'commands', path)));
+    if (moved !== undefined) throw new Error(`a bundle names the command ${moved}, which does not exist`);
     build.onResolve({ filter: /./ }, ({ kind, path, importer }) => {
       const isCommand = kind === 'dynamic-import' && importer.startsWith(join(root, 'cli', 'commands'));
       return isCommand && !wanted.includes(path) ? { path: './not-in-this-bundle.cjs', external: true } : undefined;
@@ -213,7 +215,7 @@ async function recordingBundler() {
   return { build: record, inputs };
 }
 
-const nodeCommands = ['../../cluster/components/local-component.ts', '../../cluster/runtime/node-trial.ts'];
+const nodeCommands = ['../../cluster/components/local-component.ts', '../../cluster/processes/runtime/node-trial.ts'];
 
 /** Returns all files of dist/ except the compiled code and the stamp. */
 async function bundleAll(wanted) {

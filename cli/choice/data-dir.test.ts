@@ -18,9 +18,8 @@ void t.test('--data-dir selects the cluster, else its configuration file does', 
 
 void t.test('every command for a cluster accepts --data-dir and --file, like up', (t) => {
   const program = createProgram();
-  const commands = program.commands.flatMap((command) =>
-    command.name() === 'list' ? [] : [command, ...command.commands],
-  );
+  const member = program.commands.find((command) => command.name() === 'member')!;
+  const commands = [...member.commands, ...program.commands];
   const named = ['up', 'down', 'reset', 'status', 'kill', 'start', 'doctor', 'logs', 'kubeconfig', 'list', 'replace'];
   for (const name of named) {
     const options = commands.find((command) => command.name() === name)?.options.map(({ long }) => long) ?? [];

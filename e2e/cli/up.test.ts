@@ -92,7 +92,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
       const up = new Foreground(upArguments);
       t.teardown(() => up.stop('SIGKILL'));
       await up.printed(/replicas 1\/1.*leader replica-1.*nodes 1\/1 ready/);
-      for (const component of ['replica-1', 'front', 'node-1'])
+      for (const component of ['replica-1', 'balancer', 'node-1'])
         t.match(up.output, new RegExp(`✓ ${component} +ready +\\d+\\.\\d\\d s\n`));
       t.match(up.output, `kubeconfig: ${kubeconfig}\n`);
       t.equal(up.output.match(/^ {2}(kubectl|npx kuorum) .*$/gm)?.length, 3, 'three commands');
