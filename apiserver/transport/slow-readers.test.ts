@@ -129,7 +129,10 @@ void t.test('an unread list counts as a request in flight until its time limit',
   const maps = '/api/v1/namespaces/default/configmaps';
   for (let i = 0; i < 14; i++) {
     const body = { metadata: { name: `large-${i}` }, data: { a: large.slice(0, 1_000_000) } };
-    t.equal((await admin.request('POST', maps, { body })).status, 201);
+    // on a busy machine, the short time limit may hit these writes, too
+    await eventually('it exists', async () =>
+      [201, 409].includes((await admin.request('POST', maps, { body })).status),
+    );
   }
   const identity = await ca.issue('CN=jane');
   const role = { metadata: { name: 'reads' }, rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['*'] }] };
