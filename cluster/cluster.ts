@@ -16,7 +16,7 @@ export type { LinkMode } from './processes/faults/link-proxy.ts';
 export { PeerNetwork } from './processes/faults/peer-network.ts';
 export { deleteLeftFolders } from './state/folders/left-files.ts';
 export { mergeKubeconfig, removeMerged } from './state/kubeconfig/merged-contexts.ts';
-export { notifyReady } from './processes/lifecycle/notify-systemd.ts';
+export { notifyReady, takeNotifySocket } from './processes/lifecycle/notify-systemd.ts';
 export { exportSettingsOf } from './components/log-export/export-settings.ts';
 export { callMember, refuseWorker } from './members/call-member.ts';
 export { healingText, healingsOf, isRejoining } from './members/damage.ts';

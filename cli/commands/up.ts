@@ -19,6 +19,7 @@ import {
   restartsComponents,
   stopReasonOf,
   switchHint,
+  takeNotifySocket,
   wantedFor,
   withClusterFolder,
   withClusterLock,
@@ -145,7 +146,8 @@ export async function up(options: UpOptions): Promise<void> {
   tellLongWaits();
   const place = folderToStart(options);
   if (options.dryRun === true) return dryRun(options, place);
-  const isService = Boolean(process.env['NOTIFY_SOCKET']);
+  const notifySocket = takeNotifySocket();
+  const isService = notifySocket !== undefined;
   if (isService) await enterDelegatedCgroup();
   const start = async (dataDir: string): Promise<Running> => startAll(await planFor(options, place, dataDir));
   const { cluster, interrupted, ranBefore, faults } = await withClusterFolder(place, start, print, timeoutMs);
@@ -162,7 +164,7 @@ export async function up(options: UpOptions): Promise<void> {
   if (faults.length > 0) print(pc.yellow(`The cluster works, but some components failed:${trouble}\n`));
   if (leavesRunning) print('The cluster was already running and stays up; `kuorum down` stops it');
   if (endsHere) process.exit(0);
-  void notifyReady({ warn: (_fields, text) => print(text) });
+  void notifyReady({ warn: (_fields, text) => print(text) }, notifySocket);
   longWaits.tell = undefined; // the status line shows the state from now on
   await watchStatus(cluster, interrupted, isService);
   if (!interrupted.aborted) {

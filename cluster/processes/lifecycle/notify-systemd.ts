@@ -5,7 +5,7 @@ import { messageOf } from '../../../base/user-error.ts';
 /**
  * Returns the socket, and removes it from the environment, so that child processes do not send messages for this one.
  */
-function takeSocket(): string | undefined {
+export function takeNotifySocket(): string | undefined {
   const path = process.env['NOTIFY_SOCKET'];
   delete process.env['NOTIFY_SOCKET'];
   return path === '' ? undefined : path;
@@ -36,8 +36,7 @@ const sendByTool = (path: string, text: string): Promise<void> =>
   });
 
 /** Tells systemd that this process is ready, if a unit of `Type=notify` started it. */
-export async function notifyReady(log: Pick<Log, 'warn'>): Promise<void> {
-  const path = takeSocket();
+export async function notifyReady(log: Pick<Log, 'warn'>, path = takeNotifySocket()): Promise<void> {
   if (path === undefined) return;
   try {
     await sendFromHere(path, 'READY=1').catch(() => sendByTool(path, 'READY=1'));
