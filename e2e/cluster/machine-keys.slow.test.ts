@@ -34,7 +34,7 @@ void t.test('a reload waits until all machines can read the new key', { skip: ma
   };
 
   edit(a, 'yx');
-  await a.until('kuorum logs replica-1', /must wait.*b could not read the secrets/);
+  await a.until('kuorum logs replica-1', /b could not read the secrets.*must wait/);
   t.match(await b.ok('kuorum status'), /a does not use its edited encryption keys/);
   t.equal(await readOnB('early'), 'early');
 
@@ -44,5 +44,5 @@ void t.test('a reload waits until all machines can read the new key', { skip: ma
   t.notMatch(await b.ok('kuorum status'), /encryption keys/);
 
   edit(b, 'x');
-  await b.until('kuorum logs replica-2', /must wait.*this machine could not read the secrets that a writes/);
+  await b.until('kuorum logs replica-2', /this machine could not read the secrets that a writes.*must wait/);
 });
