@@ -4,6 +4,13 @@ import type { LeadershipHost } from './leadership-host.ts';
 type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
 
 /**
+ * If leadership has come back from a successor, that one may be worse off, as on a link that loses large packets. For
+ * this many election timeouts, it gets another turn only if the disk is stuck for longer.
+ */
+const rememberedTimeouts = 60;
+const stuckTimeoutsForSameSuccessor = 4;
+
+/**
  * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries on its own.
  * So its clients wait. After an election timeout it hands over leadership, if another member has had more on disk for
  * half of that time. If all disks are slow, a new leader would not help.
@@ -15,6 +22,8 @@ export class DiskWatch {
   /** the time since when another member has more on disk */
   #behindSinceMs: number | undefined;
   #told = false;
+  /** the last member that was asked to take over */
+  #successor = { id: '', term: 0, atMs: 0 };
 
   constructor(host: Host, handOver: (to: NodeId, reason: string) => void) {
     this.#host = host;
@@ -40,6 +49,12 @@ export class DiskWatch {
     this.#told = true;
     const behindMs = nowMs - (this.#behindSinceMs ?? nowMs);
     if (behindMs < options.electionMs / 2 || nowMs < this.#notBeforeMs) return;
+    const { term } = this.#host.raw.status();
+    const last = this.#successor;
+    const hasComeBack =
+      last.id === to && last.term < term && nowMs - last.atMs < rememberedTimeouts * options.electionMs;
+    if (hasComeBack && stuckMs < stuckTimeoutsForSameSuccessor * options.electionMs) return;
+    this.#successor = { id: to, term, atMs: nowMs };
     // the core gives up a transfer after an election timeout
     this.#notBeforeMs = nowMs + options.electionMs;
     this.#handOver(to, `disk stuck for ${stuckMs} ms`);
