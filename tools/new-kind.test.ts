@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 import t from 'tap';
 import { addKind } from './new-kind.ts';
 
-/** Everything that an API server consists of. */
-const folders = ['api', 'apiserver', 'base', 'client', 'wire'];
+/** Everything that an API server and its tests consist of. */
+const folders = ['api', 'apiserver', 'base', 'client', 'testing', 'wire'];
 
 const sourcesIn = (root: string): string[] =>
   folders.flatMap((folder) =>
