@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import t from 'tap';
+import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -122,18 +123,19 @@ void t.test('clients that read nothing', async (t) => {
 });
 
 void t.test('an unread list counts as a request in flight until its time limit', async (t) => {
-  const limits = { readsMax: 1, changesMax: 100, fairness: false };
-  const server = await startTestServer({ requestTimeoutMs: 5_000, limits });
-  t.teardown(() => server.stop());
-  const { admin, ca } = server;
+  const etcd = new MemoryEtcd();
   const maps = '/api/v1/namespaces/default/configmaps';
+  // the first large write is slow, and on a busy machine exceeds the short time limit below
+  const writer = await startTestServer({ etcdClient: etcd.client() });
+  t.teardown(() => writer.stop());
   for (let i = 0; i < 14; i++) {
     const body = { metadata: { name: `large-${i}` }, data: { a: large.slice(0, 1_000_000) } };
-    // on a busy machine, the short time limit may hit these writes, too
-    await eventually('it exists', async () =>
-      [201, 409].includes((await admin.request('POST', maps, { body })).status),
-    );
+    t.equal((await writer.admin.request('POST', maps, { body })).status, 201);
   }
+  const limits = { readsMax: 1, changesMax: 100, fairness: false };
+  const server = await startTestServer({ etcdClient: etcd.client(), requestTimeoutMs: 5_000, limits });
+  t.teardown(() => server.stop());
+  const { admin, ca } = server;
   const identity = await ca.issue('CN=jane');
   const role = { metadata: { name: 'reads' }, rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['*'] }] };
   const subjects = [{ kind: 'User', name: 'jane', apiGroup: 'rbac.authorization.k8s.io' }];
