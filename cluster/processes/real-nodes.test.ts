@@ -17,3 +17,11 @@ void t.test('programText passes arguments and environment through a shell', (t) 
   t.strictSame(JSON.parse(readFileSync(logFile, 'utf8')), ['x y', value, null]);
   t.end();
 });
+
+void t.test("programText removes the shell's variables that are undefined in the environment", async (t) => {
+  const logFile = join(t.testdir(), 'log');
+  const words = ['sh', '-c', 'echo "${NOTIFY_SOCKET-absent} $KEPT"'];
+  const text = programText({ words, environment: { NOTIFY_SOCKET: undefined } }, logFile);
+  execFileSync('sh', ['-c', text], { env: { PATH: process.env['PATH'], NOTIFY_SOCKET: '/run/notify', KEPT: 'kept' } });
+  t.equal(readFileSync(logFile, 'utf8'), 'absent kept\n');
+});

@@ -47,11 +47,10 @@ const ofMachine = ['TMPDIR', 'TMP', 'TEMP', 'XDG_RUNTIME_DIR'];
 
 /** Returns shell commands that replace the shell by the program, with this environment. */
 export function programText({ words, environment }: ComponentProgram, logFile: string): string {
-  const exports = Object.entries(environment).flatMap(([name, value]) =>
-    value === undefined || ofMachine.includes(name) || !/^[A-Za-z_]\w*$/.test(name)
-      ? []
-      : [`export ${name}=${shellQuote(value)}`],
-  );
+  const exports = Object.entries(environment)
+    .filter(([name]) => !ofMachine.includes(name) && /^[A-Za-z_]\w*$/.test(name))
+    // the shell has the variables of the command that started its namespaces
+    .map(([name, value]) => (value === undefined ? `unset ${name}` : `export ${name}=${shellQuote(value)}`));
   return [
     `unset ${ofMachine.join(' ')} NODE_EXTRA_CA_CERTS`,
     ...exports,
