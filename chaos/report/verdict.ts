@@ -1,5 +1,5 @@
+import { junitFile, xml } from '../junit.ts';
 import { counted } from '../../base/text/counted.ts';
-import { escapeText } from '../../base/text/html-page.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { faultText } from '../faults/fault-record.ts';
 import type { FaultRunner } from '../faults/fault-runner.ts';
@@ -79,9 +79,6 @@ export function verdictText({ verdict, scenario, seed, durationMs, faults, check
   ].join('\n');
 }
 
-/** XML has no way to write control characters. */
-const xml = (text: string): string => escapeText(text).replace(/[^\P{Cc}\n\t]/gu, '?');
-
 /**
  * Returns a test case for each check.
  * What keeps a run from being complete is an error, so that CI does not show it as green.
@@ -99,14 +96,5 @@ export function junitReport(result: ChaosResult): string {
   });
   const count = (tag: string): number => checks.filter((check) => tagOf(check) === tag).length;
   const counts = `tests="${checks.length}" failures="${count('failure')}" errors="${count('error')}" skipped="${count('skipped')}"`;
-  return [
-    '<?xml version="1.0" encoding="UTF-8"?>',
-    '<testsuites>',
-    `  <testsuite name="kuorum chaos" ${counts} time="${result.durationMs / 1000}">`,
-    ...cases,
-    `    <system-out>${xml(verdictText(result))}</system-out>`,
-    '  </testsuite>',
-    '</testsuites>',
-    '',
-  ].join('\n');
+  return junitFile('kuorum chaos', `${counts} time="${result.durationMs / 1000}"`, cases, verdictText(result));
 }

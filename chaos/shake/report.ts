@@ -1,5 +1,5 @@
+import { junitFile, xml } from '../junit.ts';
 import { counted } from '../../base/text/counted.ts';
-import { escapeText } from '../../base/text/html-page.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { ShakeFinding, ShakePlan, ShakeResult } from '../../library/shake-types.ts';
 
@@ -49,9 +49,6 @@ export function summary(result: ShakeResult): string {
     .join('\n');
 }
 
-/** XML has no way to write control characters. */
-const xml = (text: string): string => escapeText(text).replace(/[^\P{Cc}\n\t]/gu, '?');
-
 /** Returns a test case for each plan. Those that did not run come first, and the suite's first property counts them. */
 export function junitReport(result: ShakeResult, program: string): string {
   const { notRun, warnings, findings, plans, durationMs } = result;
@@ -67,12 +64,6 @@ export function junitReport(result: ShakeResult, program: string): string {
   });
   const count = (pattern: RegExp): number => plans.filter(({ outcome }) => pattern.test(outcome)).length;
   const counts = `tests="${plans.length}" failures="${count(/failed/)}" errors="0" skipped="${count(/^not/)}" time="${durationMs / 1000}"`;
-  const suite = [
-    `  <testsuite name="kuorum shake" ${counts}>`,
-    `    <properties><property name="notRun" value="${notRun}"/></properties>`,
-    ...cases,
-    `    <system-out>${xml([summary(result), ...warnings].join('\n'))}</system-out>`,
-    '  </testsuite>',
-  ];
-  return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...suite, '</testsuites>', ''].join('\n');
+  const properties = `    <properties><property name="notRun" value="${notRun}"/></properties>`;
+  return junitFile('kuorum shake', counts, [properties, ...cases], [summary(result), ...warnings].join('\n'));
 }

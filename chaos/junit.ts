@@ -1,0 +1,18 @@
+/** The parts of JUnit XML that chaos and shake share. */
+import { escapeText } from '../base/text/html-page.ts';
+
+/** XML has no way to write control characters. */
+export const xml = (text: string): string => escapeText(text).replace(/[^\P{Cc}\n\t]/gu, '?');
+
+/** Returns a file with one suite. `counts` has its attributes, and `lines` are its elements before the output. */
+export const junitFile = (name: string, counts: string, lines: readonly string[], output: string): string =>
+  [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    '<testsuites>',
+    `  <testsuite name="${name}" ${counts}>`,
+    ...lines,
+    `    <system-out>${xml(output)}</system-out>`,
+    '  </testsuite>',
+    '</testsuites>',
+    '',
+  ].join('\n');
