@@ -11,8 +11,6 @@ import { until } from './waits.ts';
 
 /** What runs beside the faults and judges their effect: a load, or an expectation. */
 export interface Part {
-  /** resolves when the part ends by itself, which ends the faults, too */
-  readonly ended?: Promise<unknown>;
   afterFault?(record: FaultRecord): Promise<void>;
   /** called when all faults are healed, unless the run was interrupted */
   finish(faults: readonly FaultRecord[]): Promise<Check>;

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { flagOf } from '../base/text/flag-of.ts';
 import { ownProgram } from '../cluster/process.ts';
 import type { ShakeOptions, ShakeResult } from './shake-types.ts';
 import { checkOptions } from './testkit/check-options.ts';
@@ -20,8 +21,6 @@ const flagNames = [
   'junit',
 ] as const;
 
-const kebabCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-
 /** See shake-types.ts. It runs `kuorum shake`, so that a test loads little. */
 export async function shake(options: ShakeOptions): Promise<ShakeResult> {
   checkOptions('shake', options, [...flagNames, 'command', 'env', 'plans', 'signal']);
@@ -31,10 +30,7 @@ export async function shake(options: ShakeOptions): Promise<ShakeResult> {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-shake-'));
   const json = join(folder, 'result.json');
   const given = flagNames.filter((name) => options[name] !== undefined);
-  const args = [
-    ...given.map((name) => `--${kebabCase(name)}=${options[name]}`),
-    ...plans.map((plan) => `--plan=${plan}`),
-  ];
+  const args = [...given.map((name) => `${flagOf(name)}=${options[name]}`), ...plans.map((plan) => `--plan=${plan}`)];
   const { file, flags } = ownProgram();
   const child = spawn(
     process.execPath,

@@ -1,3 +1,4 @@
+import { controllerOf } from '../../client/types.ts';
 import { isReady } from '../../api/meta/conditions.ts';
 import { tolerates } from '../../api/pods/tolerations.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
@@ -8,13 +9,12 @@ export const tolerationSecondsMax = 60;
 const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' } as const;
 const namesMax = 3;
 
-const ownerOf = ({ metadata }: Pod) => metadata?.ownerReferences?.find(({ controller }) => controller);
 const isLive = ({ metadata, status }: Pod): boolean =>
   metadata?.deletionTimestamp === undefined && status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
 
 /** True if the pod is on the node, and does not belong to it. */
 export const mayLeave = (pod: Pod, node: string): boolean =>
-  pod.spec?.nodeName === node && isLive(pod) && !['DaemonSet', 'Node'].includes(ownerOf(pod)?.kind ?? '');
+  pod.spec?.nodeName === node && isLive(pod) && !['DaemonSet', 'Node'].includes(controllerOf(pod)?.kind ?? '');
 
 function tolerationSecondsOf({ spec }: Pod): number {
   const toleration = spec?.tolerations?.find((each) => tolerates(each, unreachable));
@@ -23,7 +23,7 @@ function tolerationSecondsOf({ spec }: Pod): number {
 
 /** Returns why waiting does not move a pod. */
 function obstacleOf(pod: Pod): string | undefined {
-  const kind = ownerOf(pod)?.kind;
+  const kind = controllerOf(pod)?.kind;
   const seconds = tolerationSecondsOf(pod);
   if (kind === undefined) return 'no controller replaces a single pod';
   if (kind === 'StatefulSet') return 'a StatefulSet does not replace the pods of a silent node';
@@ -46,7 +46,7 @@ export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[
   const staying = now.filter(isOnNode);
   const gone = before.filter((pod) => isOnNode(pod) && !staying.some((it) => it.metadata?.uid === pod.metadata?.uid));
   const readyLike = (pod: Pod, all: readonly Pod[]): Pod[] =>
-    all.filter((each) => ownerOf(each)?.uid === ownerOf(pod)?.uid && isLive(each) && isReady(each));
+    all.filter((each) => controllerOf(each)?.uid === controllerOf(pod)?.uid && isLive(each) && isReady(each));
   const isReplaced = (pod: Pod): boolean =>
     readyLike(pod, now).filter(({ spec }) => spec?.nodeName !== node).length >= readyLike(pod, before).length;
   const left = [...staying, ...gone.filter((pod) => obstacleOf(pod) !== undefined || !isReplaced(pod))];

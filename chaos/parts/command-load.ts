@@ -3,7 +3,7 @@ import { checkOf } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
 
 export interface CommandLoad extends Part {
-  /** resolves with the exit code */
+  /** resolves with the exit code, which ends the faults, too */
   readonly ended: Promise<number>;
 }
 

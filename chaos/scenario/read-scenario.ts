@@ -1,5 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { dayMs } from '../../base/clock.ts';
 import { parseLabelSelector } from '../../api/meta/labels.ts';
 import { mebibyte, readText } from '../../base/files/read-text.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
@@ -13,8 +14,6 @@ import { builtInScenarios } from './built-in.ts';
 import { workloadPattern } from './scenario.ts';
 import type { Expectation, Scenario, SetUpStep } from './scenario.ts';
 import { YamlValue } from './yaml-value.ts';
-
-const dayMs = 86_400_000;
 
 const optional = <T>(value: YamlValue | undefined, read: (value: YamlValue) => T): T | undefined =>
   value && read(value);

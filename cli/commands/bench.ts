@@ -1,5 +1,6 @@
 import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { flagOf } from '../../base/text/flag-of.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { endTogether } from '../../base/system/end-together.ts';
 import { print } from '../../base/print.ts';
@@ -34,8 +35,6 @@ const durationMsMin = 100;
 const durationMsMax = 60_000;
 const rounds = 3;
 const interrupted = 130;
-
-const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
 /** Throws if a flag would have no effect. */
 function checkCombination(flags: BenchFlags, isForeign: boolean): void {

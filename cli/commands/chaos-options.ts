@@ -1,6 +1,8 @@
 /** Turns the flags of `kuorum chaos` and its scenario into the settings of a run. Flags win over the file. */
 import { existsSync, readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { dayMs } from '../../base/clock.ts';
+import { flagOf } from '../../base/text/flag-of.ts';
 import { systemRandom } from '../../base/random.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { ChaosOptions } from '../../chaos/run-chaos.ts';
@@ -39,8 +41,7 @@ const randomMs = 60_000;
 
 export function refuseFlags(flags: ChaosFlags, names: readonly string[], where: string): void {
   const name = names.find((one) => flags[one as keyof ChaosFlags] !== undefined);
-  if (name !== undefined)
-    refuse(`--${name.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)} has no effect ${where}`);
+  if (name !== undefined) refuse(`${flagOf(name)} has no effect ${where}`);
 }
 
 function replicasOf({ replicas }: ChaosFlags, scenario: Scenario): number {
@@ -102,7 +103,7 @@ export function settingsOf(command: readonly string[], flags: ChaosFlags, tell: 
   const read = readScenario(scenarioNameOf(command, flags));
   const seed =
     flags.seed === undefined ? 1 + systemRandom.below(999_999) : wholeNumber('--seed', flags.seed, 0, 2 ** 31);
-  const chosenMs = duration === undefined ? read.durationMs : timeOf('--duration', duration, 5000, 86_400_000);
+  const chosenMs = duration === undefined ? read.durationMs : timeOf('--duration', duration, 5000, dayMs);
   const durationMs = chosenMs ?? (read.isRandom && !hasCommand ? randomMs : Infinity);
   const load = {
     clients: wholeNumber('--clients', clients, 1, 100),

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { systemClock } from '../../base/clock.ts';
+import { dayMs, systemClock } from '../../base/clock.ts';
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
 import { endTogether } from '../../base/system/end-together.ts';
@@ -34,7 +34,6 @@ export interface ShakeFlags {
   readonly json?: string;
 }
 
-const dayMs = 86_400_000;
 const jobsDefaultMax = 8;
 /** Longer than the usual period of requeues. */
 const timeoutMsDefault = 20_000;

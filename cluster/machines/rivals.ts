@@ -1,6 +1,6 @@
 /** Finds machines that a recovery took for lost, and that continue as a cluster of their own. */
 import { hostPort } from '../../base/net/host-port.ts';
-import { systemClock } from '../../base/clock.ts';
+import { dayMs, systemClock } from '../../base/clock.ts';
 import { readAddressFile } from '../link/addresses.ts';
 import { addressFileOf } from '../link/link.ts';
 import { askDirectly } from '../members/status/machine-report.ts';
@@ -8,7 +8,7 @@ import { removedText } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 
 /** After this time, `kuorum status` stops waiting for machines that are really gone. */
-const askedForMs = 86_400_000;
+const askedForMs = dayMs;
 const dialMs = 1000;
 
 /** Neither side stops, because each has writes that the other lacks. So the user must choose. */

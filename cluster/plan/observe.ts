@@ -55,7 +55,8 @@ export interface Observed {
 export function observe(layout: Layout, existing: Layout | undefined): Observed {
   const stored = existing?.config;
   const started = everStarted(existing ?? layout);
-  const members: Record<string, Membership> = { ...replicaRoles(layout) };
+  const roles = replicaRoles(layout);
+  const members: Record<string, Membership> = { ...roles };
   for (const name of Object.keys(members)) if (isRejoining(layout, name)) members[name] = 'heals';
   for (const { name, dir } of layout.replicas)
     if (members[name] === 'leaves' && !existsSync(dir)) members[name] = 'left';
@@ -70,9 +71,7 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
     older: running.filter((name) => buildOf(layout, name) === undefined),
     members: hasOwnStore(layout.config) ? members : {},
     halfJoined: layout.replicas
-      .filter(
-        (each) => replicaRoles(layout)[each.name] === 'joins' && hasLog(each) && !notedDamageOf(layout, each.name),
-      )
+      .filter((each) => roles[each.name] === 'joins' && hasLog(each) && !notedDamageOf(layout, each.name))
       .map(({ name }) => name),
     hasStarted: hasOwnStore(layout.config) ? started.length > 0 : existing !== undefined,
     isRestored: isRestored(layout.dataDir),

@@ -1,3 +1,4 @@
+import { flagOf } from '../../../base/text/flag-of.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { configSchema } from './config-schema.ts';
 import type { ClusterConfig } from './config-schema.ts';
@@ -20,9 +21,6 @@ export interface Choices {
   /** which logs: words with commas between them */
   readonly otlpLogs?: string | undefined;
 }
-
-/** Returns the flag of a name, such as `--cluster-cidr` for `clusterCidr`. */
-export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
 /**
  * Returns the configuration with these choices. Throws a UserError that names an invalid choice or its flag. `isNew` is

@@ -1,8 +1,8 @@
+import { flagOf } from '../../../base/text/flag-of.ts';
 import type { Description } from './cluster-config.ts';
 import { changedKeys, valueAt, valuesOf, withValues } from './config-keys.ts';
 import type { KeyValues } from './config-keys.ts';
 import type { ClusterConfig } from './config-schema.ts';
-import { flagOf } from './with-choices.ts';
 import type { Choices } from './with-choices.ts';
 
 /** The keys that a flag of `up` can override. */
