@@ -1,7 +1,9 @@
-// Runs test files, short ones several to a process: `node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [path
-// ...]`. test-suites.mjs defines the suites. Without `--suite`, a folder stands for its quick and its long tests. A
-// test file is a plain program (`import t from 'tap'`), so one also runs alone: npm run one raft/core/log.test.ts Many
-// files mostly wait, for a cluster, an election or a time-out: as long as a CPU is idle, another file starts.
+// Runs test files, short ones several to a process:
+//
+//     node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [path ...]
+//
+// test-suites.mjs defines the suites. Without `--suite`, a folder stands for its quick and its long tests. Many files
+// mostly wait for a cluster, an election or a timeout, so another file starts as long as a CPU is idle.
 import { spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
@@ -169,7 +171,8 @@ function report(result) {
   console.log(`${mark} ${result.name}  ${result.passed} passed, ${result.failed} failed  ${result.ms} ms${cpu}`);
   for (const name of result.skipped) console.log(`     skipped: ${name}`);
   for (const text of result.measured) console.log(`     ${text}`);
-  if (result.failed > 0) console.log(result.output.replace(/^/gm, '     '));
+  // without what has passed, so that the cause is near the file's name
+  if (result.failed > 0) console.log(result.output.replace(/^ *(ok \d.*)?\n/gm, '').replace(/^/gm, '     '));
 }
 
 if (files.some(startsClusters)) {
