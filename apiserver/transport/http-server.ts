@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Log } from '../../base/log.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -50,12 +51,14 @@ export class HttpServer {
   readonly #intake: Intake;
   readonly #http1: Http1Requests;
   readonly #http2 = new Set<Http2Requests>();
-  readonly #sockets = new Set<TLSSocket>();
+  /** also those whose handshake is under way */
+  readonly #sockets = new Set<Socket>();
   readonly #renewal: CertificateRenewal;
   readonly #bodyTimeoutMs: number;
   readonly #idleTimeoutMs: number;
   #stopLooking = (): void => {};
   #port = 0;
+  #isClosing = false;
 
   constructor(options: HttpServerOptions) {
     this.#options = options;
@@ -76,11 +79,11 @@ export class HttpServer {
       headersTimeoutMs,
       idleTimeoutMs: this.#idleTimeoutMs,
       bodyTimeoutMs: this.#bodyTimeoutMs,
-      onSocket: (socket) => {
-        this.#sockets.add(socket);
-        socket.once('close', () => this.#sockets.delete(socket));
-      },
       takeHttp2: (socket) => this.#takeHttp2(socket),
+    });
+    this.#http1.server.on('connection', (socket: Socket) => {
+      this.#sockets.add(socket);
+      socket.once('close', () => this.#sockets.delete(socket));
     });
     keepDescriptorReserve(this.#http1.server, 'api', (reason) => options.log.warn({ reason }, 'refusing clients'));
     this.#renewal = new CertificateRenewal(this.#http1.server, tls, authorities, options.log);
@@ -102,6 +105,7 @@ export class HttpServer {
 
   /** Ends watches, tells clients to reconnect, and waits up to `graceMs` for running requests. */
   async close(graceMs: number): Promise<void> {
+    this.#isClosing = true;
     this.#renewal.stop();
     const closed = this.#http1.close();
     this.#intake.stop();
@@ -119,5 +123,6 @@ export class HttpServer {
     const requests = new Http2Requests(socket, this.#intake, options);
     this.#http2.add(requests);
     socket.once('close', () => this.#http2.delete(requests));
+    if (this.#isClosing) requests.leave(); // its handshake began before the stop
   }
 }

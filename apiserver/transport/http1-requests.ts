@@ -40,8 +40,6 @@ export interface Http1Options {
   readonly headersTimeoutMs: number;
   readonly idleTimeoutMs: number;
   readonly bodyTimeoutMs: number;
-  /** called for each connection after its handshake */
-  readonly onSocket: (socket: TLSSocket) => void;
   /** takes over connections of HTTP/2 */
   readonly takeHttp2: (socket: TLSSocket) => void;
 }
@@ -63,6 +61,7 @@ export class Http1Requests {
     const app = fastify({
       serverFactory: (handler) => this.#serverFor(handler),
       bodyLimit: maxRequestBytes,
+      return503OnClosing: false, // the client gets its answer, and `Connection: close`
       schemaController: { compilersFactory: noSchemas },
       clientErrorHandler: refuseUnreadable,
       frameworkErrors: (error, request, reply) => this.#refuse(request, reply, error),
@@ -97,7 +96,7 @@ export class Http1Requests {
   }
 
   #serverFor(handler: (request: IncomingMessage, response: ServerResponse) => void): Server {
-    const { tls, headersTimeoutMs, idleTimeoutMs, onSocket, takeHttp2 } = this.#options;
+    const { tls, headersTimeoutMs, idleTimeoutMs, takeHttp2 } = this.#options;
     const server = createServer(
       {
         ...tls,
@@ -112,7 +111,6 @@ export class Http1Requests {
     );
     const [takeHttp1] = server.listeners('secureConnection');
     server.removeAllListeners('secureConnection').on('secureConnection', (socket) => {
-      onSocket(socket);
       if (socket.alpnProtocol === 'h2') takeHttp2(socket);
       else {
         takeHttp1?.call(server, socket);
