@@ -4,7 +4,6 @@ import {
   EtcdError,
   type EtcdClient,
   type Guard,
-  type GuardedWriteResult,
   type KeyValue,
   type Operation,
   type RangeGuard,
@@ -23,11 +22,11 @@ export interface Commit {
   readonly operations?: readonly Operation[];
 }
 
-/** Lets a commit repeat the creation of an object safely. */
-export interface Creation {
+/** Lets a commit find out whether a write without an answer has happened. */
+export interface KeyHistory {
   readonly fence: CreateFence;
-  /** returns the revision up to `revision` at which this object was created, also if it is gone again */
-  find(revision: number): Promise<number | undefined>;
+  /** returns the revisions at which the key has changed since the commit began, at least up to `revision` */
+  changesUpTo(revision: number): Promise<readonly number[]>;
 }
 
 export type CommitResult =
@@ -41,33 +40,32 @@ export type CommitResult =
 
 const commitTimeoutMs = 12_000;
 const retryDelayMs = 100;
-/** the limit of later versions that we search for our own write */
-const historyStepsMax = 16;
 
 /**
  * Executes a commit exactly once. After a lost answer, it sends the same guarded write again. Either that succeeds, or
  * its guard fails, and the key's history shows if the first one had succeeded.
  * A creation's guard can hold twice, so it first ends the earlier write, and looks if that had succeeded.
  */
-export async function commit(client: EtcdClient, change: Commit, creation?: Creation): Promise<CommitResult> {
+export async function commit(client: EtcdClient, change: Commit, history: KeyHistory): Promise<CommitResult> {
   const { key, expected, value, lease, rangeGuard } = change;
   const own: Operation = value === undefined ? { delete: { key } } : { put: { key, value, lease } };
   const guards = [{ key, modRevision: expected }, ...(change.guards ?? [])];
   const operations = [own, ...(change.operations ?? [])];
+  const fence = expected === 0 ? history.fence : undefined;
   const deadlineMs = systemClock.monotonicMs() + commitTimeoutMs;
   let doubtful = false;
   for (;;) {
     try {
-      if (doubtful && creation !== undefined) {
-        const created = await creation.find(await creation.fence.raise());
+      if (doubtful && fence !== undefined) {
+        const created = await revisionOfOwn(client, change, await history.changesUpTo(await fence.raise()));
         if (created !== undefined) return { done: true, revision: created };
         doubtful = false;
       }
-      const fenced = creation?.fence.guard;
+      const fenced = fence?.guard;
       const result = await client.write({ guards: fenced ? [...guards, fenced] : guards, rangeGuard, operations });
       if (result.succeeded) return { done: true, revision: result.revision };
-      if (fenced && creation.fence.follow(fenced, result.current.at(-1))) continue;
-      const earlier = doubtful ? await revisionOfOwn(client, change, result) : undefined;
+      if (fenced && fence.follow(fenced, result.current.at(-1))) continue;
+      const earlier = await revisionOfOwn(client, change, doubtful ? await history.changesUpTo(result.revision) : []);
       if (earlier !== undefined) return { done: true, revision: earlier };
       return { done: false, current: result.current[0], guarded: result.current.slice(1, guards.length) };
     } catch (error) {
@@ -81,22 +79,18 @@ export async function commit(client: EtcdClient, change: Commit, creation?: Crea
   }
 }
 
-const sameBytes = (a: Uint8Array, b: Uint8Array): boolean =>
-  a.length === b.length && Buffer.compare(Buffer.from(a.buffer, a.byteOffset, a.length), b) === 0;
-
-/** Returns the revision of our write, if the key's history contains it. */
+/** Returns the revision of our write, if it is among the key's `changes`. Each written value has a unique mark. */
 async function revisionOfOwn(
   client: EtcdClient,
   { key, expected, value }: Commit,
-  { current, revision }: GuardedWriteResult,
+  changes: readonly number[],
 ): Promise<number | undefined> {
-  let version = current[0];
-  if (value === undefined) return version === undefined || version.createRevision > expected ? revision : undefined;
-  for (let step = 0; step < historyStepsMax && version !== undefined && version.modRevision > expected; step++) {
-    if (sameBytes(version.value, value)) return version.modRevision;
-    const before: number = version.modRevision - 1;
-    if (before === 0) return undefined;
-    version = (await client.range({ key, revision: before })).kvs[0];
+  const later = changes.filter((revision) => revision > expected);
+  // only a creation's guard can hold again after another change
+  for (const revision of expected === 0 ? later : later.slice(0, 1)) {
+    const [stored] = (await client.range({ key, revision })).kvs;
+    const isOurs = stored && value ? Buffer.compare(stored.value, value) === 0 : stored === value;
+    if (isOurs) return revision;
   }
   return undefined;
 }

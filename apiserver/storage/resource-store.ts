@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { CachedObject } from './cached-object.ts';
-import { commit, type Commit, type CommitResult, type Creation } from './commit.ts';
+import { commit, type Commit, type CommitResult } from './commit.ts';
 import type { CreateFence } from './create-fence.ts';
 import {
   EtcdError,
@@ -82,7 +82,7 @@ export class ResourceStore {
       if (stored === undefined) return false;
       if (await this.#isReadable(stored)) throw ifReadable();
       if (checksOnly) return true;
-      const result = await commit(this.#client, { key, expected: stored.modRevision, value: undefined });
+      const result = await this.#commit({ key, expected: stored.modRevision, value: undefined });
       if (result.done) return true;
     }
   }
@@ -116,13 +116,12 @@ export class ResourceStore {
     object: KubeObject,
     { guards, rangeGuard, operations, keepsManagers = false }: WriteDetails,
   ): Promise<Refused | { done: true; object: CachedObject }> {
-    const { key, expected, lease } = place;
+    const { key, lease } = place;
     const converted = this.#codec === undefined ? object : await this.#codec.toStored(object);
-    const creation = expected === 0 ? this.#creation(key, object) : undefined;
     let tooLarge: unknown;
     for (const { value, isStripped } of storedForms(converted, keepsManagers)) {
       try {
-        const result = await commit(this.#client, { ...place, value, guards, rangeGuard, operations }, creation);
+        const result = await this.#commit({ ...place, value, guards, rangeGuard, operations });
         if (!result.done) return result;
         const written = isStripped ? withoutManagers(object) : object;
         return { done: true, object: await this.#written(key, written, value, result.revision, lease) };
@@ -134,17 +133,16 @@ export class ResourceStore {
     throw tooLarge;
   }
 
-  /** Recognizes the object by its uid among the cache's events from now on. */
-  #creation(key: string, { metadata }: KubeObject): Creation {
+  /** After a lost answer, the cache's events tell at which revisions to look for the write. */
+  #commit(change: Commit): Promise<CommitResult> {
     const { cache } = this;
-    const before = cache.revision;
-    const find = async (revision: number): Promise<number | undefined> => {
+    const before = Math.max(cache.revision, change.expected);
+    const changesUpTo = async (revision: number): Promise<number[]> => {
       const events = (await cache.waitFor(revision, cacheLagMsMax)) ? cache.since(before) : undefined;
-      if (events === undefined) throw new EtcdError('unknown-outcome', `the creation of ${key} got no answer`);
-      return events.find(({ current }) => current.key === key && current.object.metadata?.uid === metadata?.uid)
-        ?.revision;
+      if (events === undefined) throw new EtcdError('unknown-outcome', `the write of ${change.key} got no answer`);
+      return events.filter(({ current }) => current.key === change.key).map((event) => event.revision);
     };
-    return { fence: this.#fence, find };
+    return commit(this.#client, change, { fence: this.#fence, changesUpTo });
   }
 
   /**
@@ -205,7 +203,7 @@ export class ResourceStore {
     const lease = ownLease ?? current?.lease ?? noLease;
     const result =
       object === 'delete'
-        ? await commit(this.#client, { key, expected, value: undefined, guards, operations })
+        ? await this.#commit({ key, expected, value: undefined, guards, operations })
         : await this.#put({ key, expected, lease }, object, change);
     if (!result.done) {
       if ((result.current?.modRevision ?? 0) === expected) onTaken?.(result.guarded);

@@ -13,10 +13,11 @@ import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';
 import type { ApiServerOptions } from '../server.ts';
 import { startMember } from '../../testing/etcd-process.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
-import { startTestServer, type TestClient } from '../testing/test-server.ts';
+import { startTestServer } from '../testing/test-server.ts';
 import { readEncryptionConfiguration } from './encryption/encryption-configuration.ts';
 import { prefixEnd } from './etcd-client.ts';
 import { GrpcEtcdClient } from './grpc-etcd-client.ts';
+import type { RestClient } from '../../client/rest-client.ts';
 
 t.setTimeout(600_000); // for a file that hangs; busy machines are slow
 const core = '/api/v1/namespaces/default';
@@ -32,14 +33,14 @@ async function ownStore(t: Test, quotaBackendBytes?: number): Promise<string> {
 
 const realStore = async (t: Test): Promise<string> => (await startMember(t, { program: findPeer('etcd') })).url;
 
-async function adminOn(t: Test, url: string, options: Partial<ApiServerOptions> = {}): Promise<TestClient> {
+async function adminOn(t: Test, url: string, options: Partial<ApiServerOptions> = {}): Promise<RestClient> {
   const server = await startTestServer({ etcdServers: [url], ...options });
   t.teardown(() => server.stop());
   return server.admin;
 }
 
 /** Sends protobuf like kubectl, because JSON with that many escapes exceeds the limit of a request. */
-async function send(admin: TestClient, method: string, path: string, object: KubeObject): Promise<number> {
+async function send(admin: RestClient, method: string, path: string, object: KubeObject): Promise<number> {
   const body = encodeObject(object, { group: '', version: 'v1', kind: object.kind ?? '' });
   return (await admin.request(method, path, { body, contentType: protobufMediaType })).status;
 }
@@ -160,7 +161,7 @@ for (const [name, start, skip] of [
 void t.test('a server starts on a full store, and writes work again after deletions', async (t) => {
   const url = await ownStore(t, 4_000_000);
   const first = await startTestServer({ etcdServers: [url] });
-  const create = (admin: TestClient, bytes: number) =>
+  const create = (admin: RestClient, bytes: number) =>
     admin.request('POST', `${core}/configmaps`, {
       body: { metadata: { generateName: 'c' }, data: { a: 'a'.repeat(bytes) } },
     });
