@@ -1,11 +1,11 @@
-/** Returns the rows of a table as lines, with `gap` spaces between the columns. */
-export function alignColumns(rows: readonly (readonly string[])[], gap = 2): string[] {
+/** Returns the rows of a table as lines, with `gap` spaces between the columns. Those from `rightFrom` align right. */
+export function alignColumns(rows: readonly (readonly string[])[], gap = 2, rightFrom = Infinity): string[] {
   const widths = (rows[0] ?? []).map((_, column) =>
     rows.reduce((most, row) => Math.max(most, row[column]?.length ?? 0), 0),
   );
   return rows.map((row) =>
     row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .map((cell, column) => cell[column < rightFrom ? 'padEnd' : 'padStart'](widths[column] ?? 0))
       .join(' '.repeat(gap))
       .trimEnd(),
   );

@@ -1,13 +1,9 @@
 import type { BenchResult } from './bench-result.ts';
 import { failoverText, failoverTitle, notesOf, tablesOf, warningsOf } from './tables.ts';
 import type { Table } from './tables.ts';
+import { alignColumns } from '../../base/text/align-columns.ts';
 
-function tableText({ title, head, rows }: Table): string {
-  const widths = head.map((_, i) => Math.max(...[head, ...rows].map((cells) => cells[i]!.length)));
-  const line = (cells: readonly string[]): string =>
-    cells.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]!) : cell.padStart(widths[i]!))).join('  ');
-  return [title, ...[head, ...rows].map(line)].join('\n');
-}
+const tableText = ({ title, head, rows }: Table): string => [title, ...alignColumns([head, ...rows], 2, 1)].join('\n');
 
 const levels = '▁▂▃▄▅▆▇█';
 

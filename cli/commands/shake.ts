@@ -18,6 +18,7 @@ import { readScenario } from '../../chaos/shake/steps.ts';
 import { colors as pc } from '../colors.ts';
 import { couldNotRun, timeOf, wholeNumber } from './fault-flags.ts';
 import { commandName } from './greeting.ts';
+import { ProgressLine } from '../progress-line.ts';
 
 export interface ShakeFlags {
   readonly steps: string;
@@ -42,16 +43,15 @@ const retryTimeoutMsDefault = 65_000;
 /** Between lines of progress, if the output is no terminal. */
 const progressMs = 10_000;
 
-const { isTTY } = process.stdout;
-const clearLine = isTTY ? '\r\x1b[K' : '';
-const say = (text: string): void => print(clearLine + text);
+const progress = new ProgressLine();
+const { say } = progress;
 
 function progressLines(): ShakeSettings['onPlan'] {
   let printedMs = systemClock.monotonicMs();
   return (done, all, leftMs) => {
     const left = leftMs < 90_000 ? `${Math.ceil(leftMs / 1000)} s` : `${Math.round(leftMs / 60_000)} min`;
     const line = pc.dim(`${done} of ${all} plans${done < all ? `, about ${left} left` : ''}`);
-    if (isTTY) process.stdout.write(clearLine + line);
+    if (progress.isShown) progress.draw(line);
     else if (systemClock.monotonicMs() - printedMs >= progressMs) {
       printedMs = systemClock.monotonicMs();
       print(line);

@@ -34,6 +34,7 @@ import { printDryRun } from '../print-dry-run.ts';
 import { statusLine } from '../status/status-line.ts';
 import { greeting } from './greeting.ts';
 import { printHeading, printProgress, printSteps } from './plan-text.ts';
+import { ProgressLine } from '../progress-line.ts';
 
 const statusPeriodMs = 2000;
 /** Long enough for the start of a cluster by another `up`. */
@@ -62,9 +63,9 @@ async function listenForDashboard({ layout }: Cluster): Promise<void> {
  * On a terminal it redraws one line; elsewhere it prints a line when more than the revision has changed.
  */
 async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boolean): Promise<void> {
-  const terminal = process.stdout.isTTY;
+  const progress = new ProgressLine();
+  const { isShown: terminal, say } = progress;
   if (terminal) await listenForDashboard(cluster);
-  const say = (line: string): void => print(`${terminal ? '\r\x1b[2K' : ''}${line}`);
   const restarter = isService ? componentRestarter(cluster.layout, { covers: () => true, isService, say }) : undefined;
   let shown = '';
   let crashed: string[] = [];
@@ -77,7 +78,7 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boo
       say(`${name} ${stopReasonOf(layout, name)}. ${next}`);
     }
     const line = statusLine(await new Cluster(layout).status(), terminal ? process.stdout.columns : undefined);
-    if (terminal) process.stdout.write(`\r\x1b[2K${line}`);
+    progress.draw(line);
     const essence = line.replace(/revision \d+/, '');
     if (!terminal && essence !== shown) print(line);
     shown = essence;

@@ -13,6 +13,7 @@ import { counted } from '../../base/text/counted.ts';
 import { linkedClusters } from '../../cluster/files.ts';
 import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
+import { ProgressLine } from '../progress-line.ts';
 
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: StoredImage): string => names.map(shortName).join(', ') || shortId(id);
@@ -73,16 +74,17 @@ async function stopSharing(images: readonly StoredImage[]): Promise<void> {
 
 /** Shows the progress in one line of the terminal. The returned function removes it. */
 function showProgress(name: string): () => void {
-  if (!process.stderr.isTTY) return () => {};
+  const progress = new ProgressLine(process.stderr);
+  if (!progress.isShown) return () => {};
   const full = fullNameOf(parseReference(name));
   const draw = async (): Promise<void> => {
     const pull = (await pullsUnderWay(imagesFolder())).find((each) => each.name === full);
-    if (pull !== undefined) process.stderr.write(`\r${pullLine(pull)}\u001B[K`);
+    if (pull !== undefined) progress.draw(pullLine(pull));
   };
   const stop = systemClock.every(500, () => void draw());
   return () => {
     stop();
-    process.stderr.write('\r\u001B[K');
+    progress.draw('');
   };
 }
 

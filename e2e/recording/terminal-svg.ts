@@ -1,3 +1,5 @@
+import { escapeText } from '../../base/text/html-page.ts';
+
 /** A line of a terminal, with the time at which it appears. */
 export interface TimedLine {
   readonly atMs: number;
@@ -23,8 +25,6 @@ const classes: Readonly<Record<string, string>> = {
 };
 const endsAll: ReadonlySet<string> = new Set(['0', '22', '39', '']);
 
-const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
-
 /** Returns a line as SVG with the terminal's colours. */
 export function coloured(text: string, columns: number): string {
   const open: string[] = [];
@@ -34,7 +34,7 @@ export function coloured(text: string, columns: number): string {
   for (const part of text.split(/(\u001b\[[\d;]*m)/)) {
     const codes = part.startsWith('\u001b[') ? part.slice(2, -1).split(';') : undefined;
     if (codes === undefined) {
-      const shown = escaped(part.slice(0, left));
+      const shown = escapeText(part.slice(0, left));
       left -= Math.min(left, part.length);
       if (shown !== '') svg += open.length === 0 ? shown : `<tspan class="${open.join(' ')}">${shown}</tspan>`;
     } else {
