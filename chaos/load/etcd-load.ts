@@ -10,6 +10,7 @@ import { methods, responseOf, wireRequest } from '../../check/wire.ts';
 import { outcomeOfError } from './outcome-of.ts';
 import type { Recorder } from './recorder.ts';
 import { StoreClient } from '../cluster/store-client.ts';
+import { status } from '@grpc/grpc-js';
 
 export interface LoadContext {
   readonly cluster: LoadedCluster;
@@ -29,7 +30,7 @@ const isWrite = (request: Request): boolean => ['put', 'delete', 'txn'].includes
 
 function keepAlive(client: StoreClient, message: object): Promise<object> {
   return new Promise((resolve, reject) => {
-    const stream = client.stream<object, object>('Lease/LeaseKeepAlive');
+    const stream = client.stream<object>('Lease/LeaseKeepAlive');
     const timer = setTimeout(() => {
       stream.cancel();
       reject(new Error('keep-alive: no answer in time'));
@@ -38,15 +39,15 @@ function keepAlive(client: StoreClient, message: object): Promise<object> {
       clearTimeout(timer);
       stream.cancel();
     };
-    stream.onMessage((answer) => {
+    stream.on('data', (answer: object) => {
       end();
       resolve(answer);
     });
-    stream.onEnd((reason) => {
+    stream.on('status', ({ code, details }) => {
       end();
-      reject(new Error(reason === '' ? 'keep-alive: the stream ended' : reason));
+      reject(new Error(code === status.OK ? 'keep-alive: the stream ended' : details));
     });
-    stream.send(message);
+    stream.write(message);
   });
 }
 

@@ -3,6 +3,7 @@ import type { Loose } from '../../wire/proto/load.ts';
 import type { WatchRequest, WatchResponse } from '../../check/history.ts';
 import { bytesOf, eventOf } from '../../check/wire.ts';
 import type { StoreClient } from '../cluster/store-client.ts';
+import { status } from '@grpc/grpc-js';
 
 export type WatchMessage = Omit<WatchResponse, 'time'>;
 
@@ -23,17 +24,18 @@ export interface OpenWatch {
   cancel(): void;
 }
 
-/** Opens a watch on its own stream. Calls `onEnd` once when the stream ends. */
+/** Opens a watch on its own stream. Calls `onEnd` once when the stream ends, with the error's text or ''. */
 export function openWatch(
   client: StoreClient,
   request: WatchRequest,
   onMessage: (message: WatchMessage) => void,
   onEnd: (reason: string) => void,
 ): OpenWatch {
-  const stream = client.stream<Loose<WireRequest>, WireResponse>('Watch/Watch');
-  stream.onMessage((response) => onMessage(messageOf(response)));
-  stream.onEnd(onEnd);
-  stream.send({
+  const stream = client.stream<WireResponse>('Watch/Watch');
+  const send = (message: Loose<WireRequest>): void => void stream.write(message);
+  stream.on('data', (response: WireResponse) => onMessage(messageOf(response)));
+  stream.on('status', ({ code, details }) => onEnd(code === status.OK ? '' : details));
+  send({
     createRequest: {
       key: bytesOf(request.key),
       rangeEnd: bytesOf(request.rangeEnd ?? ''),
@@ -45,7 +47,7 @@ export function openWatch(
     },
   });
   return {
-    requestProgress: () => stream.send({ progressRequest: {} }),
+    requestProgress: () => send({ progressRequest: {} }),
     cancel: () => stream.cancel(),
   };
 }

@@ -6,7 +6,7 @@ import { etcd } from '../machine/command.ts';
 export type Metadata = Readonly<Record<string, string>>;
 
 /** `method` is `KV/Range`, for example. */
-function methodNamed(method: string): ProtoMethod {
+export function methodOf(method: string): ProtoMethod {
   const found = etcd.methods.get(`/etcdserverpb.${method}`);
   if (found === undefined) throw new Error(`etcd has no method ${method}`);
   return found;
@@ -19,7 +19,7 @@ export async function callEtcd<Res>(
   timeoutMs: number,
   metadata?: Metadata,
 ): Promise<Res> {
-  const { path, request, response } = methodNamed(method);
+  const { path, request, response } = methodOf(method);
   return response.decode(await client.unary(path, request.encode(message), timeoutMs, metadata)) as Res;
 }
 
@@ -30,7 +30,7 @@ export async function* streamFromEtcd<Res>(
   message: object,
   options: { readonly metadata?: Metadata; readonly signal?: AbortSignal },
 ): AsyncGenerator<Res, void, undefined> {
-  const { path, request, response } = methodNamed(method);
+  const { path, request, response } = methodOf(method);
   for await (const bytes of client.serverStream(path, request.encode(message), options)) {
     yield response.decode(bytes) as Res;
   }

@@ -12,15 +12,19 @@ export interface StartedCall<Res> {
   cancel(): void;
 }
 
-/**
- * Returns a method's path. `KV/Put` belongs to etcdserverpb, and others have their full name: `/v3lockpb.Lock/Lock`.
- */
-const pathOf = (method: string): string => (method.startsWith('/') ? method : `/etcdserverpb.${method}`);
-
 export function codecOf(path: string): ProtoMethod {
   const found = methods.get(path);
   if (found === undefined) throw new Error(`no method ${path}`);
   return found;
+}
+
+/**
+ * Returns a method's path, encoder and decoder, as grpc-js takes them.
+ * `KV/Put` belongs to etcdserverpb, and others have their full name: `/v3lockpb.Lock/Lock`.
+ */
+function wireOf<Res>(method: string): [path: string, grpc.serialize<object>, grpc.deserialize<Res>] {
+  const { path, request, response } = codecOf(method.startsWith('/') ? method : `/etcdserverpb.${method}`);
+  return [path, (message) => Buffer.from(request.encode(message)), (bytes) => response.decode(bytes) as Res];
 }
 
 /**
@@ -39,16 +43,17 @@ export class EtcdCalls {
     });
   }
 
-  /** Starts a call with one answer. It rejects with grpc's ServiceError. */
+  /** Calls a method, as in `call('KV/Put', {...})`. Rejects with grpc's ServiceError. */
+  call<Res extends object>(method: string, request: object, timeoutMs: number, metadata?: Fields): Promise<Res> {
+    return this.start<Res>(method, request, timeoutMs, metadata).answer;
+  }
+
+  /** Starts a call that can be cancelled. */
   start<Res>(method: string, request: object, timeoutMs: number, metadata: Fields = {}): StartedCall<Res> {
-    const path = pathOf(method);
-    const codec = codecOf(path);
     let call: grpc.ClientUnaryCall | undefined;
     const answer = new Promise<Res>((resolve, reject) => {
       call = this.#client.makeUnaryRequest(
-        path,
-        (message: object) => Buffer.from(codec.request.encode(message as never)),
-        (bytes: Buffer) => codec.response.decode(bytes) as Res,
+        ...wireOf<Res>(method),
         request,
         grpc.Metadata.fromHttp2Headers({ ...metadata }),
         { deadline: systemClock.nowMs() + timeoutMs },
@@ -60,24 +65,13 @@ export class EtcdCalls {
 
   /** Starts a call with a streamed answer. */
   serverStream<Res>(method: string, request: object): grpc.ClientReadableStream<Res> {
-    const path = pathOf(method);
-    const codec = codecOf(path);
-    return this.#client.makeServerStreamRequest(
-      path,
-      (message: object) => Buffer.from(codec.request.encode(message as never)),
-      (bytes: Buffer) => codec.response.decode(bytes) as Res,
-      request,
-    );
+    return this.#client.makeServerStreamRequest(...wireOf<Res>(method), request);
   }
 
   /** Starts a call that streams in both directions. Its 'status' reports errors. */
   stream<Res>(method: string, metadata: Fields = {}): grpc.ClientDuplexStream<object, Res> {
-    const path = pathOf(method);
-    const codec = codecOf(path);
     const call = this.#client.makeBidiStreamRequest(
-      path,
-      (message: object) => Buffer.from(codec.request.encode(message as never)),
-      (bytes: Buffer) => codec.response.decode(bytes) as Res,
+      ...wireOf<Res>(method),
       grpc.Metadata.fromHttp2Headers({ ...metadata }),
     );
     call.on('error', () => {});

@@ -4,6 +4,7 @@ import type { LeaseKeepAliveResponse, WatchRequest, WatchResponse } from '../../
 import type { Loose } from '../../../wire/proto/load.ts';
 import { EtcdCalls } from '../client/etcd-calls.ts';
 import type { Fields, StartedCall } from '../client/etcd-calls.ts';
+import { within } from '../../../testing/within.ts';
 
 export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 export const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
@@ -20,20 +21,12 @@ export interface WatchStream extends Received<WatchResponse> {
 /** longer than any member's timeout, even on a busy machine */
 const timeoutMs = 60_000;
 
-function within<T>(promise: Promise<T>, what: string): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`${what} took more than ${timeoutMs} ms`)), timeoutMs);
-  });
-  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
-}
-
 function received<Res>(call: ClientReadableStream<Res> | ClientDuplexStream<object, Res>): Received<Res> {
   call.on('error', () => {});
   const iterator = call[Symbol.asyncIterator]() as AsyncIterator<Res>;
   return {
     next: async () => {
-      const { done, value } = await within(iterator.next(), 'a response');
+      const { done, value } = await within(iterator.next(), 'a response', timeoutMs);
       if (done) throw new Error('the stream ended');
       return value;
     },
