@@ -1,7 +1,8 @@
 /** Requests that once did harm, one line each. The fuzzer finds them (`npm run fuzz`); here they stay fixed. */
 import t from 'tap';
 import { systemClock } from '../base/clock.ts';
-import { startTestServer, type RequestOptions } from './testing/test-server.ts';
+import { startTestServer } from './testing/test-server.ts';
+import type { RestRequest } from '../client/rest-client.ts';
 
 const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 const nodes = '/api/v1/nodes';
@@ -15,7 +16,7 @@ const oneNumber = '1'.repeat(900_000);
 const slashes = '/'.repeat(900_000);
 const noEnds = Buffer.from(`-----BEGIN CERTIFICATE REQUEST-----${' '.repeat(300_000)}\n`.repeat(3)).toString('base64');
 const repeatedKeys = Array.from({ length: 100_000 }, (_, i) => `"k${i}":1`).join(',');
-const podWith = (spec: object): RequestOptions => ({
+const podWith = (spec: object): RestRequest => ({
   body: { metadata: { name: 'x' }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } },
 });
 const files = (path: (i: number) => string): object => ({
@@ -31,7 +32,7 @@ const dryRun = '/api/v1/namespaces/default/pods?dryRun=All';
 /** quadratic work on this length takes minutes */
 const answerMsMax = 30_000;
 
-type Case = readonly [title: string, method: string, path: string, options: RequestOptions, outcome: object];
+type Case = readonly [title: string, method: string, path: string, options: RestRequest, outcome: object];
 const cases: readonly Case[] = [
   [
     'a warning about a field that no header can hold',

@@ -6,7 +6,8 @@ import type { KubeObject } from '../api/meta/kube-object.ts';
 import { startApiServer } from './server.ts';
 import { MemoryEtcd } from './storage/memory-etcd.ts';
 import { TestCa } from '../testing/certificates.ts';
-import { startTestServer, type TestClient } from './testing/test-server.ts';
+import { startTestServer } from './testing/test-server.ts';
+import type { RestClient } from '../client/rest-client.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const services = '/api/v1/namespaces/default/services';
@@ -41,7 +42,7 @@ void t.test('two API servers on one store', async (t) => {
 
   await t.test('no concurrent increment is lost', async (t) => {
     await one.admin.request('POST', configMaps, { body: { metadata: { name: 'n' }, data: { n: '0' } } });
-    const increment = async (client: TestClient): Promise<void> => {
+    const increment = async (client: RestClient): Promise<void> => {
       for (;;) {
         const { json } = await client.request('GET', `${configMaps}/n`);
         const data = json['data'] as { n: string };

@@ -4,7 +4,7 @@ import { adminClient } from '../cluster/cluster.ts';
 import type { ChaosCluster } from './cluster/chaos-cluster.ts';
 import { Sampler } from './cluster/sampler.ts';
 import type { FaultRecord } from './faults/fault-record.ts';
-import { KubeRest } from './load/kube-rest.ts';
+import { RestClient } from '../client/rest-client.ts';
 import type { Check, Entry } from './report/run-result.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { until } from './waits.ts';
@@ -77,9 +77,10 @@ export class Run {
   /** Resolves with false unless these replicas have a leader within a minute, and the Kubernetes API is ready. */
   async untilServing(names = this.cluster.names): Promise<boolean> {
     const sinceMs = this.nowMs();
-    const rest = new KubeRest(this.cluster.layout.kubeconfig);
+    const rest = RestClient.of(this.cluster.layout.kubeconfig);
     const isServing = async (): Promise<boolean> =>
-      names.every((name) => this.sampler.serves(name, sinceMs)) && (await rest.statusOf('/readyz', readyzMs)) === 200;
+      names.every((name) => this.sampler.serves(name, sinceMs)) &&
+      (await rest.request('GET', '/readyz', { timeoutMs: readyzMs })).status === 200;
     const isBack = await until(isServing, recoveryMs);
     await rest.close();
     return isBack;

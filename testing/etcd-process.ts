@@ -1,28 +1,18 @@
-import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { kuorumProgram } from './local-cluster.ts';
+import { LoggedProcess } from './logged-process.ts';
 import { freePorts } from './ports.ts';
-import { within } from './within.ts';
 
 /** A disk in memory if there is one, because these tests do not check durability. */
 const scratch = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
-const logBytesMax = 200_000;
-const readyMsMax = 240_000;
 const ready = /ready to serve client requests|serving client traffic/;
 
-export interface EtcdMemberProcess {
+export interface EtcdMemberProcess extends LoggedProcess {
   readonly name: string;
   readonly url: string;
   readonly port: number;
   readonly peerUrl: string;
-  readonly pid: number;
-  /** returns the end of its output */
-  readonly log: () => string;
-  kill(signal: NodeJS.Signals): void;
-  /** resolves when the process has ended */
-  readonly ended: Promise<void>;
 }
 
 export interface EtcdProcesses {
@@ -64,46 +54,16 @@ export function flagsOf({ name, url, peerUrl, dataDir }: Place, cluster: string)
   return Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
 }
 
-/** Returns the environment. ETCD_GRPC_SERVER (`npm run test:grpc-js`) must not repeat a flag. */
-function environment(more: NodeJS.ProcessEnv, flags: readonly string[]): NodeJS.ProcessEnv {
-  const { ETCD_GRPC_SERVER: grpcServer, ...others } = process.env;
-  const isSaid = grpcServer === undefined || flags.some((flag) => flag.startsWith('--grpc-server='));
-  return { ...others, ...(!isSaid && { ETCD_GRPC_SERVER: grpcServer }), ...more };
-}
-
-function start(place: Place, program: string, flags: readonly string[]): Promise<EtcdMemberProcess> {
-  const { command, args, env } =
-    program === 'kuorum' ? kuorumProgram(['etcd', ...flags]) : { command: program, args: [...flags], env: {} };
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: environment(env, flags) });
-  const ended = new Promise<void>((done) => child.once('close', () => done()));
-  let log = '';
-  const member: EtcdMemberProcess = {
-    name: place.name,
-    url: place.url,
-    port: Number(new URL(place.url).port),
-    peerUrl: place.peerUrl,
-    pid: child.pid ?? 0,
-    log: () => log,
-    kill: (signal) => void child.kill(signal),
-    ended,
-  };
-  const serving = new Promise<EtcdMemberProcess>((resolve, reject) => {
-    let served = false;
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => {
-        log = (log + text).slice(-logBytesMax);
-        if (served || !ready.test(log)) return;
-        served = true;
-        resolve(member);
-      });
-    }
-    child.once('error', reject);
-    void ended.then(() => reject(new Error(`${program} ended: ${log.slice(-2000)}`)));
-  });
-  return within(serving, `${place.name} of ${program} serves`, readyMsMax).catch((error: unknown) => {
-    child.kill('SIGKILL');
-    throw error;
-  });
+async function start(
+  { name, url, peerUrl }: Place,
+  program: string,
+  flags: readonly string[],
+): Promise<EtcdMemberProcess> {
+  // the variable of `npm run test:grpc-js` must not repeat a flag
+  const env = flags.some((flag) => flag.startsWith('--grpc-server=')) ? { ETCD_GRPC_SERVER: undefined } : {};
+  const member = new LoggedProcess(program, program === 'kuorum' ? ['etcd', ...flags] : flags, { env });
+  await member.untilReady(`${name} of ${program}`, () => ready.test(member.log()));
+  return Object.assign(member, { name, url, peerUrl, port: Number(new URL(url).port) });
 }
 
 /** Starts a cluster of real etcd's or of ours with the same flags. Resolves when all members answer. */
@@ -124,8 +84,7 @@ export async function startEtcd(options: EtcdProcessesOptions): Promise<EtcdProc
   const started = await Promise.allSettled(starting);
   const members = started.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   const stop = async (): Promise<void> => {
-    for (const member of members) member.kill('SIGKILL');
-    await Promise.all(members.map((member) => member.ended));
+    await Promise.all(members.map((member) => member.stop()));
     rmSync(folder, { recursive: true, force: true });
   };
   const failed = started.find((result) => result.status === 'rejected');

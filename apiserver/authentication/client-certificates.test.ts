@@ -1,7 +1,8 @@
 /** Client certificates as TLS brings them: who is known by which, and that a bad one is not taken for none. */
 import t from 'tap';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
-import { startTestServer, TestClient } from '../testing/test-server.ts';
+import { startTestServer } from '../testing/test-server.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 const serverAuth = '1.3.6.1.5.5.7.3.1';
 
@@ -31,7 +32,7 @@ void t.test('client certificates', async (t) => {
   };
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   for (const [name, [pair, username]] of Object.entries(cases)) {
-    const client = new TestClient(server.server.port, ca.cert, pair);
+    const client = new RestClient({ server: `https://127.0.0.1:${server.server.port}`, ca: ca.cert, ...pair });
     t.teardown(() => client.close());
     const answer = await client.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', { body: review });
     if (username === undefined) t.equal(answer.status, 401, name);

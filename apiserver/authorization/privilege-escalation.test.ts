@@ -2,17 +2,18 @@
 import t from 'tap';
 import type { Test } from 'tap';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer, type TestClient, type TestServer } from '../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../testing/test-server.ts';
+import type { RestClient } from '../../client/rest-client.ts';
 
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
 
-async function made(admin: TestClient, path: string, body: object): Promise<void> {
+async function made(admin: RestClient, path: string, body: object): Promise<void> {
   const { status, text } = await admin.request('POST', path, { body });
   if (status !== 201) throw new Error(`${path}: ${text}`);
 }
 
 /** A role of these rules for a user, cluster-wide. */
-async function grant(admin: TestClient, user: string, ...rules: object[]): Promise<void> {
+async function grant(admin: RestClient, user: string, ...rules: object[]): Promise<void> {
   await made(admin, `${rbac}/clusterroles`, { metadata: { name: user }, rules });
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: user };
   const subjects = [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: user }];

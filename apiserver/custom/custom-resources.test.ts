@@ -3,8 +3,9 @@ import { eventually } from '../../testing/eventually.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
-import { startTestServer, type Answer } from '../testing/test-server.ts';
+import { startTestServer } from '../testing/test-server.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
+import type { RestAnswer } from '../../client/rest-client.ts';
 
 const path = '/apis/stable.example.com/v1/namespaces/default/crontabs';
 const cronTab = (name: string, spec: object, more: object = {}): object => ({
@@ -22,7 +23,7 @@ void t.test('custom resources', async (t) => {
   const other = await startTestServer({ etcdClient: etcd.client(), ca: server.ca });
   t.teardown(() => Promise.all([server.stop(), other.stop()]));
   const { admin } = server;
-  const post = (body: object, query = ''): Promise<Answer> => admin.request('POST', path + query, { body });
+  const post = (body: object, query = ''): Promise<RestAnswer> => admin.request('POST', path + query, { body });
 
   await t.test('a definition is established, and every server serves it at once', async (t) => {
     const { status, json } = await admin.request('POST', definitionsPath, { body: cronTabs() });
@@ -176,7 +177,7 @@ void t.test('custom resources', async (t) => {
   });
 
   await t.test('server-side apply merges by the schema and reports conflicts', async (t) => {
-    const apply = (manager: string, spec: object, query = ''): Promise<Answer> =>
+    const apply = (manager: string, spec: object, query = ''): Promise<RestAnswer> =>
       admin.request('PATCH', `${path}/applied?fieldManager=${manager}${query}`, {
         body: cronTab('applied', spec),
         contentType: 'application/apply-patch+yaml',
@@ -191,7 +192,7 @@ void t.test('custom resources', async (t) => {
 
   await t.test('applying a status changes only the status and its manager', async (t) => {
     await post(cronTab('managed', { image: 'x' }));
-    const apply = (manager: string, replicas: number): Promise<Answer> =>
+    const apply = (manager: string, replicas: number): Promise<RestAnswer> =>
       admin.request('PATCH', `${path}/managed/status?fieldManager=${manager}`, {
         body: cronTab('managed', {}, { metadata: { name: 'managed', labels: { a: 'b' } }, status: { replicas } }),
         contentType: 'application/apply-patch+yaml',
@@ -229,7 +230,7 @@ void t.test('custom resources', async (t) => {
     };
     const starting = await startTestServer({ etcdClient, ca: server.ca, waitReady: false });
     t.teardown(() => starting.stop());
-    const get = (): Promise<Answer> => starting.admin.request('GET', `${path}/counted`);
+    const get = (): Promise<RestAnswer> => starting.admin.request('GET', `${path}/counted`);
     const early = await get();
     t.match(early.json, {
       code: 503,
@@ -329,12 +330,13 @@ void t.test('answers of custom resources', async (t) => {
     body: { ...definition, spec: { ...(definition['spec'] as object), versions: [version] } },
   });
   await waitServed(admin, 'crontabs.stable.example.com');
-  const apply = (name: string, spec: string): Promise<Answer> =>
+  const apply = (name: string, spec: string): Promise<RestAnswer> =>
     admin.request('PATCH', `${path}/${name}?fieldManager=m`, {
       contentType: 'application/apply-patch+yaml',
       body: `apiVersion: stable.example.com/v1\nkind: CronTab\nmetadata: {name: ${name}}\nspec:\n${spec}`,
     });
-  const numbers = ({ text }: Answer): string[] => text.match(/[: ,[]-?\d{16,}/g)?.map((found) => found.slice(1)) ?? [];
+  const numbers = ({ text }: RestAnswer): string[] =>
+    text.match(/[: ,[]-?\d{16,}/g)?.map((found) => found.slice(1)) ?? [];
 
   await t.test('a new object has the default of its status, as Flux defines it', async (t) => {
     t.strictSame((await apply('new', '  text: a')).json['status'], { seen: -1 });

@@ -2,12 +2,13 @@
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { cronTabs, definitionsPath } from '../testing/custom-definitions.ts';
-import { startTestServer, type Answer, type TestServer } from '../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../testing/test-server.ts';
+import type { RestAnswer } from '../../client/rest-client.ts';
 
 const namespace = '/api/v1/namespaces/default';
 const isSimulated = /pod default\/hook is simulated/;
 
-async function mustMake({ admin }: TestServer, path: string, body: object): Promise<Answer> {
+async function mustMake({ admin }: TestServer, path: string, body: object): Promise<RestAnswer> {
   const answer = await admin.request('POST', path, { body });
   if (answer.status !== 201) throw new Error(answer.text);
   return answer;
@@ -43,12 +44,12 @@ void t.test('the API server never calls simulated pods', async (t) => {
   const clusterIp = await runHook(server);
   const service = { namespace: 'default', name: 'hook' };
   const configurations = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
-  const tryWebhook = async (clientConfig: object, failurePolicy: string): Promise<Answer> => {
+  const tryWebhook = async (clientConfig: object, failurePolicy: string): Promise<RestAnswer> => {
     const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }];
     const webhook = { name: 'a.example.com', admissionReviewVersions: ['v1'], sideEffects: 'None', rules };
     const webhooks = [{ ...webhook, clientConfig, failurePolicy }];
     await mustMake(server, configurations, { metadata: { name: 'a' }, webhooks });
-    const create = (): Promise<Answer> =>
+    const create = (): Promise<RestAnswer> =>
       admin.request('POST', `${namespace}/configmaps?dryRun=All`, { body: { metadata: { name: 'a' } } });
     if (failurePolicy === 'Fail') await eventually('it counts', async () => (await create()).status !== 201);
     const answer = await create();
@@ -100,7 +101,7 @@ void t.test('the API server never calls simulated pods', async (t) => {
     metadata: { name: 'a' },
     spec: { image: 'i' },
   };
-  const create = (): Promise<Answer> => admin.request('POST', crontabs, { body: object });
+  const create = (): Promise<RestAnswer> => admin.request('POST', crontabs, { body: object });
   await eventually('it is served', async () => [201, 409].includes((await create()).status));
   await eventually('the converter is refused', async () => {
     const { text } = await admin.request('GET', `${crontabs.replace('/v1/', '/v2/')}/a`);

@@ -4,7 +4,7 @@ import { customEntries } from '../custom/custom-entries.ts';
 import { nameConverter } from '../custom/stored-form.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { CustomEntries } from '../registry/catalog.ts';
-import type { TestClient } from './test-server.ts';
+import type { RestClient } from '../../client/rest-client.ts';
 
 export const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
@@ -71,7 +71,7 @@ export function entriesOf(definition: KubeObject): CustomEntries {
 }
 
 /** Waits until the definition is established. */
-export async function waitServed(client: TestClient, name: string): Promise<KubeObject> {
+export async function waitServed(client: RestClient, name: string): Promise<KubeObject> {
   let definition: KubeObject = {};
   await eventually(`${name} is established`, async () => {
     definition = (await client.request('GET', `${definitionsPath}/${name}`)).json;

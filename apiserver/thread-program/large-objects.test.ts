@@ -4,7 +4,8 @@ import { decodeObject } from '../../api/codec/protobuf.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 import { mostCalled } from '../testing/most-called.ts';
-import { startTestServer, type Answer, type TestClient } from '../testing/test-server.ts';
+import { startTestServer } from '../testing/test-server.ts';
+import type { RestAnswer, RestClient } from '../../client/rest-client.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
@@ -80,7 +81,7 @@ function configMap(name: string, data: Record<string, string>): object {
 const padding = ' '.repeat(100_000);
 
 /** Everything but what no two writes have in common. */
-function answerOf({ status, headers, text }: Answer): object {
+function answerOf({ status, headers, text }: RestAnswer): object {
   const own = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:]+Z/g;
   return { status, warning: headers.get('warning'), text: text.replaceAll(own, '…') };
 }
@@ -90,7 +91,7 @@ void t.test('bodies get the same answer from the other thread', async (t) => {
   t.teardown(() => server.stop());
   const { admin } = server;
   await admin.request('POST', configMaps, { body: configMap('known', { a: '1' }) });
-  const send = (client: TestClient, [, method, path, body, contentType]: Row, space: string): Promise<Answer> =>
+  const send = (client: RestClient, [, method, path, body, contentType]: Row, space: string): Promise<RestAnswer> =>
     client.request(method, `${path}${path.includes('?') ? '&' : '?'}dryRun=All`, {
       body: (typeof body === 'string' ? body : JSON.stringify(body)) + space,
       ...(contentType !== undefined && { contentType }),

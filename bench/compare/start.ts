@@ -2,14 +2,12 @@
  * `npm run bench -- [NAME] [FLAGS]` runs a benchmark, by default that of the store.
  * The top of each file lists its flags.
  */
-import { fileURLToPath } from 'node:url';
 
 const benchmarks: Readonly<Record<string, string>> = {
   store: 'store/bench.ts',
   'store-size': 'store/store-size.ts',
   profile: 'profile/profile.ts',
   failover: 'store/failover.ts',
-  'failover-api': 'cluster/failover-api.ts',
   steadiness: 'store/store-steadiness.ts',
   'event-loop': 'cluster/cluster-steadiness.ts',
   api: 'api/api.ts',
@@ -18,18 +16,13 @@ const benchmarks: Readonly<Record<string, string>> = {
   size: 'cluster/size.ts',
   start: 'cluster/start.ts',
   idle: 'cluster/idle.ts',
-  library: 'cluster/library.ts',
-  envtest: 'envtest/envtest.ts',
-  node: 'node/node.ts',
-  network: 'node/network.ts',
-  dashboard: 'dashboard/dashboard.ts',
+  machines: 'cluster/between-machines.ts',
 };
 
+process.env['KUORUM_BENCH'] = ['npm run bench --', ...process.argv.slice(2)].join(' ');
 const isNamed = process.argv[2]?.startsWith('-') === false;
 const [name = 'store'] = isNamed ? process.argv.splice(2, 1) : [];
 const file = benchmarks[name];
 if (file === undefined)
   throw new Error(`there is no benchmark "${name}". Choose one of ${Object.keys(benchmarks).join(', ')}`);
-// some benchmarks run themselves again, in a network namespace
-process.argv[1] = fileURLToPath(new URL(file, import.meta.url));
-await import(process.argv[1]);
+await import(`./${file}`);

@@ -1,6 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { getPriority } from 'node:os';
-
 export interface Summary {
   readonly min: number;
   readonly median: number;
@@ -9,7 +6,7 @@ export interface Summary {
 }
 
 /** `values` must ascend. */
-export const percentile = (values: readonly number[], share: number): number =>
+const percentile = (values: readonly number[], share: number): number =>
   values[Math.min(values.length - 1, Math.floor(values.length * share))] ?? NaN;
 
 /** Summarizes times in rounded milliseconds. */
@@ -22,12 +19,3 @@ export function summaryOf(values: readonly number[]): Summary {
 /** Returns NaN without values. */
 export const median = (values: readonly number[]): number =>
   [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
-
-/**
- * Returns the scheduling class of this run. On a busy machine, `chrt -r 1` before the command gives
- * its processes priority, so that other work does not change the figures.
- */
-export function scheduling(): string {
-  const policy = /^policy\s*:\s*(\d+)/m.exec(readFileSync('/proc/self/sched', 'utf8'))?.[1];
-  return policy === '0' ? `nice ${getPriority()}` : 'real-time (chrt -r 1)';
-}

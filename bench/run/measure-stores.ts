@@ -1,9 +1,10 @@
+import { rateFor } from '../load/measure.ts';
 import { sideName } from '../report/bench-result.ts';
 import type { Side } from '../report/bench-result.ts';
 import { StoreProcesses } from '../targets/store-processes.ts';
 import type { Peer } from '../targets/store-processes.ts';
 import { targetOf } from '../targets/store-target.ts';
-import { killLeader } from '../workloads/kill-leader.ts';
+import { failLeader } from '../workloads/kill-leader.ts';
 import type { StoreWorkload } from '../workloads/store-workloads.ts';
 import type { BenchRun } from './bench-run.ts';
 import { measureTemporary } from './measure-temporary.ts';
@@ -17,6 +18,8 @@ export interface OwnStores {
   readonly killsLeader?: boolean | undefined;
 }
 
+const kill = { fault: 'kill', perSecond: 1000, afterMs: 1500, durationMs: 5000 } as const;
+
 /** Kills the leader of each store that has followers, at one rate that the slowest of them sustains. */
 async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readonly StoreProcesses[]): Promise<void> {
   const chosen = sides.filter(({ replicas }) => replicas! > 1);
@@ -24,9 +27,12 @@ async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readon
     const puts = run.measurements.find((one) => sideName(one) === sideName(side) && !one.isCold);
     return puts?.perSecond ?? Infinity;
   });
+  // these puts go through the followers, which costs more
+  const perSecond = rateFor(kill.perSecond, Math.min(...highest) / 2);
+  const { signal, progress } = run.settings;
   for (const side of chosen) {
-    run.settings.progress(`killing the leader under load: ${sideName(side)}`);
-    const failover = await killLeader(groups[sides.indexOf(side)]!, Math.min(...highest), run.settings.signal);
+    progress(`killing the leader under load: ${sideName(side)}`);
+    const { failover } = await failLeader(groups[sides.indexOf(side)]!, { ...kill, perSecond, signal });
     run.failovers.push({ ...side, ...failover });
   }
 }

@@ -35,6 +35,7 @@ export interface Throttle {
 /** A server that asks for a longer pause, or for more pauses for one request, has refused it. */
 const pauseSecondsMax = 30;
 const pausesMax = 10;
+const creating = { method: 'POST', contentType: 'application/json' };
 
 interface Refusal {
   readonly statusCode: number;
@@ -61,15 +62,13 @@ export class ApiCaller {
     setMaxListeners(0, this.#closing.signal);
   }
 
-  /**
-   * Sends a GET, or with a body a POST, and reads the whole answer. Rejects with the server's message if it refuses.
-   */
-  async send(path: string, body?: string): Promise<void> {
+  /** Sends a GET, or a write with a body, and reads the whole answer. Rejects with the message of a refusal. */
+  async send(path: string, body?: string, write = creating): Promise<void> {
     const throttle = this.#throttle;
     for (let pauses = 0; ; pauses++) {
       while (throttle.untilMs > systemClock.monotonicMs())
         await sleep(Math.ceil(throttle.untilMs - systemClock.monotonicMs()), systemClock, this.#closing.signal);
-      const refusal = await this.#sendOnce(path, body);
+      const refusal = await this.#sendOnce(path, body, write);
       if (refusal === undefined) return;
       const { statusCode, pauseSeconds, message } = refusal;
       if (statusCode !== 429 || pauseSeconds > pauseSecondsMax || pauses === pausesMax)
@@ -79,12 +78,12 @@ export class ApiCaller {
     }
   }
 
-  async #sendOnce(path: string, body: string | undefined): Promise<Refusal | undefined> {
+  async #sendOnce(path: string, body: string | undefined, write: typeof creating): Promise<Refusal | undefined> {
     const headers = { ...this.#identity(), accept: 'application/json', 'user-agent': 'kuorum-bench' };
     const { credentials } = this.#config;
     if (credentials !== undefined) Object.assign(headers, { authorization: `Bearer ${await credentials.token()}` });
-    if (body !== undefined) Object.assign(headers, { 'content-type': 'application/json' });
-    const method = body === undefined ? 'GET' : 'POST';
+    if (body !== undefined) Object.assign(headers, { 'content-type': write.contentType });
+    const method = body === undefined ? 'GET' : write.method;
     const request = { method, path: this.#server.basePath + path, headers, body, signal: this.#closing.signal };
     const { statusCode, headers: answered, body: parts } = await this.#server.send(request, false);
     let refusal = '';

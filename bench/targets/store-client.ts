@@ -1,6 +1,6 @@
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
-import { etcd } from '../../store/etcd/machine/command.ts';
+import { methodOf } from '../../store/etcd/client/call-etcd.ts';
 import { callBlock } from '../../wire/grpc/frames/call-head.ts';
 import { ClientConnection } from '../../wire/grpc/frames/client-connection.ts';
 import { openSocket } from '../../wire/grpc/frames/client-socket.ts';
@@ -8,7 +8,7 @@ import type { StreamListener } from '../../wire/grpc/in-process.ts';
 import { pemTls } from '../../wire/grpc/tls.ts';
 import type { ClientTls } from '../../wire/grpc/tls.ts';
 import type { PutRequest, PutResponse, StatusResponse, TxnRequest, TxnResponse } from '../../wire/proto/etcd-types.ts';
-import type { Loose, ProtoMethod } from '../../wire/proto/load.ts';
+import type { Loose } from '../../wire/proto/load.ts';
 
 /** A client's credentials. */
 export interface StoreAccess {
@@ -22,9 +22,6 @@ export type Answered = (error: Error | undefined, answer?: Uint8Array) => void;
 
 const statusTimeoutMs = 1000;
 const callTimeoutMs = 30_000;
-
-/** `name` is `KV/Put`, for example. */
-export const methodOf = (name: string): ProtoMethod => etcd.methods.get(`/etcdserverpb.${name}`)!;
 
 class Answer implements StreamListener {
   readonly #answered: Answered;
@@ -43,7 +40,7 @@ class Answer implements StreamListener {
   }
 }
 
-/** One connection to a member, without retries. It opens another after a loss. */
+/** The generator's connection to a member. It never retries, and opens another connection after a loss. */
 export class StoreClient {
   readonly url: string;
   readonly #user: StoreAccess['user'];

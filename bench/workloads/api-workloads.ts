@@ -16,7 +16,7 @@ const phaseCreatesMax = 5000;
 const phasePodsMax = 12;
 const podTimeoutMs = 45_000;
 
-const configMapsPath = ({ namespace }: ApiTarget): string => `/api/v1/namespaces/${namespace}/configmaps`;
+export const configMapsPath = ({ namespace }: ApiTarget): string => `/api/v1/namespaces/${namespace}/configmaps`;
 const configMap = (name: string): string =>
   JSON.stringify({
     apiVersion: 'v1',
@@ -26,7 +26,7 @@ const configMap = (name: string): string =>
   });
 
 /** Opens connections, and lets `request` use them in turn. */
-async function session(
+export async function session(
   target: ApiTarget,
   request: (caller: ApiCaller, number: number) => Promise<void>,
 ): Promise<Session> {
@@ -42,16 +42,17 @@ const creates = (name: string) => (target: ApiTarget) =>
   session(target, (caller, number) => caller.send(configMapsPath(target), configMap(`${name}-${number}`)));
 
 /** Creates `count` ConfigMaps whose names begin with `name`, and then reads `pathEnd` again and again. */
-const reads = (name: string, count: number, pathEnd: string) => async (target: ApiTarget, signal?: AbortSignal) => {
-  const filling = await creates(name)(target);
-  try {
-    await repeat(filling.call, count, 16, signal);
-  } finally {
-    await filling.close();
-  }
-  const path = configMapsPath(target) + pathEnd;
-  return session(target, (caller) => caller.send(path));
-};
+export const reads =
+  (name: string, count: number, pathEnd: string) => async (target: ApiTarget, signal?: AbortSignal) => {
+    const filling = await creates(name)(target);
+    try {
+      await repeat(filling.call, count, 16, signal);
+    } finally {
+      await filling.close();
+    }
+    const path = configMapsPath(target) + pathEnd;
+    return session(target, (caller) => caller.send(path));
+  };
 
 /** It satisfies the Pod Security level `restricted`. */
 const podOf = (name: string, image: string): Pod => ({

@@ -1,9 +1,10 @@
-import { systemClock } from '../../base/clock.ts';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { nameSuffix } from '../../base/random.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { generate, numbered } from '../load/generate.ts';
-import { rateFor, rounded } from '../load/measure.ts';
+import { rounded } from '../load/measure.ts';
 import type { StoreClient } from '../targets/store-client.ts';
-import type { StoreProcesses } from '../targets/store-processes.ts';
+import type { StoreMember, StoreProcesses } from '../targets/store-processes.ts';
 import { keysBelow } from '../targets/store-target.ts';
 
 export interface Failover {
@@ -22,50 +23,71 @@ export interface Failover {
   readonly rates: readonly number[];
 }
 
-const wantedRate = 1000;
-const killAfterMs = 1500;
-const durationMs = 5000;
 const putTimeoutMs = 5000;
 const outageMsMax = 60_000;
 const bucketMs = 100;
-const prefix = '/kuorum-bench/failover/';
+const diskHangMs = 4000;
+
+/** Each begins a fault, and resolves with the action that ends it. */
+export const leaderFaults = {
+  kill: (group, leader) => group.signal(leader, 'SIGKILL').then(() => () => group.restart(leader)),
+  stop: (group, leader) => group.signal(leader, 'SIGTERM').then(() => () => group.restart(leader)),
+  pause(_, { process }) {
+    process.kill('SIGSTOP');
+    return Promise.resolve(() => process.kill('SIGCONT'));
+  },
+  disk: (group, leader) =>
+    group.arm(leader, 'walBeforeSync', `1*sleep(${diskHangMs})`).then(() => () => sleep(diskHangMs)),
+} satisfies Record<string, (group: StoreProcesses, leader: StoreMember) => Promise<() => unknown>>;
+export type LeaderFault = keyof typeof leaderFaults;
+
+interface Schedule {
+  readonly fault: LeaderFault;
+  readonly perSecond: number;
+  /** the start of the fault */
+  readonly afterMs: number;
+  /** the load lasts this long, and further until a write succeeds */
+  readonly durationMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
 
 /** Returns the numbers of the puts whose key and value a member has. */
-async function storedAt(client: StoreClient): Promise<Set<string>> {
+async function storedAt(client: StoreClient, prefix: string): Promise<Set<string>> {
   const { kvs } = await client.call<RangeResponse>('KV/Range', keysBelow(prefix));
   const pairs = kvs.map(({ key, value }) => [key, value].map((bytes) => Buffer.from(bytes).toString()));
   return new Set(pairs.flatMap(([key, value = '']) => (key === prefix + value ? [value] : [])));
 }
 
 /**
- * Puts new keys at a fixed rate through the followers, kills the leader, and then looks for each acknowledged key in
- * each member. `highestRate` is that of puts through the leader, in the slowest of the compared stores.
+ * Puts new keys at a fixed rate through the followers, lets the leader fail, and then looks for each acknowledged key
+ * in each member. `longestGapMs` is the longest time between two acknowledgements.
  */
-export async function killLeader(
+export async function failLeader(
   group: StoreProcesses,
-  highestRate: number,
-  signal: AbortSignal | undefined,
-): Promise<Failover> {
-  const perSecond = rateFor(wantedRate, highestRate / 2);
+  { fault, perSecond, afterMs, durationMs, signal }: Schedule,
+): Promise<{ failover: Failover; longestGapMs: number }> {
+  const prefix = `/kuorum-bench/failover/${nameSuffix(8)}/`;
   const leader = await group.healthy();
   const survivors = group.members.filter((member) => member !== leader);
   const acknowledged: string[] = [];
+  const endsMs: number[] = [];
   const rates = Array.from({ length: durationMs / bucketMs }, () => 0);
   let beginMs = Infinity;
   let killedMs = Infinity;
   let resumedMs = Infinity;
   let failed = 0;
-  let killed: Promise<void> | undefined;
+  let begun: Promise<() => unknown> | undefined;
   const call = numbered(async (number) => {
     const startedMs = systemClock.monotonicMs();
     beginMs = Math.min(beginMs, startedMs);
-    if (number === Math.floor((killAfterMs * perSecond) / 1000)) {
+    if (number === Math.floor((afterMs * perSecond) / 1000)) {
       killedMs = startedMs;
-      killed = group.signal(leader, 'SIGKILL');
+      begun = leaderFaults[fault](group, leader);
     }
     const put = { key: Buffer.from(`${prefix}${number}`), value: Buffer.from(`${number}`) };
     await survivors[number % survivors.length]!.client.put(put, putTimeoutMs);
     acknowledged.push(`${number}`);
+    endsMs.push(systemClock.monotonicMs());
     if (startedMs >= killedMs) resumedMs = Math.min(resumedMs, systemClock.monotonicMs());
   });
   const onEnd = (_: number, endMs: number, error: Error | undefined): void => {
@@ -77,11 +99,11 @@ export async function killLeader(
   // on a slow machine the outage may last longer than the picture
   const isOut = (): boolean => resumedMs === Infinity && systemClock.monotonicMs() - killedMs < outageMsMax;
   while (isOut()) await generate(call, { perSecond: 10 }, { durationMs: 500, signal, onEnd });
-  await killed;
-  group.restart(leader);
+  const endFault = await begun;
+  await endFault?.();
   await group.healthy();
-  const stored = await Promise.all(group.members.map(({ client }) => storedAt(client)));
-  return {
+  const stored = await Promise.all(group.members.map(({ client }) => storedAt(client, prefix)));
+  const failover = {
     perSecond,
     killedAtMs: Math.round(killedMs - beginMs),
     outageMs: resumedMs === Infinity ? undefined : rounded(resumedMs - killedMs),
@@ -91,4 +113,5 @@ export async function killLeader(
     bucketMs,
     rates,
   };
+  return { failover, longestGapMs: endsMs.reduce((most, end, i) => Math.max(most, end - (endsMs[i - 1] ?? end)), 0) };
 }

@@ -4,7 +4,7 @@
  */
 import type { RangeResponse, TxnResponse, WatchResponse } from '../../wire/proto/etcd-types.ts';
 import type { Call, Done } from '../load/generate.ts';
-import { methodOf } from '../targets/store-client.ts';
+import { methodOf } from '../../store/etcd/client/call-etcd.ts';
 import type { StoreClient } from '../targets/store-client.ts';
 import { keysBelow } from '../targets/store-target.ts';
 

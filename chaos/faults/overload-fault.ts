@@ -5,7 +5,7 @@ import type { GrpcClient } from '../../wire/grpc/frames/grpc-client.ts';
 import { callEtcd } from '../../store/etcd/client/call-etcd.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import { bytesOf } from '../../check/wire.ts';
-import { KubeRest } from '../load/kube-rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 import { NotNowError } from './injector.ts';
 import type { Inject } from './injector.ts';
 
@@ -95,8 +95,10 @@ export const overload: Inject = async ({ cluster, victims, planned }) => {
       ),
     ),
     times(kubeClients, async () => {
-      const rest = new KubeRest(cluster.layout.kubeconfig);
-      await repeat(() => rest.statusOf('/apis/rbac.authorization.k8s.io/v1/clusterroles', floodTimeoutMs));
+      const rest = RestClient.of(cluster.layout.kubeconfig);
+      await repeat(() =>
+        rest.request('GET', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { timeoutMs: floodTimeoutMs }),
+      );
       await rest.close();
     }),
   ]);

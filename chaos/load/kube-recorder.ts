@@ -1,7 +1,7 @@
 import { sleep } from '../../base/clock.ts';
 import type { KubeHistory, KubeIncrement, KubeRead, KubeWatchLog, KubeWrite } from './kube-history.ts';
 import type { Activity } from './activity.ts';
-import type { KubeAnswer, KubeRest } from './kube-rest.ts';
+import type { RestAnswer, RestClient } from '../../client/rest-client.ts';
 
 export const namespace = 'chaos';
 export const collection = `/api/v1/namespaces/${namespace}/configmaps`;
@@ -58,16 +58,16 @@ export class KubeRecorder {
 
   /** Sends a request and counts it. Undefined if there is no answer, or one that leaves the outcome open (5xx). */
   async ask(
-    rest: KubeRest,
+    rest: RestClient,
     method: 'GET' | 'POST' | 'PUT' | 'DELETE',
     path: string,
     body?: object,
-  ): Promise<KubeAnswer | undefined> {
+  ): Promise<RestAnswer | undefined> {
     const startMs = this.activity.nowMs();
-    let answer: KubeAnswer | undefined;
+    let answer: RestAnswer | undefined;
     let reason = '';
     try {
-      answer = await rest.request(method, path, body, callTimeoutMs);
+      answer = await rest.request(method, path, { body, timeoutMs: callTimeoutMs });
       if (answer.status >= 500 || answer.status === 429) {
         reason = `${answer.status} ${(answer.json as { message?: string }).message ?? ''}`;
         answer = undefined;
@@ -81,7 +81,7 @@ export class KubeRecorder {
   }
 
   /** Reads one object consistently. Undefined if there is no answer, null if there is no such object. */
-  async get(rest: KubeRest, object: string): Promise<ConfigMapView | null | undefined> {
+  async get(rest: RestClient, object: string): Promise<ConfigMapView | null | undefined> {
     const startMs = this.activity.nowMs();
     const answer = await this.ask(rest, 'GET', `${collection}/${object}`);
     if (answer === undefined || (answer.status !== 200 && answer.status !== 404)) return undefined;
@@ -93,7 +93,7 @@ export class KubeRecorder {
   }
 
   /** Lists consistently, which counts as a read of each of `names`. Returns false without an answer. */
-  async list(rest: KubeRest, names: Iterable<string>): Promise<boolean> {
+  async list(rest: RestClient, names: Iterable<string>): Promise<boolean> {
     const wanted = [...names];
     const startMs = this.activity.nowMs();
     const answer = await this.ask(rest, 'GET', collection);
@@ -121,7 +121,7 @@ export class KubeRecorder {
   }
 }
 
-export function outcomeOf(answer: KubeAnswer | undefined): KubeOutcome {
+export function outcomeOf(answer: RestAnswer | undefined): KubeOutcome {
   if (answer === undefined) return 'unknown';
   return answer.status >= 200 && answer.status < 300 ? 'ok' : 'refused';
 }

@@ -1,7 +1,7 @@
 import { sleep } from '../../base/clock.ts';
 import type { KubeEvent } from './kube-history.ts';
 import { collection, viewOf } from './kube-recorder.ts';
-import { KubeRest, KubeStatusError } from './kube-rest.ts';
+import { RestClient, WatchRefusal } from '../../client/rest-client.ts';
 import type { KubeLoadClient, KubeLoadContext } from './kube-writers.ts';
 
 interface WireEvent {
@@ -10,6 +10,7 @@ interface WireEvent {
 }
 
 const reopenAfterMs = 100;
+const watchStartMs = 5000;
 const goneStatus = 410;
 /** Watches reconnect after this time, as clients do, and because a paused server never closes a connection. */
 const connectionSeconds = 4;
@@ -17,7 +18,7 @@ const connectionSeconds = 4;
 /** Watches all ConfigMaps. If its connection ends, it continues at the same version. */
 export class KubeWatcher implements KubeLoadClient {
   readonly #context: KubeLoadContext;
-  readonly #rest: KubeRest;
+  readonly #rest: RestClient;
   readonly #name: string;
   readonly #events: KubeEvent[] = [];
   readonly #gaps: [number, number][] = [];
@@ -29,7 +30,7 @@ export class KubeWatcher implements KubeLoadClient {
   constructor(context: KubeLoadContext, name: string, startVersion: number) {
     this.#context = context;
     this.#name = name;
-    this.#rest = new KubeRest(context.kubeconfig);
+    this.#rest = RestClient.of(context.kubeconfig);
     this.#startVersion = startVersion;
     this.#version = startVersion;
   }
@@ -45,7 +46,7 @@ export class KubeWatcher implements KubeLoadClient {
       try {
         await this.#connection();
       } catch (error) {
-        if (error instanceof KubeStatusError && error.status === goneStatus) await this.#relist();
+        if (error instanceof WatchRefusal && error.status === goneStatus) await this.#relist();
         else if (!this.#stopped) await sleep(reopenAfterMs);
       }
     }
@@ -65,8 +66,10 @@ export class KubeWatcher implements KubeLoadClient {
     const timer = setTimeout(() => this.#abort.abort(), connectionSeconds * 1500);
     const query = `watch=1&allowWatchBookmarks=true&timeoutSeconds=${connectionSeconds}&resourceVersion=${this.#version}`;
     try {
-      for await (const event of this.#rest.watch(`${collection}?${query}`, this.#abort.signal)) {
-        this.#take(event as WireEvent);
+      for await (const event of this.#rest.watch(`${collection}?${query}`, this.#abort.signal, {
+        timeoutMs: watchStartMs,
+      })) {
+        this.#take(event);
       }
     } finally {
       clearTimeout(timer);
@@ -74,7 +77,7 @@ export class KubeWatcher implements KubeLoadClient {
   }
 
   #take({ type, object }: WireEvent): void {
-    if (type === 'ERROR') throw new KubeStatusError(object.code ?? 0, object.message ?? '');
+    if (type === 'ERROR') throw new WatchRefusal(object.code ?? 0, object.message ?? '');
     const version = Number(object.metadata?.resourceVersion ?? 0);
     if (type === 'BOOKMARK') {
       this.#version = Math.max(this.#version, version);

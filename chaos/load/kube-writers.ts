@@ -3,7 +3,7 @@ import { pause } from '../waits.ts';
 import type { KubeWrite } from './kube-history.ts';
 import { collection, configMap, outcomeOf, viewOf } from './kube-recorder.ts';
 import type { ConfigMapView, KubeRecorder } from './kube-recorder.ts';
-import { KubeRest } from './kube-rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 export interface KubeLoadContext {
   readonly recorder: KubeRecorder;
@@ -34,7 +34,7 @@ interface Owned {
 /** Creates, updates and deletes its own objects. Each write requires the version on which it is based. */
 export class ObjectWriter implements KubeLoadClient {
   readonly #context: KubeLoadContext;
-  readonly #rest: KubeRest;
+  readonly #rest: RestClient;
   readonly #writer: number;
   readonly #objects: Owned[] = [];
   #names = 0;
@@ -43,7 +43,7 @@ export class ObjectWriter implements KubeLoadClient {
   constructor(context: KubeLoadContext, writer: number) {
     this.#context = context;
     this.#writer = writer;
-    this.#rest = new KubeRest(context.kubeconfig);
+    this.#rest = RestClient.of(context.kubeconfig);
     for (let i = 0; i < objectsPerWriter; i++) this.#objects.push(this.#newObject());
   }
 
@@ -132,13 +132,13 @@ export class ObjectWriter implements KubeLoadClient {
 /** Increments shared counters. Each write requires the version of the read before it. */
 export class CounterClient implements KubeLoadClient {
   readonly #context: KubeLoadContext;
-  readonly #rest: KubeRest;
+  readonly #rest: RestClient;
   readonly #counters: readonly string[];
   #stopped = false;
 
   constructor(context: KubeLoadContext, counters: readonly string[]) {
     this.#context = context;
-    this.#rest = new KubeRest(context.kubeconfig);
+    this.#rest = RestClient.of(context.kubeconfig);
     this.#counters = counters;
   }
 
@@ -167,12 +167,12 @@ export class CounterClient implements KubeLoadClient {
 /** Lists all objects from time to time. */
 export class Lister implements KubeLoadClient {
   readonly #context: KubeLoadContext;
-  readonly #rest: KubeRest;
+  readonly #rest: RestClient;
   #stopped = false;
 
   constructor(context: KubeLoadContext) {
     this.#context = context;
-    this.#rest = new KubeRest(context.kubeconfig);
+    this.#rest = RestClient.of(context.kubeconfig);
   }
 
   async run(): Promise<void> {

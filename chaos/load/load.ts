@@ -8,7 +8,7 @@ import { AuthLoadClient, enableAuth } from './auth-load.ts';
 import { prefix } from './draw-request.ts';
 import { EtcdLoadClient } from './etcd-load.ts';
 import { collection, configMap, KubeRecorder, namespace, viewOf } from './kube-recorder.ts';
-import { KubeRest } from './kube-rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 import { KubeWatcher } from './kube-watcher.ts';
 import { CounterClient, Lister, ObjectWriter } from './kube-writers.ts';
 import type { KubeLoadClient, KubeLoadContext } from './kube-writers.ts';
@@ -100,12 +100,12 @@ export class Load {
 
   /** Returns the version at which watches begin. */
   async #prepareKube(): Promise<number> {
-    const rest = new KubeRest(this.#options.cluster.layout.kubeconfig);
+    const rest = RestClient.of(this.#options.cluster.layout.kubeconfig);
     const deadline = performance.now() + settleMs;
     const must = async (path: string, body: object): Promise<unknown> => {
       for (;;) {
         try {
-          const { status, json } = await rest.request('POST', path, body, prepareTimeoutMs);
+          const { status, json } = await rest.request('POST', path, { body, timeoutMs: prepareTimeoutMs });
           if (status === 201 || status === 409) return json;
           throw new Error(`${path}: ${status} ${JSON.stringify(json)}`);
         } catch (error) {
@@ -116,7 +116,7 @@ export class Load {
     };
     await must('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
     for (const counter of counters) await must(collection, configMap(counter, 0));
-    const { json } = await rest.request('GET', collection, undefined, prepareTimeoutMs);
+    const { json } = await rest.request('GET', collection, { timeoutMs: prepareTimeoutMs });
     await rest.close();
     return Number((json as { metadata?: { resourceVersion?: string } }).metadata?.resourceVersion ?? 0);
   }
@@ -183,7 +183,7 @@ export class Load {
   }
 
   async #finishKube(): Promise<string[]> {
-    const rest = new KubeRest(this.#options.cluster.layout.kubeconfig);
+    const rest = RestClient.of(this.#options.cluster.layout.kubeconfig);
     const deadline = performance.now() + settleMs;
     const isOver = (): boolean => performance.now() > deadline;
     const problems: string[] = [];

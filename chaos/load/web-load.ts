@@ -7,7 +7,7 @@ import { daemonSets, deployments, nodes, pods, services } from '../../client/res
 import type { KubeClient } from '../../client/types.ts';
 import { until } from '../waits.ts';
 import { holdConnections } from './hold-connections.ts';
-import { KubeRest } from './kube-rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 const namespace = 'default';
 const labels = { app: 'chaos-web' };
@@ -88,11 +88,11 @@ const service: Service = { metadata, spec: { selector: labels, ports: [{ port: 8
 /** A Deployment of real containers with a Service, which must answer while any one node fails. */
 export class WebLoad {
   readonly #client: KubeClient;
-  readonly #rest: KubeRest;
+  readonly #rest: RestClient;
 
   private constructor(kubeconfig: string) {
     this.#client = createKubeClient({ ...loadKubeconfig(kubeconfig), userAgent: 'kuorum-chaos' });
-    this.#rest = new KubeRest(kubeconfig);
+    this.#rest = RestClient.of(kubeconfig);
   }
 
   static async start(kubeconfig: string): Promise<WebLoad> {
@@ -118,8 +118,8 @@ export class WebLoad {
 
   async answers(): Promise<boolean> {
     const path = `/api/v1/namespaces/${namespace}/services/chaos-web:80/proxy/`;
-    return this.#rest.statusOf(path, answerMs).then(
-      (status) => status === 200,
+    return this.#rest.request('GET', path, { timeoutMs: answerMs }).then(
+      ({ status }) => status === 200,
       () => false,
     );
   }
@@ -157,7 +157,7 @@ export class WebLoad {
       const { items } = await this.#client.resource(pods).list({ namespace, labelSelector: 'app=chaos-client' });
       const waits = items.map(async ({ metadata: its }) => {
         const path = `/api/v1/namespaces/${namespace}/pods/${its?.name}:8080/proxy/`;
-        return Number((await this.#rest.request('GET', path, undefined, answerMs)).json);
+        return Number((await this.#rest.request('GET', path, { timeoutMs: answerMs })).text);
       });
       return items.length > 0 && (await Promise.all(waits)).every((waitMs) => waitMs < waitMsMax);
     };

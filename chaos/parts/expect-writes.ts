@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { nameSuffix } from '../../base/random.ts';
-import { KubeRest } from '../load/kube-rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 import { checkOf } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
 import type { WritesExpectation } from '../scenario/scenario.ts';
@@ -15,7 +15,7 @@ const firstWriteMs = 30_000;
 
 /** Keeps updating a ConfigMap of its own, and measures the pauses between the writes that succeed. */
 export async function expectWrites(run: Run, { writesResumeWithinMs, place }: WritesExpectation): Promise<Part> {
-  const rest = new KubeRest(run.cluster.layout.kubeconfig);
+  const rest = RestClient.of(run.cluster.layout.kubeconfig);
   const name = `kuorum-chaos-${nameSuffix(5)}`;
   const closing = new AbortController();
   /** by the monotonic clock, each with the last error before it */
@@ -24,8 +24,8 @@ export async function expectWrites(run: Run, { writesResumeWithinMs, place }: Wr
   let count = 0;
   const write = async (): Promise<void> => {
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { count: String(++count) } };
-    let answer = await rest.request('PUT', `${collection}/${name}`, body, timeoutMs);
-    if (answer.status === 404) answer = await rest.request('POST', collection, body, timeoutMs);
+    let answer = await rest.request('PUT', `${collection}/${name}`, { body, timeoutMs });
+    if (answer.status === 404) answer = await rest.request('POST', collection, { body, timeoutMs });
     if (answer.status >= 300) throw new Error(`${answer.status} ${(answer.json as { message?: string }).message}`);
     writes.push({ atMs: systemClock.monotonicMs(), error });
     error = undefined;
@@ -37,7 +37,7 @@ export async function expectWrites(run: Run, { writesResumeWithinMs, place }: Wr
   const close = async (): Promise<void> => {
     closing.abort();
     await writing;
-    await rest.request('DELETE', `${collection}/${name}`, undefined, timeoutMs);
+    await rest.request('DELETE', `${collection}/${name}`, { timeoutMs });
     await rest.close();
   };
   if (!(await until(() => writes.length > 0, firstWriteMs))) {

@@ -38,11 +38,11 @@ void t.test('clients that never repeat a write lose none, and do not hold up the
     const backends = [stopping, staying].map(({ port }) => ({ port, isPaused: () => false }));
     const options = { host: '127.0.0.1', port: 0, backends: () => backends, ca: ca.cert, log: silentLog };
     const balancer = await startBalancer(options);
-    let isOver = false;
+    const stopped = new AbortController();
     const write = async (): Promise<void> => {
       await sleep(random.next() * 30);
       const client = createKubeClient({ servers: [`https://127.0.0.1:${balancer.port}`], ca: ca.cert, token: 'any' });
-      while (!isOver) {
+      while (!stopped.signal.aborted) {
         const created = client.resource(configMaps).create({ metadata: { name: 'a' } }, 'default');
         await created.catch((error: Error) => failures.push(`round ${round}: ${error.message}`));
         await sleep(random.next() * 3);
@@ -51,7 +51,7 @@ void t.test('clients that never repeat a write lose none, and do not hold up the
     };
     const writers = Array.from({ length: 6 }, write);
     await sleep(random.next() * 60);
-    await within(stopping.close(graceMs), 'the stop', 30_000).finally(() => (isOver = true));
+    await within(stopping.close(graceMs), 'the stop', 30_000).finally(() => stopped.abort());
     await Promise.all(writers);
     await balancer.stop();
   }

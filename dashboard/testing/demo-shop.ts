@@ -1,15 +1,15 @@
 /**
  * A shop with several programs, some of them broken. It only needs an API server: the objects come with their status.
  */
-import type { TestClient } from '../../apiserver/testing/test-server.ts';
 import type { KubeObject } from '../../client/types.ts';
+import type { RestClient } from '../../client/rest-client.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 const agoText = (seconds: number): string => `${new Date(Date.now() - seconds * 1000).toISOString().slice(0, 19)}Z`;
 
 /** Creates an object, and sets its status if there is one. */
-async function create(admin: TestClient, path: string, object: Fields & { status?: Fields }): Promise<KubeObject> {
+async function create(admin: RestClient, path: string, object: Fields & { status?: Fields }): Promise<KubeObject> {
   const made = await admin.request('POST', path, { body: object });
   if (made.status !== 201) throw new Error(`${path}: ${made.text}`);
   if (object.status === undefined) return made.json;
@@ -109,7 +109,7 @@ const owner = (kind: string, { metadata }: KubeObject): Fields => ({
 const suffix = (n: number): string => (0x9e3779b1 * (n + 7)).toString(36).replace('.', '').slice(-5);
 
 /** Creates a Deployment with its ReplicaSet and pods, as the controllers would. */
-export async function createWorkload(admin: TestClient, workload: Workload): Promise<void> {
+export async function createWorkload(admin: RestClient, workload: Workload): Promise<void> {
   const { namespace, name, image, pods, container = {} } = workload;
   const labels = { app: name };
   const template = {
@@ -162,7 +162,7 @@ export async function createWorkload(admin: TestClient, workload: Workload): Pro
   }
 }
 
-async function createNodes(admin: TestClient): Promise<void> {
+async function createNodes(admin: RestClient): Promise<void> {
   for (const i of [1, 2, 3]) {
     const room = { cpu: '4', memory: '8Gi', pods: '110', 'ephemeral-storage': '40Gi' };
     await create(admin, '/api/v1/nodes', {
@@ -192,14 +192,14 @@ async function createNodes(admin: TestClient): Promise<void> {
   }
 }
 
-export async function createNamespace(admin: TestClient, name: string): Promise<void> {
+export async function createNamespace(admin: RestClient, name: string): Promise<void> {
   await create(admin, '/api/v1/namespaces', { metadata: { name } });
   await create(admin, `/api/v1/namespaces/${name}/serviceaccounts`, { metadata: { name: 'default' } });
 }
 
 /** Adds an event about a pod of the workload. */
 export async function addEvent(
-  admin: TestClient,
+  admin: RestClient,
   {
     namespace,
     app,
@@ -225,7 +225,7 @@ export async function addEvent(
 }
 
 /** Fills an empty API server. */
-export async function createShop(admin: TestClient): Promise<void> {
+export async function createShop(admin: RestClient): Promise<void> {
   await createNodes(admin);
   for (const name of ['shop', 'billing']) await createNamespace(admin, name);
   const healthy: readonly [string, string, number][] = [

@@ -18,8 +18,8 @@ import {
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
-import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
-import { CertificateFolder } from '../testing/store-certificates.ts';
+import { startKubeApiserver } from '../../testing/api-server-process.ts';
+import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
 t.setTimeout(1_800_000); // for a file that hangs; busy machines are slow
 const cases = Number(process.env['KUORUM_CASES'] ?? 20_000);

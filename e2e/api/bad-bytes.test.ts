@@ -17,7 +17,7 @@ import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { WireClient } from '../parity/wire-client.ts';
 import type { ClientTls } from '../parity/wire-client.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { CertificateFolder } from '../testing/store-certificates.ts';
+import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 t.jobs = 2; // much of it is waiting for those who say nothing to be hung up on

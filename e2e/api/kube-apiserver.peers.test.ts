@@ -19,12 +19,12 @@ import { WireClient } from '../parity/wire-client.ts';
 import type { ClientTls } from '../parity/wire-client.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import type { EtcdProcesses } from '../../testing/etcd-process.ts';
-import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
+import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { kubectlBinaries, pause } from '../../testing/local-cluster.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
-import { Rest } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 import { ShellSession, untilPrints } from '../testing/shell-session.ts';
-import { CertificateFolder } from '../testing/store-certificates.ts';
+import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import { countingWriter } from '../testing/writers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -112,7 +112,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
   });
   t.teardown(() => apiserver.stop());
   t.comment(`ready after ${Math.round(performance.now() - startedMs)} ms`);
-  const rest = Rest.of(apiserver.kubeconfig);
+  const rest = RestClient.of(apiserver.kubeconfig);
   t.teardown(() => rest.close());
   const session = new ShellSession({ kubeconfig: apiserver.kubeconfig, home: folder, kubectl: kubectl ?? '' });
 

@@ -18,8 +18,8 @@ import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.
 import { Foreground } from '../testing/foreground.ts';
 import { freePortBlock, kuorum, placeCluster } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
-import { Rest } from '../testing/rest.ts';
-import type { Call } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
+import type { RestRequest } from '../../client/rest-client.ts';
 
 /** Each bad input gets one clear error, and what was there before is there after. */
 
@@ -44,9 +44,9 @@ function refused(t: Test, outcome: Outcome, message: RegExp, name: string): void
 }
 
 async function keeps(t: Test): Promise<void> {
-  const rest = Rest.of(cluster.kubeconfig);
+  const rest = RestClient.of(cluster.kubeconfig);
   const answer = await rest.request('GET', `${path}/kept`);
-  rest.close();
+  await rest.close();
   t.hasStrict(answer.json, { data: { kept: 'yes' } }, 'what was acknowledged is there');
 }
 
@@ -99,14 +99,14 @@ void t.test('a port in use is reported, and nothing is created', async (t) => {
 });
 
 void t.test('each invalid API request gets one Status, and no data is lost', async (t) => {
-  const rest = Rest.of(cluster.kubeconfig);
+  const rest = RestClient.of(cluster.kubeconfig);
   t.teardown(() => rest.close());
   const created = await rest.request('POST', path, { body: configMap });
   t.equal(created.status, 201);
   const stale = { ...configMap, metadata: { name: 'kept', resourceVersion: '1' }, data: { kept: 'no' } };
   const large = { ...configMap, metadata: { name: 'large' }, data: { large: 'x'.repeat(4 * 1024 * 1024) } };
   const yaml = 'application/yaml';
-  const cases: readonly [string, string, string, Call, number, string, RegExp][] = [
+  const cases: readonly [string, string, string, RestRequest, number, string, RegExp][] = [
     [
       'broken YAML',
       'POST',
@@ -173,16 +173,16 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       // a bad certificate is not taken for none: as kube-apiserver
       ['of a foreign authority', pair, 401],
     ] as const) {
-      const stranger = Rest.of(cluster.kubeconfig, identity);
+      const stranger = RestClient.of(cluster.kubeconfig, identity);
       const answer = await stranger.request('GET', path);
       t.hasStrict(answer.json, { kind: 'Status', code: 401, reason: 'Unauthorized' }, name);
       t.equal(answer.status, 401);
       t.equal((await stranger.request('GET', '/readyz')).status, health, `${name}: health`);
-      stranger.close();
+      await stranger.close();
     }
-    const deceived = Rest.of(cluster.kubeconfig, { ca: foreign.cert });
+    const deceived = RestClient.of(cluster.kubeconfig, { ca: foreign.cert });
     await t.rejects(deceived.request('GET', path), /self-signed|unable to (get|verify)/, 'a client with another CA');
-    deceived.close();
+    await deceived.close();
   });
 
   await t.test('components', async (t) => {

@@ -9,7 +9,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { Foreground } from '../testing/foreground.ts';
 import { kuorum, pause, placeCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
-import { Rest } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const configMaps = '/api/v1/namespaces/default/configmaps';
@@ -21,17 +21,17 @@ const pidsOf = (status: ClusterStatus): number[] =>
 const leftOf = (pids: readonly number[]): number[] => pids.filter((pid) => processStateOf(pid) !== 'gone');
 
 async function write(kubeconfig: string, name: string): Promise<number> {
-  const rest = Rest.of(kubeconfig);
+  const rest = RestClient.of(kubeconfig);
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } };
   const answer = await rest.request('POST', configMaps, { body });
-  rest.close();
+  await rest.close();
   return answer.status;
 }
 
 async function exists(kubeconfig: string, name: string): Promise<boolean> {
-  const rest = Rest.of(kubeconfig);
+  const rest = RestClient.of(kubeconfig);
   const answer = await rest.request('GET', `${configMaps}/${name}`);
-  rest.close();
+  await rest.close();
   return answer.status === 200;
 }
 

@@ -5,7 +5,7 @@ import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { Foreground } from '../testing/foreground.ts';
 import { placeCluster } from '../../testing/local-cluster.ts';
 import { converged, strikeLeader } from '../testing/outage.ts';
-import { Rest } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -15,9 +15,9 @@ t.teardown(() => cluster.destroy());
 const configMaps = '/api/v1/namespaces/default/configmaps';
 
 async function exists(name: string): Promise<boolean> {
-  const rest = Rest.of(cluster.kubeconfig);
+  const rest = RestClient.of(cluster.kubeconfig);
   const answer = await rest.request('GET', `${configMaps}/${name}`);
-  rest.close();
+  await rest.close();
   return answer.status === 200;
 }
 

@@ -11,7 +11,7 @@ import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { buildOnce, execute, freePortBlock } from '../../testing/local-cluster.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
 import { freePorts } from '../../testing/ports.ts';
-import { CertificateFolder } from '../testing/store-certificates.ts';
+import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
 t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
 

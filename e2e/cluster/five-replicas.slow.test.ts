@@ -1,8 +1,8 @@
 import t from 'tap';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { converged, strikeLeader } from '../testing/outage.ts';
-import { Rest } from '../testing/rest.ts';
-import type { Answer } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
+import type { RestAnswer as Answer } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
@@ -28,7 +28,7 @@ void t.test('five replicas', async (t) => {
   t.teardown(() => cluster.destroy());
   const counting = countingWriter(cluster.kubeconfig, 'counter');
   t.teardown(() => Promise.allSettled([counting.stop()]));
-  const rest = Rest.of(cluster.kubeconfig, { connections: 1 });
+  const rest = RestClient.of(cluster.kubeconfig, { connections: 1 });
   t.teardown(() => rest.close());
   const running = async (): Promise<string[]> =>
     (await cluster.status()).replicas.filter((replica) => replica.state === 'running').map((replica) => replica.name);

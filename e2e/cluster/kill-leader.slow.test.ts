@@ -1,8 +1,9 @@
 import t from 'tap';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { converged, median, strikeLeader, usualWriteMs } from '../testing/outage.ts';
+import { converged, strikeLeader, usualWriteMs } from '../testing/outage.ts';
 import { countingWriter, creatingWriter } from '../testing/writers.ts';
+import { median } from '../../bench/report/summary.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const kills = 3;

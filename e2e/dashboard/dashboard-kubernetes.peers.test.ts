@@ -5,10 +5,10 @@ import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
+import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
-import { Rest } from '../testing/rest.ts';
-import { CertificateFolder } from '../testing/store-certificates.ts';
+import { RestClient } from '../../client/rest-client.ts';
+import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
@@ -50,7 +50,7 @@ void t.test(
       etcdCertificates: certificates,
     });
     t.teardown(() => server.stop());
-    const rest = Rest.of(server.kubeconfig);
+    const rest = RestClient.of(server.kubeconfig);
     t.teardown(() => rest.close());
     const create = async (path: string, body: object): Promise<void> => {
       await eventually(

@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { EnvtestPlane, writeFiles } from '../../bench/compare/envtest/envtest-plane.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import {
@@ -17,6 +16,9 @@ import {
 import { eventually } from '../../testing/eventually.ts';
 import { buildOnce, execute, kuorum } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
+import { loadKubeconfig } from '../../client/kubeconfig.ts';
+import { startKubeApiserver } from '../../testing/api-server-process.ts';
+import { startMember } from '../../testing/etcd-process.ts';
 
 t.setTimeout(700_000); // busy machines are slow
 
@@ -25,14 +27,14 @@ const assets = (await kuorum(['envtest', '--controllers'])).stdout.trim();
 
 void t.test('envtest with controllers collects garbage and deletes namespaces', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-envtest-'));
-  const files = await writeFiles(join(folder, 'pki'));
-  const programs = { apiserver: join(assets, 'kube-apiserver'), etcd: join(assets, 'etcd'), apiserverFlags: [] };
-  const plane = new EnvtestPlane(programs, join(folder, 'plane'), files);
-  t.teardown(async () => {
-    await plane.stop();
-    rmSync(folder, { recursive: true, force: true });
-  });
-  const client = createKubeClient({ servers: [await plane.start()], ca: files.pki.ca, ...files.client });
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const { url } = await startMember(t, { program: join(assets, 'etcd'), flags: ['--unsafe-no-fsync=true'] });
+  const program = join(assets, 'kube-apiserver');
+  t.match((await execute(program, ['--help'])).stdout, /--secure-port/, 'envtest first reads the help text');
+  const flags = ['--disable-admission-plugins=ServiceAccount', '--allow-privileged=true'];
+  const server = await startKubeApiserver({ program, folder, etcdServers: [url], flags });
+  t.teardown(server.stop);
+  const client = createKubeClient(loadKubeconfig(server.kubeconfig));
   t.teardown(() => client.close());
   const named = (name: string) => ({ name, namespace: 'shop' });
   await client.resource(namespaces).create({ metadata: { name: 'shop' } });

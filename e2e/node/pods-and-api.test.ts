@@ -8,7 +8,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { Rest } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 const options = { skip: ociMissing() ?? false, timeout: 300_000 };
 
@@ -55,7 +55,7 @@ else {
     process.env['KUORUM_IMAGES'] = join(folder, 'images');
     const cluster = await startCluster({ replicas: 1, nodes: 2, runtime: 'oci' });
     t.teardown(() => cluster.destroy());
-    const rest = Rest.of(cluster.kubeconfig);
+    const rest = RestClient.of(cluster.kubeconfig);
     t.teardown(() => rest.close());
     const make = async (path: string, body: object): Promise<void> => {
       const made = await rest.request('POST', path, { body });

@@ -8,7 +8,7 @@ import { InformerFactory } from '../../client/informer.ts';
 import { pods } from '../../client/resources.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
 import { startMemoryApi } from '../testing/memory-api.ts';
-import { writeKubeconfig } from '../testing/one-node.ts';
+import { writeKubeconfig } from '../../testing/kubeconfig.ts';
 import { StoredObjects } from '../../controllers/scheduler/testing/stored-objects.ts';
 
 /** Plugins that need controllers, or that change the objects. */
@@ -44,7 +44,7 @@ export class ScratchApi {
     const memory = await startMemoryApi(test, { admission: { disable: withoutPlugins }, ...options });
     const { admin: client, ca, url } = memory;
     const identity = await memory.identityOf('admin', 'system:masters');
-    const api = new ScratchApi(folder, await writeKubeconfig(folder, url, ca, identity), client);
+    const api = new ScratchApi(folder, writeKubeconfig(join(folder, 'kubeconfig'), url, ca.cert, identity), client);
     const factory = new InformerFactory(client);
     const note = (pod: Pod): void => {
       const condition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');

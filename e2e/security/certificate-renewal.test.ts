@@ -10,7 +10,7 @@ import { certificateRenewal } from '../../cluster/components/certificate-renewal
 import { ensurePki, readPair } from '../../cluster/state/pki/cluster-pki.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { pause, startCluster } from '../../testing/local-cluster.ts';
-import { Rest } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const lifeMs = 60_000;
@@ -67,7 +67,7 @@ void t.test('a running cluster renews its certificates without a restart', async
   await eventually('the port shows a new one', async () => (await leftMs(api, layout)) > dayMs, 60_000);
 
   await pause(Math.max(0, endMs + 2000 - Date.now()));
-  const rest = Rest.of(cluster.kubeconfig);
+  const rest = RestClient.of(cluster.kubeconfig);
   t.teardown(() => rest.close());
   const labels = { app: 'late' };
   const spec = {

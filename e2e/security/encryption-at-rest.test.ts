@@ -11,10 +11,10 @@ import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { WireClient } from '../parity/wire-client.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
+import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer } from '../../testing/peers.ts';
-import { Rest } from '../testing/rest.ts';
-import { CertificateFolder } from '../testing/store-certificates.ts';
+import { RestClient } from '../../client/rest-client.ts';
+import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const program = findPeer('kube-apiserver');
@@ -57,7 +57,7 @@ void t.test('encryption at rest', { skip: program === undefined && 'kube-apiserv
   const transformers = readEncryptionConfiguration(configuration);
   const ours = await startTestServer({ etcdServers, etcdTls, encryption: () => transformers });
   t.teardown(() => ours.stop());
-  const rest = Rest.of(real.kubeconfig);
+  const rest = RestClient.of(real.kubeconfig);
   t.teardown(() => rest.close());
   const wire = new WireClient(etcdServers[0] ?? '', etcdTls);
   t.teardown(() => wire.close());

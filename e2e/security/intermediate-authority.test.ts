@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import t from 'tap';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
-import { startTestServer, TestClient } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { setTrustingContext } from '../../base/crypto/trusted-certificates.ts';
@@ -19,6 +19,7 @@ import type { Method } from '../../wire/grpc/server.ts';
 import { clientTls } from '../../wire/grpc/tls.ts';
 import type { CriClient } from '../../node/cri/client.ts';
 import { KubeletServer } from '../../node/kubelet/server/kubelet-server.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 const root = await TestCa.make('CN=root');
 const middle = await root.intermediate('CN=middle');
@@ -32,7 +33,7 @@ void t.test('API server: --client-ca-file may hold an intermediate authority alo
   t.teardown(() => server.stop());
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   const statusFor = async (pair: KeyPair): Promise<number> => {
-    const client = new TestClient(server.server.port, root.cert, pair);
+    const client = new RestClient({ server: `https://127.0.0.1:${server.server.port}`, ca: root.cert, ...pair });
     t.teardown(() => client.close());
     const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
     return (await client.request('POST', path, { body: review })).status;
@@ -97,11 +98,11 @@ void t.test('kubelet: its client CA may be an intermediate authority alone', asy
   await kubelet.listen();
   t.teardown(() => kubelet.close());
   const statusFor = async (ca: TestCa): Promise<number> => {
-    const client = new TestClient(
-      kubelet.port,
-      `${middle.cert}\n${root.cert}`,
-      await ca.issue('O=system:masters,CN=a'),
-    );
+    const client = new RestClient({
+      server: `https://127.0.0.1:${kubelet.port}`,
+      ca: `${middle.cert}\n${root.cert}`,
+      ...(await ca.issue('O=system:masters,CN=a')),
+    });
     t.teardown(() => client.close());
     return (await client.request('GET', '/healthz')).status;
   };

@@ -10,11 +10,11 @@ import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { startKubeApiserver } from '../testing/peers/kube-apiserver.ts';
+import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
 import { startKuorum } from '../../testing/local-cluster.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
-import { CertificateFolder } from '../testing/store-certificates.ts';
+import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import type { Maker } from '../testing/maker.ts';
 
 export interface Parts {

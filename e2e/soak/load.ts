@@ -7,7 +7,7 @@ import { sleep } from '../../base/clock.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { LocalCluster } from '../../testing/local-cluster.ts';
-import { Rest } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 const timeoutMs = 300_000;
 
@@ -33,11 +33,11 @@ const podTemplate = (version: string): object => ({
 
 export class Load {
   readonly #cluster: LocalCluster;
-  readonly #rest: Rest;
+  readonly #rest: RestClient;
 
   constructor(cluster: LocalCluster) {
     this.#cluster = cluster;
-    this.#rest = Rest.of(cluster.kubeconfig, { connections: 8 });
+    this.#rest = RestClient.of(cluster.kubeconfig, { connections: 8 });
   }
 
   /** A namespace with an application, whose pods are replaced once. */
@@ -87,8 +87,8 @@ export class Load {
     return this.#abandon(`/api/v1/${round % 3 === 0 ? 'pods' : 'configmaps'}?watch=1`, round);
   }
 
-  close(): void {
-    this.#rest.close();
+  close(): Promise<void> {
+    return this.#rest.close();
   }
 
   async #abandon(path: string, round: number): Promise<void> {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { childrenOf } from '../../base/system/process-table.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { LocalCluster } from '../../testing/local-cluster.ts';
-import { Rest } from '../testing/rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
 import type { Figure } from './growth.ts';
 
 const megabyte = 1024 * 1024;
@@ -39,7 +39,7 @@ function nodeFigures(of: string, pid: number): Figure[] {
   ];
 }
 
-async function seriesAt(rest: Rest, of: string, path: string): Promise<Figure[]> {
+async function seriesAt(rest: RestClient, of: string, path: string): Promise<Figure[]> {
   const answer = await rest.request('GET', path).catch(() => undefined);
   return answer?.status === 200 ? [{ of, unit: 'series', value: answer.text.match(/^\w/gm)?.length ?? 0 }] : [];
 }
@@ -61,9 +61,9 @@ export async function measure(cluster: LocalCluster, survivor: string): Promise<
     figures.push({ of, unit: 'files', value: sizes.length });
   }
   const server = Cluster.open(cluster.dataDir).layout.replicas.find(({ name }) => name === survivor)?.apiUrl ?? '';
-  const rest = Rest.of(cluster.kubeconfig, { server });
+  const rest = RestClient.of(cluster.kubeconfig, { server });
   figures.push(...(await seriesAt(rest, survivor, '/metrics')));
   for (const { name } of nodes) figures.push(...(await seriesAt(rest, name, `/api/v1/nodes/${name}/proxy/metrics`)));
-  rest.close();
+  await rest.close();
   return figures;
 }

@@ -65,7 +65,7 @@ async function soak(cluster: LocalCluster): Promise<Figure[][]> {
     }),
   ]);
   cancelEnd();
-  load.close();
+  await load.close();
   return samples;
 }
 

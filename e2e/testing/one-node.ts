@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Test } from 'tap';
@@ -12,6 +12,7 @@ import type { KubeClient } from '../../client/types.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import type { RuntimeEndpoint } from '../../node/kubelet/runtime/runtime-connection.ts';
 import { startMemoryApi, testLog } from './memory-api.ts';
+import { writeKubeconfig } from '../../testing/kubeconfig.ts';
 
 const commandTimeoutMs = 180_000;
 
@@ -70,7 +71,7 @@ export async function startOneNode(test: Test, runtimeEndpoint: RuntimeEndpoint 
   });
   const kubeconfigOf = async (commonName: string, ...organizations: string[]): Promise<string> => {
     const file = `${commonName.replaceAll(':', '-')}.kubeconfig`;
-    return writeKubeconfig(dataDir, url, ca, await identityOf(commonName, ...organizations), file);
+    return writeKubeconfig(join(dataDir, file), url, ca.cert, await identityOf(commonName, ...organizations));
   };
   const kubeconfig = await kubeconfigOf('admin', 'system:masters');
   return {
@@ -110,27 +111,6 @@ const podOn = (name: string, spec: Partial<PodSpec>): Pod => ({
     ...spec,
   },
 });
-
-export async function writeKubeconfig(
-  dir: string,
-  server: string,
-  ca: KeyPair,
-  { cert, key }: KeyPair,
-  file = 'kubeconfig',
-): Promise<string> {
-  const path = join(dir, file);
-  const base64 = (text: string): string => Buffer.from(text).toString('base64');
-  const config = {
-    apiVersion: 'v1',
-    kind: 'Config',
-    'current-context': 'c',
-    clusters: [{ name: 'c', cluster: { server, 'certificate-authority-data': base64(ca.cert) } }],
-    users: [{ name: 'u', user: { 'client-certificate-data': base64(cert), 'client-key-data': base64(key) } }],
-    contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }],
-  };
-  await writeFile(path, JSON.stringify(config));
-  return path;
-}
 
 interface Command {
   readonly input?: string;

@@ -10,7 +10,7 @@ import type { AutoscalerSettings } from '../../controllers/manager/horizontal-po
 import { startScheduler } from '../../controllers/scheduler/scheduler.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startMemoryApi, testLog } from './memory-api.ts';
-import { writeKubeconfig } from './one-node.ts';
+import { writeKubeconfig } from '../../testing/kubeconfig.ts';
 
 /**
  * Starts an API server with its store in memory, the controllers, the scheduler, and nodes, each with its own identity.
@@ -38,7 +38,12 @@ export async function startOneProcess(
   test.teardown(() => scheduler.stop());
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-nodes-'));
   test.teardown(() => rm(dataDir, { recursive: true, force: true }));
-  const kubeconfig = await writeKubeconfig(dataDir, url, ca, await identityOf('admin', 'system:masters'));
+  const kubeconfig = writeKubeconfig(
+    join(dataDir, 'kubeconfig'),
+    url,
+    ca.cert,
+    await identityOf('admin', 'system:masters'),
+  );
   for (let i = 0; i < nodeCount; i++) {
     const kubelet = await startKubelet({
       client: await clientOf(`system:node:n${i}`, 'system:nodes'),

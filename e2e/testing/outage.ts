@@ -4,6 +4,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { pause } from '../../testing/local-cluster.ts';
 import type { LocalCluster } from '../../testing/local-cluster.ts';
 import type { Writer } from './writers.ts';
+import { median } from '../../bench/report/summary.ts';
 
 export interface Outage {
   readonly replica: string;
@@ -13,9 +14,6 @@ export interface Outage {
 
 const pollMs = 2;
 const recoveryTimeoutMs = 120_000;
-
-export const median = (values: readonly number[]): number =>
-  [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
 
 /** True if every replica is healthy, with the same revision and hash of the whole store. */
 export function converged(status: ClusterStatus): boolean {

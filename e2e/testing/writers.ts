@@ -4,8 +4,8 @@ import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps } from '../../client/resources.ts';
 import { pause } from '../../testing/local-cluster.ts';
-import { Rest } from './rest.ts';
-import type { Answer } from './rest.ts';
+import { RestClient } from '../../client/rest-client.ts';
+import type { RestAnswer } from '../../client/rest-client.ts';
 import { within } from '../../testing/within.ts';
 
 /** An acknowledged write with the times of its start and its answer by performance.now(). */
@@ -54,7 +54,7 @@ class Loop {
 }
 
 /** Returns the answer. Undefined if the outcome is unknown: there was none, or the server could not serve. */
-async function attempt(ask: () => Promise<Answer>): Promise<Answer | undefined> {
+async function attempt(ask: () => Promise<RestAnswer>): Promise<RestAnswer | undefined> {
   try {
     const answer = await ask();
     if (answer.status < 500 && answer.status !== 429) return answer;
@@ -70,7 +70,7 @@ async function attempt(ask: () => Promise<Answer>): Promise<Answer | undefined> 
  * is unknown, it looks for the mark before the next try, so the count must be exact at the end.
  */
 export function countingWriter(kubeconfig: string, name: string, periodMs = 60): Writer {
-  const rest = Rest.of(kubeconfig, { connections: 1 });
+  const rest = RestClient.of(kubeconfig, { connections: 1 });
   const path = `${collection}/${name}`;
   const read = async (): Promise<ConfigMap> => {
     for (;;) {
@@ -111,7 +111,7 @@ export function countingWriter(kubeconfig: string, name: string, periodMs = 60):
     async faults() {
       const object = await read();
       const marks = marksOf(object);
-      rest.close();
+      await rest.close();
       const lost = acknowledgedMarks.filter((mark) => !marks.includes(mark));
       return [
         ...lost.map((mark) => `${name}: increment ${mark} was acknowledged and is gone`),

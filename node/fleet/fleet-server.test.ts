@@ -1,7 +1,6 @@
 import { tmpdir } from 'node:os';
 import t from 'tap';
 import { TestCa } from '../../testing/certificates.ts';
-import { TestClient } from '../../apiserver/testing/test-server.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
@@ -10,6 +9,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
 import { startFleet } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
+import { RestClient } from '../../client/rest-client.ts';
 
 const places = [0, 1, 2].map((i) => ({ name: `node-${i}`, podCidr: `10.9.${i}.0/24` }));
 
@@ -41,7 +41,7 @@ void t.test('each node of a fleet serves the logs of its pods', async (t) => {
     (api.store.list(nodes, '') as Node[]).find(({ metadata }) => metadata?.name === name)?.status?.daemonEndpoints
       ?.kubeletEndpoint?.Port ?? 0;
   const ask = async (name: string, path: string): Promise<[number, string]> => {
-    const kubelet = new TestClient(portOf(name), ca.cert, admin);
+    const kubelet = new RestClient({ server: `https://127.0.0.1:${portOf(name)}`, ca: ca.cert, ...admin });
     try {
       const { status, text } = await kubelet.request('GET', path);
       return [status, text];

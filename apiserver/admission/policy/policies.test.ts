@@ -1,7 +1,8 @@
 import t, { type Test } from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import { startTestServer, type Answer, type TestServer } from '../../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/test-server.ts';
+import type { RestAnswer } from '../../../client/rest-client.ts';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const configMaps = '/api/v1/namespaces/default/configmaps';
@@ -49,7 +50,7 @@ const install = async (
 };
 
 /** Policies count once the watch cache has them: asks until the answer is as wanted. */
-const until = async (ask: () => Promise<Answer>, wanted: (answer: Answer) => boolean): Promise<Answer> => {
+const until = async (ask: () => Promise<RestAnswer>, wanted: (answer: RestAnswer) => boolean): Promise<RestAnswer> => {
   for (let tries = 0; ; tries++) {
     const answer = await ask();
     if (wanted(answer) || tries === seenTriesMax) return answer;
@@ -65,7 +66,7 @@ const withServer = async (t: Test, run: (server: TestServer) => Promise<void>): 
 
 void t.test('ValidatingAdmissionPolicy', async (t) => {
   await withServer(t, async (server) => {
-    const post = (body: KubeObject, query = ''): Promise<Answer> =>
+    const post = (body: KubeObject, query = ''): Promise<RestAnswer> =>
       server.admin.request('POST', `${configMaps}${query}`, { body });
 
     await t.test('denies with Kubernetes’ message', async (t) => {
@@ -201,7 +202,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
         metadata: { name: 's', labels },
         spec: { ports: [{ port: 80 }] },
       });
-      const post = (labels: object, namespace: string): Promise<Answer> =>
+      const post = (labels: object, namespace: string): Promise<RestAnswer> =>
         server.admin.request('POST', `/api/v1/namespaces/${namespace}/services?dryRun=All`, { body: service(labels) });
       const denied = await until(
         () => post({ guarded: 'yes' }, 'default'),
@@ -275,7 +276,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
 
 void t.test('MutatingAdmissionPolicy', async (t) => {
   await withServer(t, async (server) => {
-    const post = (body: KubeObject): Promise<Answer> =>
+    const post = (body: KubeObject): Promise<RestAnswer> =>
       server.admin.request('POST', `${configMaps}?dryRun=All`, { body });
 
     await t.test('applies configurations, and repeats each after later changes', async (t) => {

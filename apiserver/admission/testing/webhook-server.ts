@@ -5,7 +5,8 @@ import type { Test } from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { TestCa } from '../../../testing/certificates.ts';
-import { startTestServer, type Answer, type TestServer } from '../../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/test-server.ts';
+import type { RestAnswer } from '../../../client/rest-client.ts';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const configMaps = '/api/v1/namespaces/default/configmaps';
@@ -107,7 +108,7 @@ export const install = async (
   sort: Sort,
   name: string,
   change: object = {},
-): Promise<Answer> => {
+): Promise<RestAnswer> => {
   const kind = `${sort === 'mutating' ? 'Mutating' : 'Validating'}WebhookConfiguration`;
   const caBundle = Buffer.from(ca.cert).toString('base64');
   const webhook = {
@@ -129,12 +130,15 @@ export const removeAll = async (setup: Setup): Promise<void> => {
   for (const sort of ['mutating', 'validating']) {
     await setup.server.admin.request('DELETE', `${registration}/${sort}webhookconfigurations`);
   }
-  const isAsSent = ({ status, json }: Answer): boolean =>
+  const isAsSent = ({ status, json }: RestAnswer): boolean =>
     status === 201 && JSON.stringify(json['data']) === JSON.stringify(data);
   await until(() => poster(setup)('a'), isAsSent);
 };
 
-export const until = async (ask: () => Promise<Answer>, wanted: (answer: Answer) => boolean): Promise<Answer> => {
+export const until = async (
+  ask: () => Promise<RestAnswer>,
+  wanted: (answer: RestAnswer) => boolean,
+): Promise<RestAnswer> => {
   for (let tries = 0; ; tries++) {
     const answer = await ask();
     if (wanted(answer) || tries === seenTriesMax) return answer;
@@ -146,7 +150,7 @@ const data = { a: 'b' };
 
 export const poster =
   ({ server }: Setup, query = '?dryRun=All') =>
-  (name: string, metadata: object = {}): Promise<Answer> => {
+  (name: string, metadata: object = {}): Promise<RestAnswer> => {
     const body: KubeObject = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, ...metadata }, data };
     return server.admin.request('POST', `${configMaps}${query}`, { body });
   };

@@ -1,15 +1,15 @@
 import { networkInterfaces } from 'node:os';
 import t from 'tap';
 import { sleep } from '../../../base/clock.ts';
-import type { Answer } from '../../testing/test-server.ts';
 import { cronTabs, definitionsPath, waitServed } from '../../testing/custom-definitions.ts';
 import { install, patch, poster, removeAll, setUp, until } from '../testing/webhook-server.ts';
+import type { RestAnswer } from '../../../client/rest-client.ts';
 
 void t.test('validating webhooks', async (t) => {
   const setup = await setUp(t);
   const { hooks, server } = setup;
   const post = poster(setup);
-  const refused = (name: string): Promise<Answer> =>
+  const refused = (name: string): Promise<RestAnswer> =>
     until(
       () => post(name),
       ({ status }) => status !== 201,

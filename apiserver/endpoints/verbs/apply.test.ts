@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { ManagedFieldsEntry } from '../../../api/types/meta-v1.ts';
-import { startTestServer, type Answer, type TestClient } from '../../testing/test-server.ts';
+import { startTestServer } from '../../testing/test-server.ts';
+import type { RestAnswer, RestClient } from '../../../client/rest-client.ts';
 
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 const configMaps = '/api/v1/namespaces/default/configmaps';
@@ -21,18 +22,18 @@ const deployment = (name: string, spec: object = {}): object => ({
   },
 });
 
-const apply = (client: TestClient, path: string, body: unknown, query = 'fieldManager=one'): Promise<Answer> =>
+const apply = (client: RestClient, path: string, body: unknown, query = 'fieldManager=one'): Promise<RestAnswer> =>
   client.request('PATCH', `${path}?${query}`, { body, contentType: applyType });
 
-const managedFields = (answer: Answer): ManagedFieldsEntry[] => answer.json.metadata?.managedFields ?? [];
+const managedFields = (answer: RestAnswer): ManagedFieldsEntry[] => answer.json.metadata?.managedFields ?? [];
 /** Sorted: entries are in the order of their seconds, and two writes may fall into one second or into two. */
-const managers = (answer: Answer): string[] =>
+const managers = (answer: RestAnswer): string[] =>
   managedFields(answer)
     .map(({ manager = '', operation = '', subresource = '' }) =>
       [manager, operation, subresource].filter(Boolean).join(' '),
     )
     .sort();
-const fieldsOf = (answer: Answer, manager: string): unknown =>
+const fieldsOf = (answer: RestAnswer, manager: string): unknown =>
   managedFields(answer).find((entry) => entry.manager === manager)?.fieldsV1;
 
 void t.test('server-side apply', async (t) => {
@@ -301,15 +302,15 @@ void t.test('managedFields of other writes', async (t) => {
   await t.test('are merged if there are too many', async (t) => {
     const body = { metadata: { name: 'many' }, data: { a: '1' } };
     await admin.request('POST', `${configMaps}?fieldManager=m0`, { body });
-    let last: Answer | undefined;
+    let last: RestAnswer | undefined;
     for (let i = 1; i <= 12; i++) {
       last = await admin.request('PATCH', `${configMaps}/many?fieldManager=m${i}`, {
         body: { data: { [`k${i}`]: '1' } },
         contentType: 'application/merge-patch+json',
       });
     }
-    t.equal(managedFields(last as Answer).length, 10);
-    t.ok(managers(last as Answer).includes('ancient-changes Update'));
+    t.equal(managedFields(last as RestAnswer).length, 10);
+    t.ok(managers(last as RestAnswer).includes('ancient-changes Update'));
   });
 
   await t.test('refuse a manager that is too long or cannot be printed', async (t) => {

@@ -2,7 +2,8 @@ import t from 'tap';
 import type { JobSpec } from '../../../api/types/batch-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { MemoryEtcd } from '../../storage/memory-etcd.ts';
-import { startTestServer, type Answer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../testing/test-server.ts';
+import type { RestAnswer } from '../../../client/rest-client.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -90,7 +91,7 @@ void t.test('POST of an existing name reports whether the object is being delete
 void t.test('POST refuses a resourceVersion, except in a dry run', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
-  const create = (resourceVersion: string, query = '', name = 'a'): Promise<Answer> => {
+  const create = (resourceVersion: string, query = '', name = 'a'): Promise<RestAnswer> => {
     const body = { metadata: { name, resourceVersion } };
     return server.admin.request('POST', `/api/v1/namespaces/default/configmaps${query}`, { body });
   };

@@ -8,9 +8,10 @@ import { entryFor } from '../../registry/registry.ts';
 import { MemoryEtcd } from '../../storage/memory-etcd.ts';
 import { WatchCache } from '../../storage/watch-cache.ts';
 import { fakeContext } from '../../testing/fake-context.ts';
-import { startTestServer, type TestClient } from '../../testing/test-server.ts';
+import { startTestServer } from '../../testing/test-server.ts';
 import type { ResourceRequest } from '../resource-request.ts';
 import { watch } from './watch.ts';
+import type { RestClient } from '../../../client/rest-client.ts';
 
 interface Frame {
   type: string;
@@ -32,7 +33,7 @@ const configMap = (name: string, labels: Record<string, string> = {}, data = {})
 });
 
 /** The next `count` frames of a watch, which is then left. */
-async function frames(client: TestClient, query: string, count: number, from = path): Promise<Frame[]> {
+async function frames(client: RestClient, query: string, count: number, from = path): Promise<Frame[]> {
   const abort = new AbortController();
   const seen: Frame[] = [];
   for await (const frame of client.watch(`${from}?watch=true&${query}`, abort.signal)) {

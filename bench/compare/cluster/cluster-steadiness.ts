@@ -8,16 +8,12 @@
  * The own lateness is the CPU time of the event loop's own work, which does not depend on other work on the machine.
  * It needs kubectl, and skips kube-scheduler if it is not installed. --save writes bench/results/event-loop.json.
  */
-import { once } from 'node:events';
-import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';
 import { findPeer } from '../../../testing/peers.ts';
-import { ApiConnection } from '../api/api-connection.ts';
-import type { ApiAnswer, ClientPair } from '../api/api-connection.ts';
+import { LoggedProcess } from '../../../testing/logged-process.ts';
 import { largeDefinition } from './large-definition.ts';
 import { latenessMetrics, latenessOf, worstMs } from './loop-lateness.ts';
 import type { Buckets } from './loop-lateness.ts';
@@ -34,44 +30,21 @@ const { values: flags } = parseArgs({
 });
 const replicas = 3;
 const realName = 'kube-scheduler';
-const triesMax = 20;
 
 const cluster = await startCluster({ replicas, nodes: 0 });
-const { cert = '', key = '' } = loadKubeconfig(cluster.kubeconfig);
-const pair: ClientPair = { cert, key };
-
-/** Connects again if the cluster closes a connection, and counts these cases. */
-const balancer = {
-  cuts: 0,
-  connection: new ApiConnection(`https://127.0.0.1:${cluster.port}`, pair),
-  async request(...call: Parameters<ApiConnection['request']>): Promise<ApiAnswer> {
-    for (let tries = 1; ; tries++) {
-      const used = this.connection;
-      try {
-        return await used.request(...call);
-      } catch (error) {
-        if (tries === triesMax) throw error;
-        if (used !== this.connection) continue; // another request has replaced it
-        this.cuts++;
-        this.connection = new ApiConnection(`https://127.0.0.1:${cluster.port}`, pair);
-      }
-    }
-  },
-};
 
 const latenessSoFar = (): Promise<Buckets[]> =>
-  Promise.all(Object.values(latenessMetrics).map((metric) => latenessOf(metric, cluster.port, replicas, pair)));
+  Promise.all(Object.values(latenessMetrics).map((metric) => latenessOf(metric, cluster, replicas)));
 
 const rows: Record<string, Record<string, string | number>> = {};
 async function measure(name: string, work: () => Promise<Record<string, string | number>>): Promise<void> {
   const before = await latenessSoFar();
-  const cutsBefore = balancer.cuts;
   const found = await work();
   const after = await latenessSoFar();
   const late = Object.keys(latenessMetrics).map(
     (title, i) => [`worst ${title}`, `≤ ${worstMs(before[i]!, after[i]!)} ms`] as const,
   );
-  rows[name] = { ...found, ...Object.fromEntries(late), 'connections cut': balancer.cuts - cutsBefore };
+  rows[name] = { ...found, ...Object.fromEntries(late) };
   console.log(name, rows[name]);
 }
 
@@ -87,7 +60,7 @@ async function applyDefinitions(): Promise<Record<string, number>> {
   return { created: Number(flags.definitions) - failed, failed };
 }
 
-const load = new PodsToSchedule(balancer);
+const load = new PodsToSchedule(cluster.kubeconfig);
 const schedule = async (name: string, spec: object): Promise<number> =>
   Math.round((await load.rateOf(name, Number(flags.pods), { ...podKinds['anti'], ...spec })) * 10) / 10;
 
@@ -101,12 +74,11 @@ async function scheduleByReal(program: string): Promise<Record<string, number>> 
     profiles: [{ schedulerName: realName }],
   };
   writeFileSync(file, JSON.stringify(config));
-  const scheduler = spawn(program, [`--config=${file}`, '--secure-port=0'], { stdio: 'ignore' });
+  const scheduler = new LoggedProcess(program, [`--config=${file}`, '--secure-port=0']);
   try {
     return { 'pods/s': await schedule('real', { schedulerName: realName }) };
   } finally {
-    scheduler.kill('SIGKILL');
-    await once(scheduler, 'exit');
+    await scheduler.stop();
   }
 }
 
@@ -119,12 +91,12 @@ try {
     if (real !== undefined) await measure(realName, () => scheduleByReal(real));
   }
 } finally {
-  balancer.connection.close();
+  await load.close();
   await cluster.destroy();
 }
 console.table(rows);
 const [ours, theirs] = ['our scheduler', realName].map((name) => Number(rows[name]?.['pods/s']));
 if (ours && theirs) console.log(`our scheduler is ${(ours / theirs).toFixed(1)} times as fast as kube-scheduler`);
 if (flags.save) {
-  saveResult('event-loop', `npm run bench -- event-loop ${process.argv.slice(2).join(' ')}`, { rows });
+  saveResult('event-loop', { rows });
 }

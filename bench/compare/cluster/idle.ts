@@ -79,5 +79,5 @@ for (let start = 1; start <= Number(flags.starts); start++) {
   console.table(table);
 }
 if (flags.save) {
-  saveResult('idle', `npm run bench -- idle ${process.argv.slice(2).join(' ')}`, { starts });
+  saveResult('idle', { starts });
 }

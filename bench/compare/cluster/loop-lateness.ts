@@ -1,6 +1,6 @@
 import { delayNames } from '../../../apiserver/health/event-loop-lag.ts';
-import { ApiConnection } from '../api/api-connection.ts';
-import type { ClientPair } from '../api/api-connection.ts';
+import { RestClient } from '../../../client/rest-client.ts';
+import type { LocalCluster } from '../../../testing/local-cluster.ts';
 
 /** The distance between the ports of the replicas' API servers. */
 const portStep = 10;
@@ -13,15 +13,19 @@ export const latenessMetrics = { 'own lateness': delayNames[1], lateness: delayN
 /** Maps each bucket's bound to how often the lateness was below it, for all replicas together. */
 export type Buckets = Map<number, number>;
 
-/** Reads how late the event loops of all replicas were since their start. `port` is the cluster's. */
-export async function latenessOf(metric: string, port: number, replicas: number, pair: ClientPair): Promise<Buckets> {
+/** Reads how late the event loops of all replicas were since their start. */
+export async function latenessOf(
+  metric: string,
+  { port, kubeconfig }: LocalCluster,
+  replicas: number,
+): Promise<Buckets> {
   const all: Buckets = new Map();
   for (let replica = 1; replica <= replicas; replica++) {
-    const connection = new ApiConnection(`https://127.0.0.1:${port + portStep * replica}`, pair);
-    const { body } = await connection.request('GET', '/metrics');
-    connection.close();
+    const rest = RestClient.of(kubeconfig, { server: `https://127.0.0.1:${port + portStep * replica}` });
+    const { text } = await rest.request('GET', '/metrics');
+    await rest.close();
     const pattern = new RegExp(`^${metric}_bucket{le="(.+?)"} (\\d+)`, 'gm');
-    for (const [, bound = '', count] of body.toString().matchAll(pattern)) {
+    for (const [, bound = '', count] of text.matchAll(pattern)) {
       const seconds = bound === '+Inf' ? Infinity : Number(bound);
       all.set(seconds, (all.get(seconds) ?? 0) + Number(count));
     }

@@ -86,9 +86,7 @@ async function measure(nodes: number): Promise<Figures> {
   try {
     await up(cluster, nodes);
     const config = loadKubeconfig(cluster.kubeconfig);
-    const { cert = '', key = '' } = config;
-    const lateness = (): Promise<Buckets> =>
-      latenessOf(latenessMetrics['own lateness'], cluster.port, replicas, { cert, key });
+    const lateness = (): Promise<Buckets> => latenessOf(latenessMetrics['own lateness'], cluster, replicas);
     const client = createKubeClient({ ...config, userAgent: 'bench' });
     try {
       figures['s until all ConfigMaps are written'] = await secondsFor(() =>
@@ -132,4 +130,4 @@ const table = Object.fromEntries(
   }),
 );
 console.table(table);
-if (flags.save) saveResult('size', `npm run bench -- size ${process.argv.slice(2).join(' ')}`, { table });
+if (flags.save) saveResult('size', { table });

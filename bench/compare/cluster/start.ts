@@ -104,5 +104,5 @@ const table = Object.fromEntries(
 );
 console.table(table);
 if (flags.save) {
-  saveResult('start', `npm run bench -- start ${process.argv.slice(2).join(' ')}`, { medians: table });
+  saveResult('start', { medians: table });
 }

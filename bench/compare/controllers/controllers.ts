@@ -10,15 +10,12 @@
  * without that limit. --limited measures them with it, too. It needs kube-controller-manager and kube-scheduler (npm
  * run peers).
  */
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { fileURLToPath } from 'node:url';
 import { createKubeClient } from '../../../client/kube-client.ts';
+import { loadKubeconfig } from '../../../client/kubeconfig.ts';
+import { LoggedProcess } from '../../../testing/logged-process.ts';
 import { findPeer } from '../../../testing/peers.ts';
-import { ApiProcesses, token } from '../api/api-processes.ts';
+import { ControlPlane } from '../api/control-plane.ts';
 import { ControllerWork } from './controller-work.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
 import { saveResult } from '../report/save-result.ts';
@@ -34,7 +31,6 @@ const { values: flags } = parseArgs({
     save: { type: 'boolean', default: false },
   },
 });
-const kuorum = fileURLToPath(new URL('../../../bin/kuorum.mjs', import.meta.url));
 const [manager, scheduler] = ['kube-controller-manager', 'kube-scheduler'].map(findPeer);
 const unlimited = ['--kube-api-qps=10000', '--kube-api-burst=10000'];
 /** Both sides look for silent nodes alike. */
@@ -43,8 +39,8 @@ const nodeFlags = ['--node-monitor-grace-period=20s', '--node-monitor-period=1s'
 /** For each side, the programs with their flags. */
 const sides: Readonly<Record<string, readonly (readonly string[])[]>> = {
   kuorum: [
-    [process.execPath, kuorum, 'controller-manager', ...nodeFlags],
-    [process.execPath, kuorum, 'scheduler'],
+    ['kuorum', 'controller-manager', ...nodeFlags],
+    ['kuorum', 'scheduler'],
   ],
   ...(manager && scheduler && realSides(manager, scheduler)),
 };
@@ -57,38 +53,14 @@ function realSides(manager: string, scheduler: string): typeof sides {
   return { 'real, no limit': programs(...unlimited), ...(flags.limited && { real: programs() }) };
 }
 
-function writeKubeconfig(group: ApiProcesses, ca: string): string {
-  const file = join(group.store.folder, 'controllers.kubeconfig');
-  const cluster = { server: group.url, 'certificate-authority-data': Buffer.from(ca).toString('base64') };
-  const config = {
-    apiVersion: 'v1',
-    kind: 'Config',
-    'current-context': 'c',
-    clusters: [{ name: 'c', cluster }],
-    users: [{ name: 'u', user: { token } }],
-    contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }],
-  };
-  writeFileSync(file, JSON.stringify(config), { mode: 0o600 });
-  return file;
-}
-
-async function stop(program: ChildProcess): Promise<void> {
-  if (program.exitCode !== null || program.signalCode !== null) return;
-  const exit = once(program, 'exit');
-  program.kill('SIGKILL');
-  await exit;
-}
-
 const rounded = (value: number): number => Math.round(value * 10) / 10;
 const table: Record<string, Record<string, number>> = {};
 
 /** Runs the work with one side's programs, and adds the costs of each part to the table. */
-async function measure(group: ApiProcesses, kubeconfig: string, side: string, work: ControllerWork): Promise<void> {
-  const running = sides[side]!.map(([program = '', ...args], i) => {
-    const log = join(group.store.folder, `${side.replaceAll(/\W+/g, '-')}-${i}.log`);
-    return group.store.spawn(program, [...args, `--kubeconfig=${kubeconfig}`, '--leader-elect=false'], log);
-  });
-  const sum = (of: (pid: number) => number): number => running.reduce((total, { pid = 0 }) => total + of(pid), 0);
+async function measure(group: ControlPlane, side: string, work: ControllerWork): Promise<void> {
+  const common = [`--kubeconfig=${group.kubeconfig}`, '--leader-elect=false'];
+  const running = sides[side]!.map(([program = '', ...args]) => new LoggedProcess(program, [...args, ...common]));
+  const sum = (of: (pid: number) => number): number => running.reduce((total, { pid }) => total + of(pid), 0);
   const totalCpuSeconds = (): number => sum(cpuSeconds) + (flags.whole ? group.cpuSeconds() : 0);
   try {
     const namespace = `bench-${Object.keys(table).length}`;
@@ -106,37 +78,28 @@ async function measure(group: ApiProcesses, kubeconfig: string, side: string, wo
     }
     await work.cleanUp(namespace);
   } finally {
-    await Promise.all(running.map(stop));
+    await Promise.all(running.map((program) => program.stop()));
   }
 }
 
 /** Measures the named sides one after the other on an API server and store. */
-async function measureOn(group: ApiProcesses, names: readonly string[]): Promise<void> {
-  const ca = readFileSync(join(group.store.folder, 'pki', 'ca.crt'), 'utf8');
-  const client = createKubeClient({ servers: [group.url], ca, token });
+async function measureOn(group: ControlPlane, names: readonly string[]): Promise<void> {
+  const client = createKubeClient(loadKubeconfig(group.kubeconfig));
   const [nodes, pods, objects, lost] = [flags.nodes, flags.pods, flags.objects, flags.lost].map(Number);
   const work = new ControllerWork(client, { nodes: nodes!, pods: pods!, objects: objects!, lost: lost! });
   try {
     await work.startNodes(group.store.folder);
-    const kubeconfig = writeKubeconfig(group, ca);
-    for (const side of names) await measure(group, kubeconfig, side, work);
+    for (const side of names) await measure(group, side, work);
   } finally {
     await work.stop();
     await client.close();
-    await group.stop();
   }
 }
 
-const startOurs = (): Promise<ApiProcesses> => ApiProcesses.start('kuorum', { apiserver: '', etcd: '' }, 1);
-
-if (flags.whole) {
-  const [apiserver, etcd] = ['kube-apiserver', 'etcd-3.7'].map(findPeer);
-  if (!apiserver || !etcd) throw new Error('--whole needs kube-apiserver and etcd: npm run peers');
-  await measureOn(await startOurs(), ['kuorum']);
-  const others = Object.keys(sides).filter((side) => side !== 'kuorum');
-  if (others.length > 0) await measureOn(await ApiProcesses.start('etcd', { apiserver, etcd }, 1), others);
-} else await measureOn(await startOurs(), Object.keys(sides));
+const apart = flags.whole ? Object.keys(sides).filter((side) => side !== 'kuorum') : [];
+await ControlPlane.with('kuorum', 1, (plane) => measureOn(plane, flags.whole ? ['kuorum'] : Object.keys(sides)));
+if (apart.length > 0) await ControlPlane.with('etcd', 1, (plane) => measureOn(plane, apart));
 console.table(table);
 if (flags.save) {
-  saveResult('controllers', `npm run bench -- controllers ${process.argv.slice(2).join(' ')}`, { parts: table });
+  saveResult('controllers', { parts: table });
 }

@@ -1,7 +1,8 @@
 /** Creates nodes without kubelets, and pods for them, as work for a scheduler. */
 import type { PodSpec } from '../../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
-import type { ApiAnswer } from '../api/api-connection.ts';
+import { RestClient } from '../../../client/rest-client.ts';
+import { numbered, repeat } from '../../load/generate.ts';
 
 const writers = 24;
 const timeoutMs = 200_000;
@@ -23,29 +24,24 @@ export const podKinds: Readonly<Record<string, Partial<PodSpec>>> = {
   },
 };
 
-export interface ApiRequests {
-  request(method: string, path: string, body?: string): Promise<ApiAnswer>;
-}
-
-async function many(count: number, work: (i: number) => Promise<void>): Promise<void> {
-  let next = 0;
-  const run = async (): Promise<void> => {
-    while (next < count) await work(next++);
-  };
-  await Promise.all(Array.from({ length: writers }, run));
-}
+const many = async (count: number, work: (i: number) => Promise<void>): Promise<void> =>
+  void (await repeat(numbered(work), count, writers));
 
 export class PodsToSchedule {
-  readonly #api: ApiRequests;
+  readonly #api: RestClient;
 
-  constructor(api: ApiRequests) {
-    this.#api = api;
+  constructor(kubeconfig: string) {
+    this.#api = RestClient.of(kubeconfig, { connections: writers });
   }
 
-  async create(path: string, object: object): Promise<void> {
-    const { status, body } = await this.#api.request('POST', path, JSON.stringify(object));
-    // the first try of a repeated request may have succeeded, and controllers create accounts, too
-    if (status > 299 && status !== 409) throw new Error(`${path}: ${status} ${body.toString()}`);
+  close(): Promise<void> {
+    return this.#api.close();
+  }
+
+  async create(path: string, body: object): Promise<void> {
+    const { status, text } = await this.#api.request('POST', path, { body });
+    // controllers create accounts, too
+    if (status > 299 && status !== 409) throw new Error(`${path}: ${status} ${text}`);
   }
 
   createNodes(count: number): Promise<void> {
@@ -80,8 +76,8 @@ export class PodsToSchedule {
 
   async #waiting(namespace: string): Promise<number> {
     const path = `/api/v1/namespaces/${namespace}/pods?fieldSelector=spec.nodeName%3D&limit=1`;
-    const { body } = await this.#api.request('GET', path);
-    const { items, metadata } = JSON.parse(body.toString()) as {
+    const { text } = await this.#api.request('GET', path);
+    const { items, metadata } = JSON.parse(text) as {
       items: unknown[];
       metadata: { remainingItemCount?: number };
     };

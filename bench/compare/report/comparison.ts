@@ -1,67 +1,51 @@
-import { rounded } from '../../load/measure.ts';
+import { type Measured, rounded } from '../../load/measure.ts';
 import { median } from '../../report/summary.ts';
+import { saveResult } from './save-result.ts';
 
 /** The results of one run of a workload, by name. The names of rates end with `/s`. */
-export type Figures = Readonly<Record<string, number>>;
+export type Figures = Readonly<Record<string, number | undefined>>;
 
-/** One figure of both programs, as medians over the rounds. */
-export interface Row {
-  readonly workload: string;
-  readonly figure: string;
-  readonly kuorum: number;
-  /** the real program's figure */
-  readonly real: number;
-  /** ours divided by the real program's */
-  readonly ratio: number;
-  /** the figure of a minimal program, if there is one */
-  readonly floor?: number;
+type Rounds = Record<'kuorum' | 'real' | 'floor', number[]>;
+
+export function figuresOf({ perSecond, latencyAtPerSecond, p50Ms, p99Ms, cpuUs }: Partial<Measured>): Figures {
+  const at = latencyAtPerSecond === undefined ? 'the highest rate' : `${latencyAtPerSecond} a second`;
+  return { 'calls/s': perSecond, 'CPU µs': cpuUs, [`p50 ms at ${at}`]: p50Ms, [`p99 ms at ${at}`]: p99Ms };
 }
 
-export const higherIsBetter = (figure: string): boolean => figure.endsWith('/s');
-
-/** Collects the figures of all rounds. */
+/** Collects the figures of all rounds for Kuorum, the real program and a minimal one, the floor. */
 export class Results {
-  readonly rounds: Record<string, Record<string, { kuorum: number[]; real: number[]; floor?: number[] }>> = {};
+  readonly #rounds: Record<string, Record<string, Rounds>> = {};
+  readonly #failures: string[] = [];
 
-  add(workload: string, target: 'kuorum' | 'real' | 'floor', figures: Figures): void {
-    const of = (this.rounds[workload] ??= {});
+  add(workload: string, target: string, figures: Figures): void {
+    const side = target === 'kuorum' || target === 'floor' ? target : 'real';
     for (const [figure, value] of Object.entries(figures)) {
-      const sides = (of[figure] ??= { kuorum: [], real: [] });
-      (sides[target] ??= []).push(rounded(value));
+      if (value === undefined) continue;
+      const rounds = ((this.#rounds[workload] ??= {})[figure] ??= { kuorum: [], real: [], floor: [] });
+      rounds[side].push(rounded(value));
     }
   }
 
-  rows(): Row[] {
-    return Object.entries(this.rounds).flatMap(([workload, figures]) =>
-      // skip a figure if all its measurements failed for one program
-      Object.entries(figures).flatMap(([figure, values]): Row[] => {
-        if (values.kuorum.length === 0 || values.real.length === 0) return [];
-        const kuorum = median(values.kuorum);
-        const real = median(values.real);
-        const ratio = rounded(kuorum / real);
-        return [{ workload, figure, kuorum, real, ratio, ...(values.floor && { floor: median(values.floor) }) }];
-      }),
-    );
+  fail(workload: string, target: string, error: string): void {
+    this.#failures.push(`failed: ${workload}, ${target}: ${error}`);
+    process.exitCode = 1;
   }
-}
 
-export const describe = (figures: Figures): string =>
-  Object.entries(figures)
-    .map(([name, value]) => `${Number(value.toPrecision(4))} ${name}`)
-    .join(', ');
-
-/**
- * Prints one line for each figure. `better` names the faster program and its advantage. `name` is the real program's
- * name.
- */
-export function printTable(rows: readonly Row[], name: string): void {
-  console.table(
-    rows.map(({ workload, figure, kuorum, real, ratio, floor }) => {
-      const ahead = higherIsBetter(figure) ? ratio : 1 / ratio;
-      const who = ahead >= 1 ? `kuorum ${ahead.toFixed(2)} x` : `${name} ${(1 / ahead).toFixed(2)} x`;
-      // there is no ratio if both figures are 0
-      const better = Number.isFinite(ahead) ? who : '';
-      return { workload, figure, kuorum, [name]: real, ratio, better, ...(floor !== undefined && { floor }) };
-    }),
-  );
+  /** Prints the medians with the ratio of ours to the real program's, and saves them with their rounds. */
+  report(name: string, realName: string, facts: Readonly<Record<string, string>>): void {
+    const rows = Object.entries(this.#rounds).flatMap(([workload, figures]) =>
+      Object.entries(figures).map(([figure, { kuorum, real, floor }]) => ({
+        workload,
+        figure,
+        kuorum: median(kuorum),
+        [realName]: median(real),
+        ratio: rounded(median(kuorum) / median(real)),
+        ...(floor.length > 0 && { floor: median(floor) }),
+        rounds: [kuorum, real, floor].flatMap((values) => (values.length > 0 ? values.join(' ') : [])).join(' | '),
+      })),
+    );
+    console.table(rows, ['workload', 'figure', 'kuorum', realName, 'ratio', 'floor']);
+    for (const failure of this.#failures) console.log(failure);
+    saveResult(name, { ...facts, failures: this.#failures, rows });
+  }
 }

@@ -1,23 +1,18 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { cpus, loadavg } from 'node:os';
-import { systemClock } from '../../../base/clock.ts';
+import { writeFileSync } from 'node:fs';
+import { loadavg } from 'node:os';
+import { rfc3339, systemClock } from '../../../base/clock.ts';
+import { thisMachine } from '../../report/bench-result.ts';
 
-/** Writes a result to bench/results, with its command and the machine. `date` in the result replaces the present. */
-export function saveResult(
-  name: string,
-  command: string,
-  result: { readonly date?: string; readonly [part: string]: unknown },
-): void {
-  const saved = {
-    date: new Date(systemClock.nowMs()).toISOString(),
-    command,
-    machine: `${cpus().length} x ${cpus()[0]?.model ?? ''}`,
-    load: loadavg().map((load) => Math.round(load * 10) / 10),
-    node: process.version,
-    ...result,
-  };
-  mkdirSync('bench/results', { recursive: true });
+const loadAtStart = Number(loadavg()[0]!.toFixed(1));
+
+/** Writes a result to bench/results, with its command and the machine. Each item of a list takes one line. */
+export function saveResult(name: string, result: Readonly<Record<string, unknown>>): void {
+  const head = { date: rfc3339(systemClock.nowMs()), command: process.env['KUORUM_BENCH'], machine: thisMachine() };
+  const fields = Object.entries({ ...head, loadAtStart, ...result }).map(([key, value]) => {
+    const items = Array.isArray(value) && value.map((item) => `\n    ${JSON.stringify(item)}`);
+    return `  ${JSON.stringify(key)}: ${items ? `[${items.join(',')}\n  ]` : JSON.stringify(value)}`;
+  });
   const file = `bench/results/${name}.json`;
-  writeFileSync(file, `${JSON.stringify(saved, null, 2)}\n`);
+  writeFileSync(file, `{\n${fields.join(',\n')}\n}\n`);
   console.log(`written to ${file}`);
 }

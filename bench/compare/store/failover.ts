@@ -1,159 +1,84 @@
 /**
- * Measures how long a store of three members accepts no writes after its leader dies or hangs. It runs three processes
- * with default settings, and begins a write through each survivor every few milliseconds. The time ends with the first
- * acknowledgement of a write that began after the signal. Run: npm run bench -- failover [--kills 50] [--mode
- * kill|pause|stop|disk] [--peer kuorum|etcd]
+ * Measures how long three replicas accept no writes after their leader dies or hangs: from the signal to the first
+ * acknowledgement of a write that began after it.
  *
- * Prints a line for each try and a summary, and writes bench/results/failover-<peer>-<mode>.json.
+ *     npm run bench -- failover [--tries 20] [--fault kill|stop|pause|disk] [--peer kuorum|etcd] [--cluster]
+ *
+ * It writes to the followers of a store. With `--cluster`, two clients write ConfigMaps through the balancer of
+ * `kuorum up`. For the fault `disk`, the figure is the longest time between two acknowledgements.
  */
 import { parseArgs } from 'node:util';
-import { sleep, systemClock } from '../../../base/clock.ts';
-import { SteadyWriter } from './steady-writer.ts';
-import { scheduling, summaryOf } from '../../report/summary.ts';
+import { converged, strikeLeader } from '../../../e2e/testing/outage.ts';
+import { countingWriter, creatingWriter } from '../../../e2e/testing/writers.ts';
+import { startCluster } from '../../../testing/local-cluster.ts';
+import { summaryOf } from '../../report/summary.ts';
 import { StoreProcesses } from '../../targets/store-processes.ts';
-import type { Peer, StoreMember } from '../../targets/store-processes.ts';
+import { type LeaderFault, failLeader, leaderFaults } from '../../workloads/kill-leader.ts';
+import { realEtcd } from '../api/control-plane.ts';
 import { saveResult } from '../report/save-result.ts';
-
-const members = 3;
-const writePeriodMs = 5;
-const writeTimeoutMs = 3_000;
-const timeoutMs = 30_000;
-const settleMs = 700;
-
-const modes = ['kill', 'pause', 'stop', 'disk'] as const;
-type Mode = (typeof modes)[number];
-
-/** The messages of a failover in a survivor's log, in order. */
-const steps: readonly (readonly [name: string, message: RegExp])[] = [
-  ['close seen', /^no connection to peer|^a peer is gone/],
-  ['no leader', /^no leader now/],
-  ['campaign', /^campaigning/],
-  ['elected', /leads term \d+$/],
-  ['first commit', /^first commit/],
-];
-
-interface Try {
-  readonly outageMs: number;
-  /** when a survivor first logged each step, in whole milliseconds after the signal */
-  readonly steps: Readonly<Record<string, number>>;
-}
-
-/** How long a write to the leader's log hangs in mode disk. */
-const stuckMs = 4_000;
-
-function strike(group: StoreProcesses, leader: StoreMember, mode: Mode): Promise<void> {
-  if (mode === 'kill') return group.signal(leader, 'SIGKILL');
-  if (mode === 'stop') return group.signal(leader, 'SIGTERM');
-  if (mode === 'disk') return group.arm(leader, 'walBeforeSync', `1*sleep(${stuckMs})`);
-  leader.process.kill('SIGSTOP');
-  return Promise.resolve();
-}
-
-async function firstWrite(writers: readonly SteadyWriter[], sinceMs: number): Promise<number> {
-  const deadline = sinceMs + timeoutMs;
-  for (; systemClock.monotonicMs() < deadline; await sleep(2)) {
-    const ends = writers.map((writer) => writer.firstAfter(sinceMs)).filter((end) => end !== undefined);
-    if (ends.length > 0) return Math.min(...ends) - sinceMs;
-  }
-  throw new Error(`no write within ${timeoutMs} ms`);
-}
-
-/**
- * Returns the longest time without an acknowledged write until the leader hands over.
- * Writes continue with the other members' disks.
- */
-async function longestGap(writers: readonly SteadyWriter[], sinceMs: number): Promise<number> {
-  await sleep(stuckMs / 2);
-  const ends = writers.flatMap(({ acknowledged }) => acknowledged.map(({ endedMs }) => endedMs));
-  const moments = [sinceMs, ...ends.filter((end) => end > sinceMs).sort((a, b) => a - b), systemClock.monotonicMs()];
-  return Math.max(...moments.slice(1).map((moment, i) => moment - moments[i]!));
-}
-
-function stepsOf(group: StoreProcesses, survivors: readonly StoreMember[], sinceWallMs: number): Try['steps'] {
-  if (group.peer !== 'kuorum') return {};
-  const lines = survivors.flatMap((member) => group.logSince(member, Math.floor(sinceWallMs)));
-  const found: Record<string, number> = {};
-  for (const [name, message] of steps) {
-    const times = lines.filter(({ msg }) => message.test(msg)).map(({ atMs }) => atMs);
-    if (times.length > 0) found[name] = Math.max(0, Math.round(Math.min(...times) - sinceWallMs));
-  }
-  return found;
-}
-
-async function once(group: StoreProcesses, mode: Mode, number: number): Promise<Try> {
-  const leader = await group.healthy();
-  const survivors = group.members.filter((member) => member !== leader);
-  const writers = survivors.map(
-    ({ client, name }) => new SteadyWriter(client, `failover/${name}`, writePeriodMs, writeTimeoutMs),
-  );
-  try {
-    await sleep(settleMs + (number % 10) * 11); // different phases of the heartbeat
-    if (writers.some((writer) => writer.acknowledged.length === 0)) throw new Error('no write before the strike');
-    const sinceMs = systemClock.monotonicMs();
-    const sinceWallMs = systemClock.nowMs();
-    const struck = strike(group, leader, mode);
-    const outageMs = mode === 'disk' ? await longestGap(writers, sinceMs) : await firstWrite(writers, sinceMs);
-    await struck;
-    await sleep(50); // members write their logs a moment later
-    return { outageMs, steps: stepsOf(group, survivors, sinceWallMs) };
-  } finally {
-    for (const writer of writers) writer.stop();
-    if (mode === 'disk') await sleep(stuckMs);
-    else if (mode === 'pause') leader.process.kill('SIGCONT');
-    else group.restart(leader);
-  }
-}
 
 const { values: flags } = parseArgs({
   options: {
-    kills: { type: 'string', default: '50' },
-    mode: { type: 'string', default: 'kill' },
+    tries: { type: 'string', default: '20' },
+    fault: { type: 'string', default: 'kill' },
     peer: { type: 'string', default: 'kuorum' },
-    'keep-logs': { type: 'boolean', default: false },
+    cluster: { type: 'boolean', default: false },
   },
 });
-const mode = modes.find((name) => name === flags.mode);
-const peer = (['kuorum', 'etcd'] as const).find((name) => name === flags.peer);
-if (mode === undefined || peer === undefined) throw new Error('--mode kill|pause|stop|disk, --peer kuorum|etcd');
+const { peer } = flags;
+const fault = flags.fault as LeaderFault;
+if (!(fault in leaderFaults) || (peer !== 'kuorum' && peer !== 'etcd'))
+  throw new Error('--fault kill|stop|pause|disk, --peer kuorum|etcd');
+const outagesMs: number[] = [];
 
-async function measure(peer: Peer, mode: Mode, count: number): Promise<Try[]> {
-  const group = await StoreProcesses.start(
-    peer,
-    members,
-    mode === 'disk' ? { env: { GOFAIL_HTTP: '127.0.0.1:0' } } : {},
-  );
-  const tries: Try[] = [];
-  try {
-    for (let number = 1; number <= count; number++) {
-      const one = await once(group, mode, number);
-      tries.push(one);
-      const shown = Object.entries(one.steps).map(([name, ms]) => `${name} ${ms}`);
-      console.log(`${mode} ${number}: ${Math.round(one.outageMs)} ms  (${shown.join(', ')})`);
-    }
-  } finally {
-    if (flags['keep-logs']) console.log(group.folder);
-    await group.stop(flags['keep-logs']);
+async function tryRepeatedly(once: (number: number) => Promise<number>): Promise<void> {
+  for (let number = 1; number <= Number(flags.tries); number++) {
+    outagesMs.push(Math.round(await once(number)));
+    console.log(`${fault} ${number}: ${outagesMs.at(-1)} ms`);
   }
-  return tries;
 }
 
-const started = systemClock.nowMs();
-const tries = await measure(peer, mode, Number(flags.kills));
-const outage = summaryOf(tries.map(({ outageMs }) => outageMs));
-const breakdown = Object.fromEntries(
-  steps.map(([name]) => [name, summaryOf(tries.map((one) => one.steps[name]).filter((ms) => ms !== undefined))]),
-);
-console.log(`${peer}, ${mode}, ${tries.length} tries: milliseconds without writes`);
-console.table({ outage, ...(peer === 'kuorum' && breakdown) });
-saveResult(
-  `failover-${peer}-${mode}`,
-  `npm run bench -- failover --kills ${flags.kills} --mode ${mode} --peer ${peer}`,
-  {
-    date: new Date(started).toISOString(),
-    scheduling: scheduling(),
-    unit: 'ms from the signal to the first acknowledged write begun after it through a survivor, three members, defaults',
-    outage,
-    ...(peer === 'kuorum' && { breakdown }),
-    tries,
-  },
-);
+async function onStore(): Promise<void> {
+  const ours = { env: { GOFAIL_HTTP: '127.0.0.1:0' } };
+  const group = await (peer === 'etcd'
+    ? StoreProcesses.start('etcd', 3, { etcd: realEtcd() })
+    : StoreProcesses.start('kuorum', 3, fault === 'disk' ? ours : {}));
+  const once = async (number: number): Promise<number> => {
+    const afterMs = 700 + (number % 10) * 11; // different phases of the heartbeat
+    const durationMs = afterMs + (fault === 'disk' || fault === 'pause' || peer === 'etcd' ? 2500 : 300);
+    const { failover, longestGapMs } = await failLeader(group, { fault, perSecond: 400, afterMs, durationMs });
+    if (failover.outageMs === undefined || failover.lost > 0) throw new Error(JSON.stringify(failover));
+    return fault === 'disk' ? longestGapMs : failover.outageMs;
+  };
+  try {
+    await tryRepeatedly(once);
+  } finally {
+    await group.stop();
+  }
+}
+
+async function onCluster(): Promise<void> {
+  if (peer !== 'kuorum' || (fault !== 'kill' && fault !== 'pause'))
+    throw new Error('--cluster takes no --peer, and only the faults kill and pause');
+  const cluster = await startCluster({ nodes: 0 });
+  const writers = [countingWriter(cluster.kubeconfig, 'counter', 20), creatingWriter(cluster.kubeconfig, 'made', 30)];
+  try {
+    await tryRepeatedly(async () => {
+      const outage = await strikeLeader(cluster, fault, writers);
+      await cluster.run(fault === 'kill' ? 'start' : 'resume', outage.replica);
+      await cluster.until('all replicas hold the same', converged);
+      return Math.min(...outage.outagesMs);
+    });
+    await Promise.all(writers.map((writer) => writer.stop()));
+    const faults = (await Promise.all(writers.map((writer) => writer.faults()))).flat();
+    if (faults.length > 0) throw new Error(faults.join('\n'));
+  } finally {
+    await Promise.allSettled(writers.map((writer) => writer.stop()));
+    await cluster.destroy();
+  }
+}
+
+await (flags.cluster ? onCluster() : onStore());
+const outage = summaryOf(outagesMs);
+console.table({ 'ms without writes': outage });
+saveResult(`failover-${flags.cluster ? 'api' : peer}-${fault}`, { outage, tries: outagesMs.join(' ') });

@@ -72,5 +72,4 @@ for (const [name, growth] of Object.entries(growths).filter(([each]) => each ===
   }
 }
 console.table(rows);
-if (flags.only === undefined && flags.etcd === undefined)
-  saveResult('store-size', 'npm run bench -- store-size', { rows });
+if (flags.only === undefined && flags.etcd === undefined) saveResult('store-size', { rows });

@@ -11,7 +11,6 @@ import { sleep, systemClock } from '../../../base/clock.ts';
 import { generate } from '../../load/generate.ts';
 import { connect, targetOf } from '../../targets/store-target.ts';
 import { puts } from '../../workloads/store-calls.ts';
-import { scheduling } from '../../report/summary.ts';
 import { StoreProcesses } from '../../targets/store-processes.ts';
 import { saveResult } from '../report/save-result.ts';
 
@@ -56,7 +55,6 @@ async function compactNowAndThen(group: StoreProcesses, ending: AbortSignal): Pr
   }
 }
 
-const started = systemClock.nowMs();
 const group = await StoreProcesses.start('kuorum', members, { env: { GOFAIL_HTTP: '127.0.0.1:0' } });
 try {
   await group.healthy();
@@ -93,9 +91,7 @@ try {
   console.table(rows);
   for (const line of lines.flat().filter(({ msg }) => /leader now|leads term|campaigning|handing/.test(msg)))
     console.log(line);
-  saveResult('steadiness', `npm run bench -- steadiness --minutes ${flags.minutes} --fault '${flags.fault}'`, {
-    date: new Date(started).toISOString(),
-    scheduling: scheduling(),
+  saveResult('steadiness', {
     rows,
   });
 } finally {

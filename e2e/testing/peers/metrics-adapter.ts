@@ -5,7 +5,7 @@ import { encodeForStore } from '../../../apiserver/storage/stored-json.ts';
 import type { EtcdClient } from '../../../apiserver/storage/etcd-client.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { TestCa } from '../../../testing/certificates.ts';
-import type { TestClient } from '../../../apiserver/testing/test-server.ts';
+import type { RestClient } from '../../../client/rest-client.ts';
 
 /** The answers to requests for these paths below `/apis/`, with the query. */
 export type PreparedAnswers = Map<string, object>;
@@ -66,7 +66,7 @@ export async function startMetricsAdapter(answers: PreparedAnswers): Promise<Met
 /**
  * Registers the adapter as a Service of the cluster. Its address goes past the API, which takes no loopback addresses.
  */
-export async function registerAdapter(admin: TestClient, store: EtcdClient, port: number): Promise<void> {
+export async function registerAdapter(admin: RestClient, store: EtcdClient, port: number): Promise<void> {
   const service = { metadata: { name: 'adapter' }, spec: { ports: [{ port: 443 }] } };
   const created = await admin.request('POST', '/api/v1/namespaces/default/services', { body: service });
   if (created.status !== 201) throw new Error(created.text);

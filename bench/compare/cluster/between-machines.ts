@@ -2,7 +2,7 @@
  * Measures pods of two machines beside the bare network between them, and how long writes stop when the leader's
  * machine goes silent. The three machines are namespaces of this one, and share its cores.
  *
- *   npm run bench -- network --machines [--vxlan] [--seconds 5] [--turns 5] [--save]
+ *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5] [--save]
  */
 import { parseArgs } from 'node:util';
 import { sleep } from '../../../base/clock.ts';
@@ -14,7 +14,6 @@ import { saveResult } from '../report/save-result.ts';
 
 const { values: flags } = parseArgs({
   options: {
-    machines: { type: 'boolean' },
     vxlan: { type: 'boolean', default: false },
     seconds: { type: 'string', default: '5' },
     turns: { type: 'string', default: '5' },
@@ -113,16 +112,7 @@ try {
   const pausesMs: number[] = [];
   for (let turn = 0; turn < Number(flags.turns); turn++) pausesMs.push(await pauseOfSilence());
   console.log(`writes stop when the leader's machine goes silent, ms: ${pausesMs.join(', ')}`);
-  if (flags.save)
-    saveResult(
-      flags.vxlan ? 'machines-vxlan' : 'machines',
-      `npm run bench -- network ${process.argv.slice(2).join(' ')}`,
-      {
-        ways,
-        elections,
-        pausesMs,
-      },
-    );
+  if (flags.save) saveResult(flags.vxlan ? 'machines-vxlan' : 'machines', { ways, elections, pausesMs });
 } finally {
   await stop();
 }

@@ -1,0 +1,72 @@
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { type KubeApiserver, startKubeApiserver } from '../../../testing/api-server-process.ts';
+import { findPeer } from '../../../testing/peers.ts';
+import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
+import { type Peer, StoreProcesses } from '../../targets/store-processes.ts';
+
+export function realProgram(...names: readonly string[]): string {
+  const path = names.map((name) => findPeer(name)).find((each) => each !== undefined);
+  if (path === undefined) throw new Error(`there is no ${names[0]} to compare with: npm run peers`);
+  return path;
+}
+
+export const realEtcd = (): string => realProgram('etcd-3.7', 'etcd-3.6', 'etcd');
+
+/** API servers and the members of their store, each in its own process. All are ours, or all are the real ones. */
+export class ControlPlane {
+  readonly store: StoreProcesses;
+  readonly servers: KubeApiserver[] = [];
+
+  private constructor(store: StoreProcesses) {
+    this.store = store;
+  }
+
+  /** Runs `use` with an empty store and one API server. */
+  static async with<T>(peer: Peer, members: number, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
+    const plane = new ControlPlane(
+      await StoreProcesses.start(peer, members, peer === 'etcd' ? { etcd: realEtcd() } : {}),
+    );
+    try {
+      await plane.addServer();
+      return await use(plane);
+    } finally {
+      await plane.removeServers(0);
+      await plane.store.stop();
+    }
+  }
+
+  get kubeconfig(): string {
+    return this.servers[0]!.kubeconfig;
+  }
+
+  async addServer(): Promise<KubeApiserver> {
+    const { store } = this;
+    const leader = await store.healthy();
+    const server = await startKubeApiserver({
+      program: store.peer === 'kuorum' ? 'kuorum' : realProgram('kube-apiserver'),
+      folder: mkdtempSync(join(store.folder, 'apiserver-')),
+      // our API server connects to the first URL first
+      etcdServers: [...new Set([leader, ...store.members])].map(({ clientUrl }) => clientUrl),
+    });
+    this.servers.push(server);
+    return server;
+  }
+
+  async removeServers(kept: number): Promise<void> {
+    await Promise.all(this.servers.splice(kept).map((server) => server.stop()));
+  }
+
+  /** Returns the CPU time of the store and the API servers since their start. */
+  cpuSeconds(): number {
+    return this.#pids().reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  }
+
+  residentMB(): number {
+    return this.#pids().reduce((sum, pid) => sum + residentBytes(pid), 0) / 1e6;
+  }
+
+  #pids(): number[] {
+    return [...this.store.members.map(({ process }) => process.pid!), ...this.servers.map(({ pid }) => pid)];
+  }
+}
