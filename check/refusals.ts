@@ -6,7 +6,7 @@ import type { LeaseTimes } from './lease-times.ts';
 
 /**
  * Checks compactions and leases, which revisions do not show. Each rule reports only answers that no order can explain,
- * so there are no false alarms. The search has the exact rules.
+ * so it reports no false violation. The search has the exact rules.
  */
 export class Refusals {
   readonly #leases: LeaseTimes;

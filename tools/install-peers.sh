@@ -296,7 +296,7 @@ install_hydrophone() {
   go_build "$folder" conformance-runner "$runner"
 }
 
-all=(debian java machines etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone)
+all=(debian java systems etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone)
 wanted=("$@")
 [ "${wanted[*]}" != all ] || wanted=("${all[@]}")
 [ ${#wanted[@]} -gt 0 ] || wanted=(debian etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc)
@@ -307,7 +307,7 @@ for group in "${wanted[@]}"; do
     debian) install_debian "${debian_packages[@]}" ;;
     ci) install_debian "${ci_packages[@]}"; install_any_kubectl ;;
     java) install_debian default-jdk-headless maven ;;
-    machines) install_debian mmdebstrap qemu-system-x86; install_node 22; install_node 24 ;;
+    systems) install_debian mmdebstrap qemu-system-x86; install_node 22; install_node 24 ;;
     traefik) install_traefik ;;
     prometheus) install_prometheus ;;
     *) have go || { say "no go here: without $group"; continue; } ;;&

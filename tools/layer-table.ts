@@ -191,7 +191,7 @@ export const rooms: Readonly<Record<string, readonly string[]>> = {
   ],
   'store/etcd': [
     'options',
-    'machine',
+    'state-machine',
     'client',
     'auth',
     'driver',

@@ -14,7 +14,7 @@ import type { Timing } from './judge/step-end.ts';
 import { firstVerdicts, verdict } from './judge/verdict.ts';
 import type { Run } from './run.ts';
 import type { Scenario } from './steps.ts';
-import type { TrialOptions } from './testbed/trial.ts';
+import type { ExperimentOptions } from './testbed/experiment.ts';
 
 export interface SearchSettings {
   readonly scenario: Scenario;
@@ -31,8 +31,8 @@ export interface SearchSettings {
   readonly onFinding: (finding: ShakeFinding) => void;
 }
 
-/** `isUrgent` trials do not wait behind others. */
-export type RunTrial = (trial: TrialOptions, isUrgent?: boolean) => Promise<Run>;
+/** `isUrgent` experiments do not wait behind others. */
+export type RunExperiment = (experiment: ExperimentOptions, isUrgent?: boolean) => Promise<Run>;
 
 type Mismatch = NonNullable<Run['mismatch']>;
 
@@ -55,7 +55,7 @@ const isMeant = ({ id }: Plan, wanted: string): boolean =>
 /** Runs the plans of one reference. judge/order.ts chooses them, and judge/verdict.ts judges them. */
 export class Search {
   readonly #settings: SearchSettings;
-  readonly #runTrial: RunTrial;
+  readonly #runExperiment: RunExperiment;
   readonly #clean: Run[];
   readonly #possible: readonly Plan[];
   /** those that the user has asked for */
@@ -76,9 +76,9 @@ export class Search {
   readonly #byChance = new Set<string>();
   #isOver = false;
 
-  constructor(settings: SearchSettings, runTrial: RunTrial, clean: Run[]) {
+  constructor(settings: SearchSettings, runExperiment: RunExperiment, clean: Run[]) {
     this.#settings = settings;
-    this.#runTrial = runTrial;
+    this.#runExperiment = runExperiment;
     this.#clean = clean;
     this.#reference = referenceOf(clean, settings.ignored);
     this.#possible = plansOf(clean, settings.scenario.steps, this.#reference.naming);
@@ -132,18 +132,18 @@ export class Search {
     }
   }
 
-  #trial(options: Partial<TrialOptions>, isUrgent = false): Promise<Run> {
-    return this.#runTrial({ reference: this.#reference, timing: this.#settings.timing, ...options }, isUrgent);
+  #experiment(options: Partial<ExperimentOptions>, isUrgent = false): Promise<Run> {
+    return this.#runExperiment({ reference: this.#reference, timing: this.#settings.timing, ...options }, isUrgent);
   }
 
-  /** Runs the next plans in one trial. The confirmation of a suspect goes on beside later turns. */
+  /** Runs the next plans in one experiment. The confirmation of a suspect goes on beside later turns. */
   async #takeTurn(onSuspect: (confirmation: Promise<void>) => void): Promise<void> {
     const waiting = this.#plans.filter((plan) => this.#waiting.has(plan));
     const plans = nextTurn(waiting, this.#turns);
     const turn = this.#turns.push({ plans }) - 1;
     for (const plan of plans) this.#waiting.delete(plan);
     const faults = plans.map(({ fault }) => fault);
-    const run = await this.#trial({ faults });
+    const run = await this.#experiment({ faults });
     const verdicts = firstVerdicts(faults, run);
     const durationMs = Math.ceil(run.durationMs / verdicts.filter((one) => one !== 'undecided').length);
     for (const [index, plan] of plans.entries()) {
@@ -184,7 +184,7 @@ export class Search {
   /** Runs a plan alone and with the long timeouts, and lets the reference wait as long. */
   async #repeat(plan: Plan, first: Mismatch): Promise<Run> {
     const recording = this.#settings.recordingOf(plan.id);
-    const repeat = (): Promise<Run> => this.#trial({ faults: [plan.fault], isRepetition: true, recording }, true);
+    const repeat = (): Promise<Run> => this.#experiment({ faults: [plan.fault], isRepetition: true, recording }, true);
     const [run] = await Promise.all([repeat(), this.#observe(first)]);
     if (run.mismatch === undefined) return run;
     await this.#observe(run.mismatch);
@@ -197,7 +197,7 @@ export class Search {
     if (first?.isFinal || first?.isBehind) return Promise.resolve();
     const { timing, ignored } = this.#settings;
     const run = async (): Promise<void> => {
-      const clean = await this.#trial({ lastStep: step, isRepetition: true }, true);
+      const clean = await this.#experiment({ lastStep: step, isRepetition: true }, true);
       const pauseMs = clean.steps[step]?.pauseMs ?? 0;
       if (pauseMs >= timing.settleMs && timing.settleMs < timing.timeoutMs) throw new LateChange(pauseMs);
       for (const { symptom } of clean.mismatch?.differences ?? []) this.#byChance.add(symptom);

@@ -5,7 +5,7 @@ import type { ShakeResult } from '../../library/shake-types.ts';
 import { warningsOf } from './judge/warnings.ts';
 import type { Run } from './run.ts';
 import { LateChange, Search } from './search.ts';
-import type { RunTrial, SearchSettings } from './search.ts';
+import type { RunExperiment, SearchSettings } from './search.ts';
 import { TestbedPool, ownNetwork } from './testbed-pool.ts';
 import { podPortRanges } from './testbed/pod-ports.ts';
 import type { TestbedOptions } from './testbed/testbed.ts';
@@ -22,7 +22,7 @@ export interface ShakeSettings extends TestbedOptions, TimedSettings {
 
 /** The testbeds that are ready, or soon will be. */
 interface Testbeds {
-  readonly run: RunTrial;
+  readonly run: RunExperiment;
   /** the starts of all but the first */
   readonly others: readonly Promise<void>[];
 }
@@ -35,7 +35,7 @@ const listenMs = 300;
 /** Starts the first testbed, and begins to start the others. */
 async function startTestbeds(pool: TestbedPool, settings: ShakeSettings): Promise<Testbeds> {
   const { jobs, scenario, timing, note } = settings;
-  const run: RunTrial = (trial, isUrgent) => pool.run(trial, isUrgent);
+  const run: RunExperiment = (experiment, isUrgent) => pool.run(experiment, isUrgent);
   const withOthers = (wrapper: readonly string[]): Testbeds => ({
     run,
     others: Array.from({ length: jobs - 1 }, () => pool.add(wrapper)),

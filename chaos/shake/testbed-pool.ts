@@ -4,7 +4,7 @@ import { ownProgram } from '../../cluster/process.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { TestbedOptions } from './testbed/testbed.ts';
 import type { TestbedAnswer, TestbedRequest } from './testbed/serve-testbed.ts';
-import type { TrialOptions } from './testbed/trial.ts';
+import type { ExperimentOptions } from './testbed/experiment.ts';
 import type { Run } from './run.ts';
 
 const errorCharactersMax = 2000;
@@ -21,7 +21,7 @@ export function ownNetwork(localRanges: readonly string[] = []): string[] | unde
   return spawnSync('unshare', [...args, 'true']).status === 0 ? ['unshare', ...args] : undefined;
 }
 
-/** The processes of the testbeds. A trial runs on the next free one. */
+/** The processes of the testbeds. An experiment runs on the next free one. */
 export class TestbedPool {
   readonly #options: TestbedOptions;
   readonly #ends = new Map<ChildProcess, Promise<string>>();
@@ -56,17 +56,17 @@ export class TestbedPool {
         testbed.once('exit', () => resolve(errors)).on('error', ({ message }) => resolve(message)),
       ),
     );
-    // its first trial reports a failed start
+    // its first experiment reports a failed start
     await this.#ask(testbed);
     this.#release(testbed, 'unshift');
   }
 
-  /** `isUrgent` trials do not wait behind others. */
-  async run(trial: TrialOptions, isUrgent = false): Promise<Run> {
+  /** `isUrgent` experiments do not wait behind others. */
+  async run(experiment: ExperimentOptions, isUrgent = false): Promise<Run> {
     const testbed =
       this.#free.shift() ??
       (await new Promise<ChildProcess>((resolve) => this.#waiting[isUrgent ? 'unshift' : 'push'](resolve)));
-    const { run, error, warnings = [] } = await this.#ask(testbed, trial);
+    const { run, error, warnings = [] } = await this.#ask(testbed, experiment);
     for (const text of warnings.filter((one) => !this.#warnings.has(one))) {
       this.#warnings.add(text);
       this.#warn(text);
@@ -82,16 +82,16 @@ export class TestbedPool {
     await Promise.all(this.#ends.values());
   }
 
-  #ask(testbed: ChildProcess, trial?: TrialOptions): Promise<TestbedAnswer> {
+  #ask(testbed: ChildProcess, experiment?: ExperimentOptions): Promise<TestbedAnswer> {
     return new Promise((resolve) => {
-      testbed.once('message', resolve).send({ testbed: this.#options, trial } satisfies TestbedRequest, () => {});
+      testbed.once('message', resolve).send({ testbed: this.#options, experiment } satisfies TestbedRequest, () => {});
       void this.#ends
         .get(testbed)
         ?.then((errors) => resolve({ error: `the process of a cluster has ended: ${errors}` }));
     });
   }
 
-  /** A new testbed takes the next trial. */
+  /** A new testbed takes the next experiment. */
   #release(testbed: ChildProcess, place: 'push' | 'unshift' = 'push'): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free[place](testbed);

@@ -5,7 +5,7 @@ import { kindOfDirectory, verifyDirectory } from '../../store/etcd/verify/verify
 import type { VerifyReport } from '../../store/etcd/verify/verify-directory.ts';
 import { faultText } from '../../store/etcd/verify/fault.ts';
 import type { Fault } from '../../store/etcd/verify/fault.ts';
-import type { StoreState } from '../../store/etcd/machine/store-state.ts';
+import type { StoreState } from '../../store/etcd/state-machine/store-state.ts';
 import { UserError } from '../../base/user-error.ts';
 import { counted } from '../../base/text/counted.ts';
 import { colors as pc } from '../colors.ts';

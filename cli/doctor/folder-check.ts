@@ -52,11 +52,11 @@ function spaceOf(folder: string): Finding {
  */
 export async function checkFolder(dataDir: string): Promise<Finding[]> {
   const place = nearestFolder(dataDir);
-  let trial: string | undefined;
+  let temporary: string | undefined;
   try {
-    trial = mkdtempSync(join(place, '.kuorum-doctor-'));
-    writeSomething(join(trial, 'file'));
-    const problem = await socketError(join(trial, 's'));
+    temporary = mkdtempSync(join(place, '.kuorum-doctor-'));
+    writeSomething(join(temporary, 'file'));
+    const problem = await socketError(join(temporary, 's'));
     const folder =
       problem === undefined
         ? ok('folder', `${dataDir} can be written`)
@@ -71,6 +71,6 @@ export async function checkFolder(dataDir: string): Promise<Finding[]> {
     const named = Object.assign(error as NodeJS.ErrnoException, { path: place });
     return [faultOf('folder', machineErrorText(named) ?? messageOf(error))];
   } finally {
-    if (trial !== undefined) rmSync(trial, { recursive: true, force: true });
+    if (temporary !== undefined) rmSync(temporary, { recursive: true, force: true });
   }
 }

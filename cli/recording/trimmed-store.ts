@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 import type { KeyValue } from '../../wire/proto/etcd-types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { bucketName, decodeRevision, encodeRevision, metaName } from '../../store/etcd/backup/backup-schema.ts';
-import { etcd } from '../../store/etcd/machine/command.ts';
+import { etcd } from '../../store/etcd/state-machine/command.ts';
 import { planBolt, writeBolt } from '../../store/bolt/bolt-writer.ts';
 import type { BoltBucket } from '../../store/bolt/bolt-writer.ts';
 import type { BoltEntry } from '../../store/bolt/format.ts';

@@ -22,7 +22,7 @@ export const newSecret = (): string => randomBytes(32).toString('base64url');
 const keyIn = ({ publicKey }: X509Certificate): string => hashOf(publicKey.export({ type: 'spki', format: 'der' }));
 
 /** Returns the key whose possession the other side has proven, or ''. */
-export function keyOfPeer(socket: TLSSocket): string {
+export function keyOfRemote(socket: TLSSocket): string {
   try {
     const certificate = socket.getPeerX509Certificate();
     return certificate === undefined ? '' : keyIn(certificate);

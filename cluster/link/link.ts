@@ -30,7 +30,7 @@ import { newSecret } from './identity.ts';
 import type { Identity } from './identity.ts';
 import { answerSearches } from './local-search.ts';
 import { readAnswer, sendMessage } from './messages.ts';
-import { Peer, remoteHostOf } from './peer.ts';
+import { RemoteMachine, remoteHostOf } from './remote-machine.ts';
 import { silentTicks } from './presence.ts';
 import { dialMachine, openPort } from './port.ts';
 import type { Port } from './port.ts';
@@ -72,7 +72,7 @@ export const addressFileOf = (dataDir: string): string => linkFileOf(dataDir, 'a
 /** Keeps this machine connected with all others in the table, and keeps the table and the addresses on its disk. */
 export class Link {
   readonly #options: LinkOptions;
-  readonly #peers = new Map<string, Peer>();
+  readonly #remotes = new Map<string, RemoteMachine>();
   /** tells this process from a twin with the same key */
   readonly #run = newSecret();
   readonly #startedMs = systemClock.monotonicMs();
@@ -113,18 +113,18 @@ export class Link {
       identity,
       host,
       port: this.#file.port,
-      isKnown: (key) => this.#peers.has(key),
+      isKnown: (key) => this.#remotes.has(key),
       accept: (socket, key, opening) => this.#accept(socket, key, opening),
     });
     this.learn([]);
     this.#followTable();
-    const tick = (): void => this.#peers.forEach((peer) => peer.tick());
-    const followPeers = (): void =>
-      this.#setSearchable(host === undefined && [...this.#peers.values()].some(({ isUp }) => !isUp));
+    const tick = (): void => this.#remotes.forEach((remote) => remote.tick());
+    const followRemotes = (): void =>
+      this.#setSearchable(host === undefined && [...this.#remotes.values()].some(({ isUp }) => !isUp));
     this.#cancels = [
       systemClock.every(this.#tickMs(silentMs), tick),
       systemClock.every(lookAtInterfacesMs, () => this.learn([])),
-      systemClock.every(lookAtInterfacesMs, followPeers),
+      systemClock.every(lookAtInterfacesMs, followRemotes),
     ];
     tick();
   }
@@ -133,7 +133,7 @@ export class Link {
     for (const cancel of this.#cancels) cancel();
     this.#port?.stop();
     this.#setSearchable(false);
-    for (const peer of this.#peers.values()) peer.stop();
+    for (const remote of this.#remotes.values()) remote.stop();
   }
 
   /** Ends all connections, and records why this machine must stay down. Returns `why`. */
@@ -152,22 +152,22 @@ export class Link {
 
   /** True for this machine, and for others that answer. */
   isUp({ key }: Pick<Machine, 'key'>): boolean {
-    return key === this.#table.own || this.#peers.get(key)?.isUp === true;
+    return key === this.#table.own || this.#remotes.get(key)?.isUp === true;
   }
 
   /**
    * Returns the addresses at this end and the other end of the newest connection to a machine; none before the first.
    */
   pathTo({ key }: Machine): string[] {
-    return this.#peers.get(key)?.path.split(' ') ?? [];
+    return this.#remotes.get(key)?.path.split(' ') ?? [];
   }
 
   /** Opens a stream to a service of another machine. */
   async open({ key, name }: Machine, request: Request): Promise<Socket> {
     try {
-      const peer = this.#peers.get(key);
-      if (peer === undefined) throw new Error('it is not in the cluster');
-      return await peer.open(request);
+      const remote = this.#remotes.get(key);
+      if (remote === undefined) throw new Error('it is not in the cluster');
+      return await remote.open(request);
     } catch (error) {
       throw new Error(`cannot reach machine ${name}: ${messageOf(error)}`, { cause: error });
     }
@@ -200,9 +200,10 @@ export class Link {
     const keys = [...this.#table.machines.map(({ key }) => key), ...lost].slice(0, machinesMax);
     const addresses = mergeAddresses([...this.#file.addresses, ...heard], keys, own);
     if (isDeepStrictEqual(addresses, this.#file.addresses)) return;
-    for (const each of addresses) if (!this.#file.addresses.includes(each)) this.#peers.get(each.key)?.noteNewAddress();
+    for (const each of addresses)
+      if (!this.#file.addresses.includes(each)) this.#remotes.get(each.key)?.noteNewAddress();
     this.#file = { ...this.#file, addresses };
-    for (const peer of this.#peers.values()) peer.tell();
+    for (const remote of this.#remotes.values()) remote.tell();
     try {
       writeAddressFile(addressFileOf(dataDir), this.#file);
     } catch (error) {
@@ -231,20 +232,21 @@ export class Link {
 
   #followTable(): void {
     const others = ownMachine(this.#table) === undefined ? [] : otherMachines(this.#table);
-    for (const [key, peer] of this.#peers) {
+    for (const [key, remote] of this.#remotes) {
       if (others.some((machine) => machine.key === key)) continue;
-      this.#peers.delete(key);
-      peer.stop();
+      this.#remotes.delete(key);
+      remote.stop();
     }
-    for (const machine of others) if (!this.#peers.has(machine.key)) this.#peers.set(machine.key, this.#peer(machine));
-    for (const peer of this.#peers.values()) peer.tell();
+    for (const machine of others)
+      if (!this.#remotes.has(machine.key)) this.#remotes.set(machine.key, this.#remote(machine));
+    for (const remote of this.#remotes.values()) remote.tell();
     this.#options.onChange();
   }
 
-  #peer(machine: Machine): Peer {
+  #remote(machine: Machine): RemoteMachine {
     const { silentMs, log } = this.#options;
     const { key, name } = machine;
-    return new Peer({
+    return new RemoteMachine({
       tickMs: this.#tickMs(silentMs),
       dial: (host) => this.#dial(key, host),
       run: () => ({ run: this.#run, ageMs: this.ageMs }),
@@ -279,7 +281,7 @@ export class Link {
   }
 
   #hearOfTwin({ host, ageMs }: Opening): void {
-    const isAccepted = [...this.#peers.values()].some(({ isUp }) => isUp);
+    const isAccepted = [...this.#remotes.values()].some(({ isUp }) => isUp);
     if (!yieldsToTwin({ ownAgeMs: this.ageMs, twinAgeMs: checked(isCount, ageMs), isAccepted })) return;
     this.halt(copyText(this.#name, checked(isHost, host)));
   }
@@ -294,8 +296,8 @@ export class Link {
   }
 
   #accept(socket: TLSSocket, key: string, opening: Opening): void {
-    const peer = this.#peers.get(key);
-    if (peer !== undefined) return peer.accept(socket, opening);
+    const remote = this.#remotes.get(key);
+    if (remote !== undefined) return remote.accept(socket, opening);
     const { own, removed, recovery } = this.#table;
     const { service } = opening;
     if (key === own && service === 'copy') this.#noteCopy(this.#name, remoteHostOf(socket));

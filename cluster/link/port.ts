@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { keyOfPeer } from './identity.ts';
+import { keyOfRemote } from './identity.ts';
 import type { Identity } from './identity.ts';
 import { messageBytesMax, readMessage, strangerBytesMax } from './messages.ts';
 
@@ -53,7 +53,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
   const strangers = new Map<string, { readonly raw: Socket; readonly cancel: () => void }>();
   const all = new Set<Socket>();
   const greet = async (socket: TLSSocket): Promise<void> => {
-    const key = keyOfPeer(socket);
+    const key = keyOfRemote(socket);
     const origin = originOf(socket);
     const stranger = strangers.get(origin);
     if (key === '') return void socket.destroy();
@@ -109,7 +109,7 @@ async function dialHost(own: Identity, key: string, host: string, port: number, 
   socket.on('error', () => socket.destroy());
   try {
     await once(socket, 'secureConnect', { signal: over });
-    if (keyOfPeer(socket) !== key) throw new Error('another machine answers');
+    if (keyOfRemote(socket) !== key) throw new Error('another machine answers');
     return socket;
   } catch (error) {
     socket.destroy();

@@ -14,11 +14,11 @@ export type Wish =
   /** the pods of the revision before */
   | { readonly type: 'rollback' };
 
-/** A change that the API server checks first. `isTrial` writes nothing. */
+/** A change that the API server checks first. `isDryRun` writes nothing. */
 export interface DraftRequest {
   readonly of: ObjectRef;
   readonly wish: Wish;
-  readonly isTrial: boolean;
+  readonly isDryRun: boolean;
 }
 
 export interface Draft {

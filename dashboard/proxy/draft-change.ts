@@ -83,11 +83,11 @@ async function wanted(
 export const draftChange =
   (api: ApiAccess): Handler<'draft'> =>
   async (request, { send }) => {
-    const { of, isTrial } = request;
+    const { of, isDryRun } = request;
     const path = resourcePath(await api.ref(of.kind), of.namespace, of.name);
     const live = await api.client.request<AnyObject>('GET', path);
     const next = await wanted(api, live, request);
-    const query = new URLSearchParams({ fieldManager, fieldValidation: 'Strict', ...(isTrial && { dryRun: 'All' }) });
+    const query = new URLSearchParams({ fieldManager, fieldValidation: 'Strict', ...(isDryRun && { dryRun: 'All' }) });
     const after = await api.client.request<AnyObject>('PUT', `${path}?${query.toString()}`, next);
     await send({ differences: differencesOf(live, after) });
   };

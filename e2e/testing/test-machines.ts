@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { childrenOf } from '../../base/system/process-table.ts';
 import { searchPath } from '../../base/system/programs.ts';
-import { otherMachineLacks } from '../machines/other-machine.ts';
+import { otherSystemLacks } from '../systems/other-system.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -19,7 +19,7 @@ const env = { PATH: searchPath() };
 const timeoutMs = 300_000;
 
 /** The option `skip` for tests with such machines. */
-export const machinesLack = (): false | string => (process.getuid?.() === 0 ? otherMachineLacks() : 'needs root');
+export const machinesLack = (): false | string => (process.getuid?.() === 0 ? otherSystemLacks() : 'needs root');
 
 const inNetwork = (pid: number, line: string): void =>
   void execFileSync('nsenter', ['-t', String(pid), '-n', 'sh', '-ec', line], { env });

@@ -217,12 +217,12 @@ export const runtimeBugs: readonly Bug[] = [
         replace: 'if (durable >= mark.index) return mark.index;',
       },
       {
-        file: 'store/etcd/machine/store-machine.ts',
+        file: 'store/etcd/state-machine/store-machine.ts',
         find: '      if (entry.index <= state.appliedIndex) continue;\n',
         replace: '',
       },
       {
-        file: 'store/etcd/machine/sessions.ts',
+        file: 'store/etcd/state-machine/sessions.ts',
         find: 'if (sequence <= session.low || session.above.has(sequence)) return false;',
         replace: 'if (index > session.last && (sequence <= session.low || session.above.has(sequence))) return false;',
       },

@@ -1,6 +1,6 @@
 import type { Bug } from './bug.ts';
 
-const machine = 'store/etcd/machine/store-machine.ts';
+const machine = 'store/etcd/state-machine/store-machine.ts';
 const mvcc = 'store/mvcc/mvcc-store.ts';
 
 /** Mistakes in revisions, compaction and leases. */
@@ -16,7 +16,7 @@ export const mvccBugs: readonly Bug[] = [
         replace: '',
       },
       {
-        file: 'store/etcd/machine/apply.ts',
+        file: 'store/etcd/state-machine/apply.ts',
         find: 'const stale = expiry !== undefined && (expiry.term !== term || lease?.renewals !== expiry.renewals);',
         replace: 'const stale = expiry !== undefined && (lease === undefined || term === 0);',
       },
@@ -27,7 +27,7 @@ export const mvccBugs: readonly Bug[] = [
     what: 'each member checks its own clock when it applies the revocation of an expired lease',
     edits: [
       {
-        file: 'store/etcd/machine/apply.ts',
+        file: 'store/etcd/state-machine/apply.ts',
         find: 'const stale = expiry !== undefined && (expiry.term !== term || lease?.renewals !== expiry.renewals);',
         replace: 'const stale = expiry !== undefined && lease !== undefined && observer.isCurrent(id);',
       },
@@ -52,7 +52,7 @@ export const mvccBugs: readonly Bug[] = [
     what: 'a new leader keeps the expiry times that it estimated as a follower, without adding the time of its election',
     edits: [
       {
-        file: 'store/etcd/machine/apply.ts',
+        file: 'store/etcd/state-machine/apply.ts',
         find: '    const lease = state.mvcc.leaseRenew(command.id);\n    observer.leaseStarted(lease);',
         replace: '    const lease = state.mvcc.leaseRenew(command.id);\n    void observer;',
       },
@@ -123,7 +123,7 @@ export const mvccBugs: readonly Bug[] = [
     etcd: '17780',
     edits: [
       {
-        file: 'store/etcd/machine/store-state.ts',
+        file: 'store/etcd/state-machine/store-state.ts',
         find: 'mvcc.beginLoad({ ...meta, leases });',
         replace: `let newest = 1;
   for await (const batch of backend.entries(recordRange)) {

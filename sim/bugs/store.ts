@@ -1,6 +1,6 @@
 import type { Bug } from './bug.ts';
 
-const machine = 'store/etcd/machine/store-machine.ts';
+const machine = 'store/etcd/state-machine/store-machine.ts';
 const proposer = 'store/etcd/driver/proposer.ts';
 
 /** Mistakes in how the store applies proposals and makes its state durable. */
@@ -77,7 +77,7 @@ export const storeBugs: readonly Bug[] = [
     what: 'a restarted member forgets which proposals it applied, and applies a repeated one twice',
     edits: [
       {
-        file: 'store/etcd/machine/store-state.ts',
+        file: 'store/etcd/state-machine/store-state.ts',
         find: 'sessions.load(nameOfKey(key), parseJson<SessionRecord>(value)),',
         replace: 'void [nameOfKey(key), parseJson<SessionRecord>(value)],',
       },
@@ -111,7 +111,7 @@ export const storeBugs: readonly Bug[] = [
     what: 'members apply a proposal twice if it reached the log twice',
     edits: [
       {
-        file: 'store/etcd/machine/sessions.ts',
+        file: 'store/etcd/state-machine/sessions.ts',
         find: '    if (sequence <= session.low || session.above.has(sequence)) return false;\n',
         replace: '',
       },
@@ -200,7 +200,7 @@ export const storeBugs: readonly Bug[] = [
     what: 'a restored snapshot lacks the record of applied proposals',
     edits: [
       {
-        file: 'store/etcd/machine/state-image.ts',
+        file: 'store/etcd/state-machine/state-image.ts',
         find: 'yield own === undefined ? batch : batch.filter((entry) => entry !== own);',
         replace: 'yield batch.filter((entry) => entry !== own && entry.key[0] !== 0x73);',
       },
@@ -211,7 +211,7 @@ export const storeBugs: readonly Bug[] = [
     what: 'a restored snapshot lacks the leases',
     edits: [
       {
-        file: 'store/etcd/machine/state-image.ts',
+        file: 'store/etcd/state-machine/state-image.ts',
         find: 'yield own === undefined ? batch : batch.filter((entry) => entry !== own);',
         replace: 'yield batch.filter((entry) => entry !== own && entry.key[0] !== 0x6c);',
       },

@@ -1,5 +1,5 @@
 import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts';
-import { StoreMachine } from '../../store/etcd/machine/store-machine.ts';
+import { StoreMachine } from '../../store/etcd/state-machine/store-machine.ts';
 import type { Commit, StoreEvent } from '../../store/mvcc/types.ts';
 import type { MvccStore } from '../../store/mvcc/mvcc-store.ts';
 import type {

@@ -11,7 +11,7 @@ import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts'
 import type { EtcdMember } from '../../store/etcd/member/etcd-member.ts';
 import { openMember } from '../../store/etcd/member/open-member.ts';
 import { MemberRemovedError } from '../../store/etcd/driver/membership.ts';
-import { StoreMachine } from '../../store/etcd/machine/store-machine.ts';
+import { StoreMachine } from '../../store/etcd/state-machine/store-machine.ts';
 import { Life } from './event-queue.ts';
 import { observedCore } from './observed-core.ts';
 import { peerCalls } from './peer-calls.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { authHash } from '../../store/etcd/machine/auth-records.ts';
-import type { StoreMachine } from '../../store/etcd/machine/store-machine.ts';
+import { authHash } from '../../store/etcd/state-machine/auth-records.ts';
+import type { StoreMachine } from '../../store/etcd/state-machine/store-machine.ts';
 import type { StoreState } from './types.ts';
 
 const byName = ([a]: readonly [unknown, ...unknown[]], [b]: readonly [unknown, ...unknown[]]): number =>

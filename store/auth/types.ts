@@ -37,7 +37,7 @@ export const nobody: AuthInfo = { user: '', revision: 0 };
 /** The name of the user and of the role that may do everything. Authentication cannot be enabled without them. */
 export const root = 'root';
 
-/** names from store/etcd/machine/errors.ts */
+/** names from store/etcd/state-machine/errors.ts */
 export type AuthErrorKind =
   | 'root-user-not-exist'
   | 'root-role-not-exist'

@@ -70,8 +70,8 @@ export const assignable = (
   to: readonly CelType[],
 ): Bindings | undefined => {
   if (from.length !== to.length) return undefined;
-  const trial = new Map(bindings);
-  return from.every((type, index) => assign(trial, type, to[index]!)) ? trial : undefined;
+  const copy = new Map(bindings);
+  return from.every((type, index) => assign(copy, type, to[index]!)) ? copy : undefined;
 };
 
 /** Replaces type parameters by their bindings. With `freeIsDyn`, unbound ones become `dyn`. */

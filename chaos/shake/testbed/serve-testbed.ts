@@ -3,13 +3,13 @@ import { statusAdvice } from '../../../library/apply-objects.ts';
 import type { Run } from '../run.ts';
 import { Testbed } from './testbed.ts';
 import type { TestbedOptions } from './testbed.ts';
-import { Trial } from './trial.ts';
-import type { TrialOptions } from './trial.ts';
+import { Experiment } from './experiment.ts';
+import type { ExperimentOptions } from './experiment.ts';
 
-export type TestbedRequest = { readonly testbed: TestbedOptions; readonly trial?: TrialOptions };
+export type TestbedRequest = { readonly testbed: TestbedOptions; readonly experiment?: ExperimentOptions };
 export type TestbedAnswer = { readonly run?: Run; readonly error?: string; readonly warnings?: readonly string[] };
 
-/** Runs the trials that the parent process sends, one at a time. The operator and the cluster end with that process. */
+/** Runs the experiments that the parent process sends, one at a time. The operator and the cluster end with it. */
 export function serveTestbed(): Promise<never> {
   process.title = 'kuorum shake';
   let starting: Promise<Testbed> | undefined;
@@ -19,9 +19,9 @@ export function serveTestbed(): Promise<never> {
   process.on('warning', ({ name, message }) => {
     if (name === 'KuorumWarning' && !message.endsWith(statusAdvice)) warnings.add(message);
   });
-  const answer = async ({ testbed: options, trial }: TestbedRequest): Promise<TestbedAnswer> => {
+  const answer = async ({ testbed: options, experiment }: TestbedRequest): Promise<TestbedAnswer> => {
     testbed = await (starting ??= Testbed.start(options));
-    return { run: trial && (await new Trial(testbed, trial).run()) };
+    return { run: experiment && (await new Experiment(testbed, experiment).run()) };
   };
   process.on('message', (request: TestbedRequest) => {
     void answer(request)

@@ -33,7 +33,7 @@ export function sharedShaker(t: Test): (operator: string, plans?: readonly strin
     if (!pools.has(steps)) await pool.add();
     pools.set(steps, pool);
     writeFileSync(choice, `${operator}\n`);
-    return shakeOn(Promise.resolve({ run: (trial, isUrgent) => pool.run(trial, isUrgent), others: [] }), {
+    return shakeOn(Promise.resolve({ run: (experiment, isUrgent) => pool.run(experiment, isUrgent), others: [] }), {
       scenario,
       plans,
       timing: { settleMs: 1000, timeoutMs: 2000, retryTimeoutMs: 2000 },

@@ -1,4 +1,4 @@
-import { checkDataVersion } from '../../../store/etcd/machine/data-version.ts';
+import { checkDataVersion } from '../../../store/etcd/state-machine/data-version.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
 import { linkName } from '../../state/config/machine-table.ts';

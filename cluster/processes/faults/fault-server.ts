@@ -9,7 +9,7 @@ import { type MemberPlatform, systemMemberPlatform } from '../../../store/etcd/m
 import { openRaftNode, type RaftNodeHooks } from '../../../raft/runtime/node.ts';
 import type { RaftNode, RaftNodeOptions } from '../../../raft/runtime/types.ts';
 import { exportAsEtcdLog } from '../../../store/etcd/backup/etcd-log-export.ts';
-import type { StoreMachine } from '../../../store/etcd/machine/store-machine.ts';
+import type { StoreMachine } from '../../../store/etcd/state-machine/store-machine.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { type FaultPoint, faultPointNames, FaultPoints } from './fault-points.ts';
 import { faultyBackend } from './faulty-backend.ts';

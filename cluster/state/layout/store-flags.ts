@@ -1,5 +1,5 @@
 import { type KnownMembers, checkOwner, isOfCluster, knownIdsOf } from '../../../store/etcd/peers/member-identity.ts';
-import type { Identity } from '../../../store/etcd/machine/identity.ts';
+import type { Identity } from '../../../store/etcd/state-machine/identity.ts';
 import { type BootstrapOptions, bootstrapOf } from '../../../store/etcd/options/member-options.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { type Layout, type ReplicaPlace, everyPlace } from './layout.ts';

@@ -10,8 +10,8 @@ import type { PodInfo } from '../framework.ts';
 import { attemptGroup } from './group-attempt.ts';
 import type { GroupOutcome } from './group-attempt.ts';
 import type { GroupProbe, PlannedPod } from './group-preemption.ts';
-import { GroupTrial } from './group-trial.ts';
-import type { GroupTrialOptions } from './group-trial.ts';
+import { DraftPlacement } from './draft-placement.ts';
+import type { DraftPlacementOptions } from './draft-placement.ts';
 import type { Nominations } from '../nominations.ts';
 import { PodFilter } from '../pod-filter.ts';
 import { minCountOf } from '../cache/pod-groups.ts';
@@ -29,7 +29,7 @@ export interface GroupAttempt {
   readonly startAt: number;
 }
 
-export interface GroupPlacementOptions extends GroupTrialOptions {
+export interface GroupPlacementOptions extends DraftPlacementOptions {
   readonly nominations: Nominations;
   readonly random: Random;
   readonly log: Log;
@@ -55,8 +55,8 @@ export class GroupPlacement implements GroupProbe {
     this.#options = options;
   }
 
-  /** The pods with nodes stay in `trial`. */
-  async into(trial: GroupTrial, extenders: readonly Extender[]): Promise<GroupOutcome> {
+  /** The pods with nodes stay in `draft`. */
+  async into(draft: DraftPlacement, extenders: readonly Extender[]): Promise<GroupOutcome> {
     const { cache, log } = this.#options;
     const steps = this.#steps();
     let step = steps.next();
@@ -69,7 +69,7 @@ export class GroupPlacement implements GroupProbe {
           own.length === 0
             ? chooseNode(info, cache, options)
             : await chooseWithExtenders(info, cache, own, options, log);
-        step = steps.next(placeOn(trial, info, found));
+        step = steps.next(placeOn(draft, info, found));
       } catch (error) {
         throw new MemberError(info, error);
       }
@@ -79,25 +79,25 @@ export class GroupPlacement implements GroupProbe {
 
   place(): readonly PlannedPod[] | string {
     const { cache } = this.#options;
-    return this.#try((trial) => {
+    return this.#try((draft) => {
       const steps = this.#steps();
       let step = steps.next();
       while (!step.done) {
         const info = step.value;
-        step = steps.next(placeOn(trial, info, chooseNode(info, cache, this.#choiceFor(info))));
+        step = steps.next(placeOn(draft, info, chooseNode(info, cache, this.#choiceFor(info))));
       }
-      return step.value.refusal ?? trial.placed.map(({ info, node }) => ({ info, node }));
+      return step.value.refusal ?? draft.placed.map(({ info, node }) => ({ info, node }));
     });
   }
 
   fits(planned: readonly PlannedPod[]): boolean {
     const { cache } = this.#options;
-    return this.#try((trial) =>
+    return this.#try((draft) =>
       planned.every(({ info, node: name }) => {
         const node = cache.nodeNamed(name);
         const { expected, filters } = this.#choiceFor(info);
         if (node === undefined || new PodFilter(info, cache, expected, filters).refusal(node)) return false;
-        trial.place(info, node);
+        draft.place(info, node);
         return true;
       }),
     );
@@ -108,12 +108,12 @@ export class GroupPlacement implements GroupProbe {
     return attemptGroup(pods, { minCount: minCountOf(group), scheduled });
   }
 
-  #try<T>(work: (trial: GroupTrial) => T): T {
-    const trial = new GroupTrial(this.#options);
+  #try<T>(work: (draft: DraftPlacement) => T): T {
+    const draft = new DraftPlacement(this.#options);
     try {
-      return work(trial);
+      return work(draft);
     } finally {
-      trial.undo();
+      draft.undo();
     }
   }
 
@@ -127,8 +127,8 @@ export class GroupPlacement implements GroupProbe {
 }
 
 /** Returns why the pod has no node; undefined if it has one now. */
-function placeOn(trial: GroupTrial, info: PodInfo, found: Chosen | Unschedulable): Unschedulable | undefined {
+function placeOn(draft: DraftPlacement, info: PodInfo, found: Chosen | Unschedulable): Unschedulable | undefined {
   if (found.node === undefined) return found;
-  trial.place(info, found.node);
+  draft.place(info, found.node);
   return undefined;
 }

@@ -14,7 +14,7 @@ import { GroupPlacement, MemberError } from './group-placement.ts';
 import type { GroupAttempt, GroupPlacementOptions } from './group-placement.ts';
 import { reportGroup } from './group-status.ts';
 import type { GroupState } from './group-status.ts';
-import { GroupTrial } from './group-trial.ts';
+import { DraftPlacement } from './draft-placement.ts';
 import { noteDecision } from '../note-decision.ts';
 import type { PodBinder } from '../binding/pod-binder.ts';
 import { groupFault } from '../cache/pod-groups.ts';
@@ -78,30 +78,30 @@ export class GroupScheduler {
     const { clock, extenders } = this.#options;
     const startedMs = clock.monotonicMs();
     const placement = new GroupPlacement(attempt, this.#options);
-    const trial = new GroupTrial(this.#options);
+    const draft = new DraftPlacement(this.#options);
     const interested = extenders.filter((extender) => attempt.pods.some(({ pod }) => extender.isFor(pod)));
     let outcome: GroupOutcome;
     try {
-      outcome = await placement.into(trial, interested);
+      outcome = await placement.into(draft, interested);
     } catch (error) {
-      trial.undo();
+      draft.undo();
       throw error;
     }
-    this.#measure(attempt, trial, outcome, clock.monotonicMs() - startedMs);
+    this.#measure(attempt, draft, outcome, clock.monotonicMs() - startedMs);
     if (outcome.refusal === undefined) {
-      await this.#bind(attempt, trial, outcome);
+      await this.#bind(attempt, draft, outcome);
       return;
     }
-    const placed = new Set(trial.placed.map(({ info }) => info));
-    trial.undo();
+    const placed = new Set(draft.placed.map(({ info }) => info));
+    draft.undo();
     // a probe of evictions must not wait for extenders, because the cache lacks the victims meanwhile
     await this.#refuse(attempt, placed, outcome, interested.length === 0 ? placement : undefined);
   }
 
-  async #bind({ group }: GroupAttempt, trial: GroupTrial, { refused }: GroupOutcome): Promise<void> {
+  async #bind({ group }: GroupAttempt, draft: DraftPlacement, { refused }: GroupOutcome): Promise<void> {
     const { binder, queue, waiting, requests, requestsMax } = this.#options;
     queue.remove(group.metadata?.uid ?? '');
-    for (const { info, node, reserved } of trial.placed) {
+    for (const { info, node, reserved } of draft.placed) {
       await requests.below(requestsMax);
       binder.bind(info.pod, node, reserved);
     }
@@ -184,8 +184,8 @@ export class GroupScheduler {
   }
 
   /** Counts each pod, with its share of the time. */
-  #measure({ pods }: GroupAttempt, trial: GroupTrial, { refusal }: GroupOutcome, tookMs: number): void {
-    const placed = new Set(refusal === undefined ? trial.placed.map(({ info }) => info) : []);
+  #measure({ pods }: GroupAttempt, draft: DraftPlacement, { refusal }: GroupOutcome, tookMs: number): void {
+    const placed = new Set(refusal === undefined ? draft.placed.map(({ info }) => info) : []);
     for (const info of pods) {
       const result = placed.has(info) ? 'scheduled' : 'unschedulable';
       noteDecision(this.#options, info.pod, result, tookMs / pods.length);

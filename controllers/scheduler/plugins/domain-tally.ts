@@ -1,7 +1,7 @@
 import type { NodeInfo } from '../framework.ts';
 import type { DomainCounts } from '../cache/topology-counts.ts';
 
-/** The number of pods in each topology domain: those of the index plus the changes of a trial. */
+/** The number of pods in each topology domain: those of the index plus the changes of a draft. */
 export class DomainTally {
   readonly key: string;
   readonly #counts: DomainCounts | undefined;

@@ -26,7 +26,7 @@ export function Review({ view: { link }, wish, close }: ReviewProps) {
   const failure = useSignal('');
   const tried = useSignal('');
   if (link === undefined) return null;
-  const send = (isTrial: boolean): Promise<Draft> => ask('draft', { of: link, wish, isTrial });
+  const send = (isDryRun: boolean): Promise<Draft> => ask('draft', { of: link, wish, isDryRun });
   const fail = ({ message }: Error): void => {
     failure.value = message;
     draft.value = undefined;

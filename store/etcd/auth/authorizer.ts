@@ -2,10 +2,10 @@ import type { CallContext } from '../../../wire/grpc/server.ts';
 import { Access } from '../../auth/access.ts';
 import { AuthError, nobody } from '../../auth/types.ts';
 import type { AuthInfo } from '../../auth/types.ts';
-import type { LooseCommand } from '../machine/command.ts';
-import type { StoreState } from '../machine/store-state.ts';
+import type { LooseCommand } from '../state-machine/command.ts';
+import type { StoreState } from '../state-machine/store-state.ts';
 import type { AccessRule } from './access-rules.ts';
-import type { AuthEvent } from '../machine/apply-context.ts';
+import type { AuthEvent } from '../state-machine/apply-context.ts';
 import type { Passwords } from './passwords.ts';
 import type { TokenProvider } from './token-provider.ts';
 

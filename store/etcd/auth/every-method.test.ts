@@ -1,5 +1,5 @@
 import t from 'tap';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { addUser, answerOf, enableAuth, tokenOf } from '../testing/test-auth.ts';

@@ -6,8 +6,8 @@ import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { AuthInfo } from '../../auth/types.ts';
-import { etcdError } from '../machine/errors.ts';
-import type { Authenticated } from '../machine/apply-auth.ts';
+import { etcdError } from '../state-machine/errors.ts';
+import type { Authenticated } from '../state-machine/apply-auth.ts';
 import type { TokenProvider } from './token-provider.ts';
 
 type Key = KeyObject | Uint8Array;

@@ -1,6 +1,6 @@
 import type * as Library from 'bcrypt';
 import { AuthError } from '../../auth/types.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 
 /** Hashes passwords and compares them with hashes. */
 export interface PasswordHasher {

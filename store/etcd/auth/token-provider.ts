@@ -1,5 +1,5 @@
 import type { AuthInfo } from '../../auth/types.ts';
-import type { Authenticated } from '../machine/apply-auth.ts';
+import type { Authenticated } from '../state-machine/apply-auth.ts';
 
 /** Issues and checks the tokens of authenticated users. */
 export interface TokenProvider {

@@ -4,12 +4,20 @@ import type { BackendEntry, BackendSnapshot, EntryRange } from '../../backend/ba
 import type { BoltBucket } from '../../bolt/bolt-writer.ts';
 import type { BoltEntry } from '../../bolt/format.ts';
 import { authName, bucketName, encodeRevision, etcdIdText, leaseCodec, metaName, u64 } from './backup-schema.ts';
-import { authKey } from '../machine/auth-records.ts';
-import { etcd } from '../machine/command.ts';
+import { authKey } from '../state-machine/auth-records.ts';
+import { etcd } from '../state-machine/command.ts';
 import { idToBigint } from '../options/member-ids.ts';
-import { indexKey, metaKey, nameOfKey, parseJson, parseLease, parseRecord, prefixes } from '../machine/records.ts';
+import {
+  indexKey,
+  metaKey,
+  nameOfKey,
+  parseJson,
+  parseLease,
+  parseRecord,
+  prefixes,
+} from '../state-machine/records.ts';
 import type { MemberRecord } from '../options/member-record.ts';
-import type { MetaRecord } from '../machine/store-state.ts';
+import type { MetaRecord } from '../state-machine/store-state.ts';
 import { storageVersion } from '../options/version.ts';
 
 /** Facts in a backup that are not in the backend. */

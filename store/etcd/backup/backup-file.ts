@@ -8,7 +8,7 @@ import type { BoltEntry } from '../../bolt/format.ts';
 import { BoltFileError } from '../../bolt/page-source.ts';
 import { bucketName, decodeRevision, metaName } from './backup-schema.ts';
 import type { EtcdRevision } from './backup-schema.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 
 /** The backup is unusable. The message names the file and, if possible, the place. */
 class BackupError extends Error {

@@ -4,8 +4,8 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
-import { commandCodec, entryCodec } from '../machine/command.ts';
-import { StoreMachine } from '../machine/store-machine.ts';
+import { commandCodec, entryCodec } from '../state-machine/command.ts';
+import { StoreMachine } from '../state-machine/store-machine.ts';
 import { exportAsEtcdLog } from './etcd-log-export.ts';
 import { etcdLog, recordsIn } from './real-etcd-log.ts';
 

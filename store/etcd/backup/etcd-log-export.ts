@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { assert } from '../../../base/assert.ts';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
 import type { AppliedEntry } from '../../../raft/runtime/types.ts';
-import { commandCodec, entryCodec } from '../machine/command.ts';
-import type { StoreMachine } from '../machine/store-machine.ts';
+import { commandCodec, entryCodec } from '../state-machine/command.ts';
+import type { StoreMachine } from '../state-machine/store-machine.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { etcdLog, frameHeadBytes, recordsIn, recordType } from './real-etcd-log.ts';
 

@@ -4,7 +4,7 @@ import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { etcdProto } from '../../../wire/proto/etcd.ts';
 import type { DeleteRangeRequest, LeaseGrantRequest, PutRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { loadProto } from '../../../wire/proto/load.ts';
-import type { LooseCommand } from '../machine/command.ts';
+import type { LooseCommand } from '../state-machine/command.ts';
 
 /**
  * Reads the log of a real etcd, `member/wal` beside `member/snap/db`. etcd writes its database shortly after it has

@@ -7,13 +7,13 @@ import { syncDirectory } from '../../../base/files/sync-directory.ts';
 import type { AuthMeta } from '../../auth/auth-store.ts';
 import type { BackendEntry } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
-import { applyChanges } from '../machine/apply-changes.ts';
-import { authKey } from '../machine/auth-records.ts';
+import { applyChanges } from '../state-machine/apply-changes.ts';
+import { authKey } from '../state-machine/auth-records.ts';
 import { BackupFile } from './backup-file.ts';
 import { authName, bucketName, leaseCodec } from './backup-schema.ts';
-import type { Identity } from '../machine/identity.ts';
-import { type LooseCommand, commandCodec, etcd } from '../machine/command.ts';
-import { stampDataVersion } from '../machine/data-version.ts';
+import type { Identity } from '../state-machine/identity.ts';
+import { type LooseCommand, commandCodec, etcd } from '../state-machine/command.ts';
+import { stampDataVersion } from '../state-machine/data-version.ts';
 import { idOfRestored } from '../options/member-ids.ts';
 import type { Bootstrap } from '../options/member-options.ts';
 import { changesBehind } from './real-etcd-log.ts';
@@ -27,8 +27,8 @@ import {
   namedKey,
   prefixes,
   recordKey,
-} from '../machine/records.ts';
-import type { MetaRecord } from '../machine/store-state.ts';
+} from '../state-machine/records.ts';
+import type { MetaRecord } from '../state-machine/store-state.ts';
 
 export interface RestoreOptions {
   readonly file: string;

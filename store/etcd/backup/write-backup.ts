@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { planBolt, writeBolt } from '../../bolt/bolt-writer.ts';
-import { applyChanges } from '../machine/apply-changes.ts';
-import type { LooseCommand } from '../machine/command.ts';
+import { applyChanges } from '../state-machine/apply-changes.ts';
+import type { LooseCommand } from '../state-machine/command.ts';
 import { backupBuckets } from './backup-export.ts';
 
 /** Nobody was a member: who restores the backup names the members. */

@@ -1,7 +1,7 @@
 import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { HttpAnswer, HttpRequest } from '../../../wire/grpc/server.ts';
-import { alarmNames, alarmsOf } from '../machine/alarms.ts';
+import { alarmNames, alarmsOf } from '../state-machine/alarms.ts';
 import { notFound, plain } from './http-answers.ts';
 import { isLearner } from '../services/service.ts';
 import type { MemberContext } from '../driver/member-context.ts';

@@ -1,7 +1,7 @@
 /** Calls of the etcd API at one member. They reject with a GrpcError, and are not repeated. */
 import type { GrpcClient } from '../../../wire/grpc/frames/grpc-client.ts';
 import type { ProtoMethod } from '../../../wire/proto/load.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 
 export type Metadata = Readonly<Record<string, string>>;
 

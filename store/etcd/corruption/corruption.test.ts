@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
-import { parseRecord, recordValue } from '../machine/records.ts';
+import { parseRecord, recordValue } from '../state-machine/records.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 

@@ -2,7 +2,7 @@ import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import { idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import type { MemberHash, HashRequest } from '../driver/ask-peer.ts';

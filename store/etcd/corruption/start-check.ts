@@ -1,7 +1,7 @@
 import { messageOf } from '../../../base/message-of.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import type { HashRequest, CallPeer } from '../driver/ask-peer.ts';
-import type { StoreState } from '../machine/store-state.ts';
+import type { StoreState } from '../state-machine/store-state.ts';
 import { hashPath, hashScheme, type HashAnswer } from './peer-hash.ts';
 import { judge } from './verdict.ts';
 

@@ -1,7 +1,7 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
-import type { Publish } from '../machine/command.ts';
-import { etcdError } from '../machine/errors.ts';
-import type { StoreState } from '../machine/store-state.ts';
+import type { Publish } from '../state-machine/command.ts';
+import { etcdError } from '../state-machine/errors.ts';
+import type { StoreState } from '../state-machine/store-state.ts';
 import type { Proposer } from './proposer.ts';
 import type { ReadBarrier } from './read-barrier.ts';
 

@@ -1,10 +1,10 @@
 import type { Clock } from '../../../base/clock.ts';
 import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import { type RaftNode, RaftUnavailableError } from '../../../raft/runtime/types.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import { idToHex } from '../options/member-ids.ts';
-import { type MemberChange, type ProposedChange, changeFault, toConfChange } from '../machine/member-change.ts';
-import type { StoreState } from '../machine/store-state.ts';
+import { type MemberChange, type ProposedChange, changeFault, toConfChange } from '../state-machine/member-change.ts';
+import type { StoreState } from '../state-machine/store-state.ts';
 
 export interface ChangeProposerOptions {
   /** a random number for this run of the member */

@@ -12,7 +12,7 @@ import type { AskPeer } from './ask-peer.ts';
 import type { Proposer } from './proposer.ts';
 import type { ReadBarrier } from './read-barrier.ts';
 import type { ServingStatuses } from './serving-status.ts';
-import type { StoreMachine } from '../machine/store-machine.ts';
+import type { StoreMachine } from '../state-machine/store-machine.ts';
 import type { WatchHub } from './watch-hub.ts';
 
 export interface MemberLimits {

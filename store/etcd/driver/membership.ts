@@ -3,9 +3,9 @@ import type { Log } from '../../../base/log.ts';
 import type { NodeId } from '../../../raft/core/types.ts';
 import type { PeerAddress, RaftNode } from '../../../raft/runtime/types.ts';
 import { ChangeProposer } from './change-proposer.ts';
-import type { ProposedChange } from '../machine/member-change.ts';
+import type { ProposedChange } from '../state-machine/member-change.ts';
 import type { MemberRecord } from '../options/member-record.ts';
-import type { StoreState } from '../machine/store-state.ts';
+import type { StoreState } from '../state-machine/store-state.ts';
 
 /** The member was removed from its cluster. */
 export class MemberRemovedError extends Error {

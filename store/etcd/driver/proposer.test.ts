@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { GrpcError } from '../../../wire/grpc/server.ts';
 import { type NodeStatus, type RaftNode, RaftUnavailableError } from '../../../raft/runtime/types.ts';
-import { entryCodec } from '../machine/command.ts';
+import { entryCodec } from '../state-machine/command.ts';
 import { pendingCommandsMax, Proposer } from './proposer.ts';
 import { TestClock } from '../testing/test-clock.ts';
 

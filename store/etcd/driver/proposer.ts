@@ -1,10 +1,10 @@
 import { systemClock, type Clock } from '../../../base/clock.ts';
 import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
-import { type LooseCommand, commandCodec, entryCodec, type Arrived } from '../machine/command.ts';
-import { etcdError } from '../machine/errors.ts';
-import { sessionWindow } from '../machine/sessions.ts';
-import type { Outcome } from '../machine/store-machine.ts';
+import { type LooseCommand, commandCodec, entryCodec, type Arrived } from '../state-machine/command.ts';
+import { etcdError } from '../state-machine/errors.ts';
+import { sessionWindow } from '../state-machine/sessions.ts';
+import type { Outcome } from '../state-machine/store-machine.ts';
 
 export interface ProposerOptions {
   /** a random number for this run of the member */

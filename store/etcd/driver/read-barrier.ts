@@ -1,6 +1,6 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { type RaftNode, RaftUnavailableError } from '../../../raft/runtime/types.ts';
-import { etcdError, toGrpcError } from '../machine/errors.ts';
+import { etcdError, toGrpcError } from '../state-machine/errors.ts';
 
 const retryPauseMs = 50;
 /** the time before we repeat a request, because it may be lost with its leader */

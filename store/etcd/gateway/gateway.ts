@@ -13,7 +13,7 @@ import type {
 } from '../../../wire/grpc/server.ts';
 import { messageFromJson } from '../../../wire/proto/from-json.ts';
 import { messageToJson } from '../../../wire/proto/to-json.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 import { errorAnswer, gatewayStatus, StreamFailure } from './gateway-error.ts';
 import { GatewayCall, GatewayStream } from './gateway-call.ts';
 import { gatewayRoutes } from './routes.ts';

@@ -6,7 +6,7 @@ import type { ConfChange, ConfState, Entry } from '../../../raft/core/types.ts';
 import { lockDataDir } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import { appendToOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { idToHex } from '../options/member-ids.ts';
-import { type MemberChange, toConfChange } from '../machine/member-change.ts';
+import { type MemberChange, toConfChange } from '../state-machine/member-change.ts';
 import { readSurvivor } from './survivor.ts';
 import type { Survivor } from './survivor.ts';
 

@@ -1,6 +1,6 @@
 import type { GrpcServerOptions } from '../../../wire/grpc/server.ts';
 import type { Backend } from '../../backend/backend.ts';
-import { checkDataVersion, stampDataVersion } from '../machine/data-version.ts';
+import { checkDataVersion, stampDataVersion } from '../state-machine/data-version.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import { systemMemberPlatform } from './member-platform.ts';

@@ -34,7 +34,7 @@ import { Arrival } from '../driver/arrival.ts';
 import { ReadBarrier } from '../driver/read-barrier.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { ServingStatuses } from '../driver/serving-status.ts';
-import { type MachineListener, StoreMachine } from '../machine/store-machine.ts';
+import { type MachineListener, StoreMachine } from '../state-machine/store-machine.ts';
 import { failAmongStrangers } from '../peers/strangers.ts';
 import { WatchHub } from '../driver/watch-hub.ts';
 

@@ -1,4 +1,4 @@
-import { alarmKind } from '../machine/alarms.ts';
+import { alarmKind } from '../state-machine/alarms.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 

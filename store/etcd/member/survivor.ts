@@ -4,12 +4,12 @@ import type { Log } from '../../../base/log.ts';
 import type { ConfState } from '../../../raft/core/types.ts';
 import { type OfflineLog, confStateAt, readOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
-import type { Identity } from '../machine/identity.ts';
-import { checkDataVersion } from '../machine/data-version.ts';
-import { identityKey, parseJson, removedKey } from '../machine/records.ts';
-import { type StoreState, loadState } from '../machine/store-state.ts';
+import type { Identity } from '../state-machine/identity.ts';
+import { checkDataVersion } from '../state-machine/data-version.ts';
+import { identityKey, parseJson, removedKey } from '../state-machine/records.ts';
+import { type StoreState, loadState } from '../state-machine/store-state.ts';
 import type { MemberRecord } from '../options/member-record.ts';
-import { noSink, applyEntry } from '../machine/apply-entry.ts';
+import { noSink, applyEntry } from '../state-machine/apply-entry.ts';
 
 /** The contents of a stopped member's data directory. */
 export interface Survivor {

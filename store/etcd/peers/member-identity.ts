@@ -14,9 +14,17 @@ import type { PeerAddresses } from './peer-addresses.ts';
 import { MemberRemovedError } from '../driver/membership.ts';
 import type { CallPeer } from '../driver/ask-peer.ts';
 import { membersPath, type ClusterInfo } from './peer-service.ts';
-import { identityKey, jsonValue, nameOfKey, parseJson, prefixes, rangeOf, removedKey } from '../machine/records.ts';
+import {
+  identityKey,
+  jsonValue,
+  nameOfKey,
+  parseJson,
+  prefixes,
+  rangeOf,
+  removedKey,
+} from '../state-machine/records.ts';
 import type { MemberRecord } from '../options/member-record.ts';
-import type { Identity } from '../machine/identity.ts';
+import type { Identity } from '../state-machine/identity.ts';
 
 /** The identity with which a member starts. */
 export interface MemberIdentity extends Bootstrap {

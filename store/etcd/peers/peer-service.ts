@@ -3,7 +3,7 @@ import { GrpcError, grpcCode, type GrpcCode, type Method } from '../../../wire/g
 import { promoteHere } from '../services/cluster-service.ts';
 import { type HashAnswer, answerHash, hashPath, hashScheme } from '../corruption/peer-hash.ts';
 import type { LeaseTimeAnswer, LeaseTimeRequest, HashRequest, CallPeer, AskPeer } from '../driver/ask-peer.ts';
-import { etcdError, toGrpcError } from '../machine/errors.ts';
+import { etcdError, toGrpcError } from '../state-machine/errors.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { answerLeaseTime, leaseTimePath } from '../services/lease-time.ts';
 import type { MemberContext } from '../driver/member-context.ts';

@@ -1,7 +1,7 @@
 import type { RangeRequest, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import { type RangeResult, MvccError } from '../../mvcc/types.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 import { EncodedMessage, orEncoded } from './encoded-message.ts';
 import { chunksOf } from './range-stream.ts';
 import { type MemberContext, headerOf, withHeader } from '../driver/member-context.ts';

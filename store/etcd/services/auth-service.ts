@@ -16,8 +16,8 @@ import { AuthError } from '../../auth/types.ts';
 import type { AuthInfo } from '../../auth/types.ts';
 import { unary } from './service.ts';
 import { type MemberContext, withHeader } from '../driver/member-context.ts';
-import type { Authenticated } from '../machine/apply-auth.ts';
-import type { AuthCommand } from '../machine/auth-command.ts';
+import type { Authenticated } from '../state-machine/apply-auth.ts';
+import type { AuthCommand } from '../state-machine/auth-command.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';
 

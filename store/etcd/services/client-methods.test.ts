@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import t from 'tap';
 import type { HealthCheckResponse, HealthListResponse } from '../../../wire/proto/etcd-services-types.ts';
 import type { RangeStreamResponse } from '../../../wire/proto/etcd-types.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 

@@ -1,4 +1,4 @@
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import type { CallContext, Method } from '../../../wire/grpc/server.ts';
 import { authMethods } from './auth-service.ts';
 import { guarded } from './guard.ts';

@@ -8,9 +8,9 @@ import type {
   MemberRemoveRequest,
   MemberUpdateRequest,
 } from '../../../wire/proto/etcd-types.ts';
-import { type EtcdErrorName, etcdError } from '../machine/errors.ts';
+import { type EtcdErrorName, etcdError } from '../state-machine/errors.ts';
 import { idToBigint, idToHex, newMemberId } from '../options/member-ids.ts';
-import type { MemberChange } from '../machine/member-change.ts';
+import type { MemberChange } from '../state-machine/member-change.ts';
 import { reconfigFault } from './reconfig-check.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 import { unary } from './service.ts';

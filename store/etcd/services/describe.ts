@@ -1,8 +1,8 @@
 import { rfc3339 } from '../../../base/clock.ts';
 import type { Method } from '../../../wire/grpc/server.ts';
 import type { LeaderRecord } from '../../../raft/runtime/types.ts';
-import { alarmsOf } from '../machine/alarms.ts';
-import { authHash } from '../machine/auth-records.ts';
+import { alarmsOf } from '../state-machine/alarms.ts';
+import { authHash } from '../state-machine/auth-records.ts';
 import { membersOf } from './cluster-service.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { statusErrors } from './maintenance-service.ts';

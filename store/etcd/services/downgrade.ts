@@ -1,7 +1,7 @@
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { DowngradeRequest, DowngradeResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { storageVersion } from '../options/version.ts';
 

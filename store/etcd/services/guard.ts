@@ -1,5 +1,5 @@
 import type { CallContext, Method, ServerStream } from '../../../wire/grpc/server.ts';
-import { toGrpcError } from '../machine/errors.ts';
+import { toGrpcError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { type AccessRule, accessRule } from '../auth/access-rules.ts';
 

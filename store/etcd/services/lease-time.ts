@@ -1,5 +1,5 @@
 import { sleep } from '../../../base/clock.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import type { LeaseTimeRequest, LeaseTimeAnswer } from '../driver/ask-peer.ts';

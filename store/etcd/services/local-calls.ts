@@ -10,7 +10,7 @@ import type {
   TxnResponse,
 } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 
 /**
  * Lets services call other services of the same member like a client. So all checks apply,

@@ -7,12 +7,12 @@ import type {
   StatusResponse,
 } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { alarmNames, alarmsOf } from '../machine/alarms.ts';
+import { alarmNames, alarmsOf } from '../state-machine/alarms.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';
 import { downgrade } from './downgrade.ts';
 import { untilSwept } from '../corruption/peer-hash.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import { unary } from './service.ts';
 import { type MemberContext, withHeader } from '../driver/member-context.ts';

@@ -1,4 +1,4 @@
-import type { LooseCommand } from '../machine/command.ts';
+import type { LooseCommand } from '../state-machine/command.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import type { Caller } from '../auth/authorizer.ts';
 

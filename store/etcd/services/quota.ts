@@ -1,5 +1,5 @@
 import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
 const noSpace = 1;

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { reconfigFault } from './reconfig-check.ts';
-import type { MemberChange } from '../machine/member-change.ts';
+import type { MemberChange } from '../state-machine/member-change.ts';
 
 /**
  * `A3` this member; `B3` started and connected for long; `B2` for a moment; `B1` started, not connected; `B0` never

@@ -1,5 +1,5 @@
-import type { EtcdErrorName } from '../machine/errors.ts';
-import type { MemberChange } from '../machine/member-change.ts';
+import type { EtcdErrorName } from '../state-machine/errors.ts';
+import type { MemberChange } from '../state-machine/member-change.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 
 /**

@@ -2,7 +2,7 @@ import t from 'tap';
 import { cpuMs } from '../../../base/testing/cpu-ms.ts';
 import type { GrpcError } from '../../../wire/grpc/server.ts';
 import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 import { checkPut, checkRange, checkTxn } from './request-check.ts';
 
 const b = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));

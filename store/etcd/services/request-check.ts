@@ -1,7 +1,7 @@
 import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { intervalOf, KeyIntervals } from '../../mvcc/key-intervals.ts';
 import { type KeyName, keyName } from '../../mvcc/key-name.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 
 const sortOrderMax = 2;
 const sortTargetMax = 4;

@@ -1,7 +1,7 @@
 import type { RangeRequest } from '../../../wire/proto/etcd-types.ts';
 import type { Method, StreamHandler, UnaryHandler } from '../../../wire/grpc/server.ts';
-import { etcd } from '../machine/command.ts';
-import { etcdError, toGrpcError } from '../machine/errors.ts';
+import { etcd } from '../state-machine/command.ts';
+import { etcdError, toGrpcError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
 /** True if the client requires a member with a leader. */

@@ -4,7 +4,7 @@ import type { SnapshotResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import { type BoltBucket, planBolt, writeBolt } from '../../bolt/bolt-writer.ts';
 import { backupBuckets } from '../backup/backup-export.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import { needsLeader, streaming } from './service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { storageVersion } from '../options/version.ts';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { keyBytes as b } from '../../mvcc/key-name.ts';
 import type { StoredValue, StoreEvent } from '../../mvcc/types.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 import { watchAnswerCodec, WatchResponseEncoder } from './watch-response.ts';
 
 const codec = etcd.codec('etcdserverpb.WatchResponse');

@@ -2,7 +2,7 @@ import type { MessageCodec } from '../../../wire/grpc/server.ts';
 import type { ResponseHeader, WatchResponse } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 import { EncodedMessage, orEncoded } from './encoded-message.ts';
 
 const codec = etcd.codec<WatchResponse>('etcdserverpb.WatchResponse');

@@ -5,7 +5,7 @@ import type { Access } from '../../auth/access.ts';
 import { type AuthErrorKind, AuthError } from '../../auth/types.ts';
 import { keyRange } from '../../mvcc/key-name.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
-import { etcdError } from '../machine/errors.ts';
+import { etcdError } from '../state-machine/errors.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
 import { needsLeader, streaming } from './service.ts';
 import type { Outlet, Watcher, WatchOutlet } from '../driver/watch-hub.ts';

@@ -2,7 +2,7 @@
 import * as grpc from '@grpc/grpc-js';
 import { systemClock } from '../../../base/clock.ts';
 import type { AuthenticateResponse } from '../../../wire/proto/etcd-auth-types.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 import { type TestClient, bytes } from './test-client.ts';
 
 export type Fields = Record<string, string>;

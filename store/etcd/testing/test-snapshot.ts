@@ -3,7 +3,7 @@ import * as grpc from '@grpc/grpc-js';
 import { createHash } from 'node:crypto';
 import { systemClock } from '../../../base/clock.ts';
 import type { SnapshotResponse } from '../../../wire/proto/etcd-types.ts';
-import { etcd } from '../machine/command.ts';
+import { etcd } from '../state-machine/command.ts';
 
 /** busy machines are slow */
 const timeoutMs = 60_000;

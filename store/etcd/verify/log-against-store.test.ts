@@ -5,7 +5,7 @@ import type { Entry } from '../../../raft/core/types.ts';
 import type { OfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import type { StoreSink } from '../../mvcc/types.ts';
-import { type LooseCommand, commandCodec, entryCodec } from '../machine/command.ts';
+import { type LooseCommand, commandCodec, entryCodec } from '../state-machine/command.ts';
 import {
   indexKey,
   jsonValue,
@@ -15,9 +15,9 @@ import {
   parseRecord,
   recordKey,
   recordValue,
-} from '../machine/records.ts';
-import { loadState } from '../machine/store-state.ts';
-import { applyEntry } from '../machine/apply-entry.ts';
+} from '../state-machine/records.ts';
+import { loadState } from '../state-machine/store-state.ts';
+import { applyEntry } from '../state-machine/apply-entry.ts';
 import { compareLogAndStore } from './log-against-store.ts';
 import type { Comparison } from './log-against-store.ts';
 

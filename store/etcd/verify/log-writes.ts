@@ -1,7 +1,7 @@
 import type { Entry } from '../../../raft/core/types.ts';
 import type { RequestOp } from '../../../wire/proto/etcd-types.ts';
-import { type SignedCommand, commandCodec, entryCodec } from '../machine/command.ts';
-import type { StoreState } from '../machine/store-state.ts';
+import { type SignedCommand, commandCodec, entryCodec } from '../state-machine/command.ts';
+import type { StoreState } from '../state-machine/store-state.ts';
 import { writes } from './explain-history.ts';
 import type { Write } from './write-effects.ts';
 

@@ -1,6 +1,6 @@
 import type { LoadedRecord } from '../../mvcc/mvcc-store.ts';
-import { parseRecord } from '../machine/records.ts';
-import type { MetaRecord } from '../machine/store-state.ts';
+import { parseRecord } from '../state-machine/records.ts';
+import type { MetaRecord } from '../state-machine/store-state.ts';
 import { Faults } from './fault.ts';
 import type { Fault } from './fault.ts';
 

@@ -17,7 +17,7 @@ import type { Test } from 'tap';
 import { LevelBackend } from '../../backend/level-backend.ts';
 import { startEtcdMember } from '../member/member.ts';
 import { bootstrapOf } from '../options/member-options.ts';
-import { indexKey, jsonValue, metaKey, recordKey } from '../machine/records.ts';
+import { indexKey, jsonValue, metaKey, recordKey } from '../state-machine/records.ts';
 import { restoreBackup } from '../backup/restore.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions, TestCluster } from '../testing/test-cluster.ts';

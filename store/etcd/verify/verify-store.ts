@@ -3,10 +3,18 @@ import { join } from 'node:path';
 import { checkLevelFiles } from '../../backend/level-check/check-level-files.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
 import type { Backend } from '../../backend/backend.ts';
-import type { Identity } from '../machine/identity.ts';
-import { identityKey, metaKey, parseJson, parseLease, prefixes, recordKey, removedKey } from '../machine/records.ts';
-import { type MetaRecord, type StoreState, loadState } from '../machine/store-state.ts';
-import { noSink } from '../machine/apply-entry.ts';
+import type { Identity } from '../state-machine/identity.ts';
+import {
+  identityKey,
+  metaKey,
+  parseJson,
+  parseLease,
+  prefixes,
+  recordKey,
+  removedKey,
+} from '../state-machine/records.ts';
+import { type MetaRecord, type StoreState, loadState } from '../state-machine/store-state.ts';
+import { noSink } from '../state-machine/apply-entry.ts';
 import { Faults } from './fault.ts';
 import type { Fault } from './fault.ts';
 import { RecordCheck } from './record-check.ts';

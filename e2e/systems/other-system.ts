@@ -9,14 +9,14 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
 /** Returns the option `skip` for tests on another machine that need these further programs. */
-export function otherMachineLacks(...programs: readonly string[]): false | string {
+export function otherSystemLacks(...programs: readonly string[]): false | string {
   const absent = ['kubectl', 'newuidmap', 'nft', ...programs].filter((name) => !isInstalled(name));
   if (absent.length > 0) return `${absent.join(' and ')} not installed`;
   return ociMissing() ?? (!existsSync('/etc/subuid') && 'needs /etc/subuid');
 }
 
 /** Runs a new user's first minutes on a machine with these differences, which other-machine.sh lists. */
-export async function onOtherMachine(differences: readonly string[]): Promise<{ isRight: boolean; output: string }> {
+export async function onOtherSystem(differences: readonly string[]): Promise<{ isRight: boolean; output: string }> {
   const words = [here('other-machine.sh'), here('../..'), ...differences];
   const child = spawn('bash', words, { stdio: ['ignore', 'pipe', 'pipe'] });
   const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);

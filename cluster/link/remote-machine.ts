@@ -25,7 +25,7 @@ interface Channel {
   echoed: number;
 }
 
-export interface PeerOptions {
+export interface RemoteMachineOptions {
   readonly tickMs: number;
   /** connects to the machine, at `host` or at any known address */
   dial(host?: string): Promise<TLSSocket>;
@@ -54,10 +54,10 @@ const pathOf = ({ localAddress, remoteAddress }: Socket): string =>
  *     channel  ── {callBack: id} ──▶
  *     stream   ◀── {service: 'call-back', id} ──   then  ── {service: …} ──▶
  */
-export class Peer {
+export class RemoteMachine {
   /** the local and the remote address of the newest channel */
   path = '';
-  readonly #options: PeerOptions;
+  readonly #options: RemoteMachineOptions;
   readonly #channels = new Set<Channel>();
   /** with their paths */
   readonly #streams = new Map<Socket, string>();
@@ -72,7 +72,7 @@ export class Peer {
   #trouble = '';
   #challenges = 0;
 
-  constructor(options: PeerOptions) {
+  constructor(options: RemoteMachineOptions) {
     this.#options = options;
   }
 

@@ -3,12 +3,12 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import t, { type Test } from 'tap';
 import { sendMessage } from './messages.ts';
-import { Peer } from './peer.ts';
+import { RemoteMachine } from './remote-machine.ts';
 
-async function connectedPeer(t: Test, onChange: (trouble: string | undefined) => void = () => {}) {
+async function connectedRemote(t: Test, onChange: (trouble: string | undefined) => void = () => {}) {
   const arriving = new PassThrough();
   const socket = Duplex.from({ readable: arriving, writable: new PassThrough().resume() }).on('error', () => {});
-  const peer = new Peer({
+  const remote = new RemoteMachine({
     tickMs: 1000,
     dial: () => new Promise(() => {}),
     run: () => ({ run: 'r', ageMs: 0 }),
@@ -18,35 +18,35 @@ async function connectedPeer(t: Test, onChange: (trouble: string | undefined) =>
     serve: () => {},
     onChange,
   });
-  t.teardown(() => peer.stop());
-  peer.accept(socket as TLSSocket, { service: 'channel', epoch: 'e' });
+  t.teardown(() => remote.stop());
+  remote.accept(socket as TLSSocket, { service: 'channel', epoch: 'e' });
   await turn();
-  return { peer, arriving };
+  return { remote, arriving };
 }
 
 void t.test('an invalid message is named as the reason why the connection ended', async (t) => {
   const troubles: (string | undefined)[] = [];
-  const { peer, arriving } = await connectedPeer(t, (trouble) => troubles.push(trouble));
+  const { remote, arriving } = await connectedRemote(t, (trouble) => troubles.push(trouble));
   arriving.write(Buffer.alloc(4));
-  while (peer.isUp) await turn();
+  while (remote.isUp) await turn();
   t.strictSame(troubles, [undefined, 'a message of 0 bytes is not allowed']);
 });
 
 void t.test('a machine gets more time after short silences, and less again after a calm', async (t) => {
-  const { peer, arriving } = await connectedPeer(t);
+  const { remote, arriving } = await connectedRemote(t);
   const ping = async (): Promise<void> => {
     sendMessage(arriving, {});
     for (let i = 0; i < 5; i++) await turn();
   };
   const ticksUntilSilent = async (): Promise<number> => {
     let ticks = 0;
-    for (; peer.isUp; ticks++) peer.tick();
+    for (; remote.isUp; ticks++) remote.tick();
     await ping();
     return ticks;
   };
   for (const expected of [5, 10, 20, 20]) t.equal(await ticksUntilSilent(), expected);
   for (let i = 0; i < 60; i++) {
-    peer.tick();
+    remote.tick();
     await ping();
   }
   t.equal(await ticksUntilSilent(), 5);

@@ -1,13 +1,13 @@
 import t from 'tap';
-import { onOtherMachine, otherMachineLacks } from '../machines/other-machine.ts';
+import { onOtherSystem, otherSystemLacks } from '../systems/other-system.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
 void t.test(
   "an ordinary user runs a real image beside Docker, with a newer system's programs, and pods keep out of the user's files",
-  { skip: otherMachineLacks() },
+  { skip: otherSystemLacks() },
   async (t) => {
-    const { isRight, output } = await onOtherMachine(['docker', 'habits', 'nft-1.0.9', 'new-mount']);
+    const { isRight, output } = await onOtherSystem(['docker', 'habits', 'nft-1.0.9', 'new-mount']);
     t.ok(isRight, 'all steps pass', { output });
     t.match(output, /limits of CPU and memory do not hold, because/);
     t.notMatch(output, /rules were refused/);

@@ -22,7 +22,7 @@ import { QuietTimer } from './quiet-timer.ts';
 import type { Testbed } from './testbed.ts';
 import { Traffic } from './traffic.ts';
 
-export interface TrialOptions {
+export interface ExperimentOptions {
   /** absent in the first clean runs, which must be healthy instead */
   readonly reference?: Reference;
   /** in the order of their steps */
@@ -44,9 +44,9 @@ const restartDelayMs = 300;
 const failuresMax = 3;
 
 /** One run: the operator starts in a cluster with the setup, and the steps follow, each when all is at rest. */
-export class Trial {
+export class Experiment {
   readonly #testbed: Testbed;
-  readonly #options: TrialOptions;
+  readonly #options: ExperimentOptions;
   readonly #traffic: Traffic;
   readonly #injector: Injector;
   readonly #revisions: number[] = [];
@@ -63,7 +63,7 @@ export class Trial {
   /** the objects that the last step has deleted */
   #deleted: Step['objects'] = [];
 
-  constructor(testbed: Testbed, options: TrialOptions) {
+  constructor(testbed: Testbed, options: ExperimentOptions) {
     const { proxy, history } = testbed;
     const traffic = new Traffic(history);
     this.#testbed = testbed;

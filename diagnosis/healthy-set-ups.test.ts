@@ -218,11 +218,11 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
   'a hibernated database': [custom(conditions('Ready', 'False', { reason: 'Hibernated' }))],
 };
 
-const alarmsIn = async (objects: readonly AnyObject[]): Promise<string[]> =>
+const reportedIn = async (objects: readonly AnyObject[]): Promise<string[]> =>
   (await problemsIn([node, ...objects])).filter(isFault).map(({ subject, cause }) => `${subject.name} ${cause.what}`);
 
 void t.test('no healthy set-up has a problem', async (t) => {
-  for (const [name, objects] of Object.entries(setUps)) t.strictSame(await alarmsIn(objects), [], name);
+  for (const [name, objects] of Object.entries(setUps)) t.strictSame(await reportedIn(objects), [], name);
 });
 
 void t.test('no check fails, and a note about a setting that only looks wrong is called a guess', async (t) => {
@@ -250,6 +250,6 @@ void t.test('healthy set-ups stay healthy beside each other, and hide no crash',
       const text = JSON.stringify(all[random.below(all.length)]);
       return JSON.parse(text.replaceAll('"shop"', `"shop-${i}"`).replaceAll('"uid":"', `"uid":"${i}`)) as AnyObject[];
     });
-    t.strictSame(await alarmsIn([...mixed, crash]), ['crash keeps crashing with exit code 1'], `seed ${seed}`);
+    t.strictSame(await reportedIn([...mixed, crash]), ['crash keeps crashing with exit code 1'], `seed ${seed}`);
   }
 });

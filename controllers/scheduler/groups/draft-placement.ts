@@ -11,7 +11,7 @@ export interface PlacedPod {
   readonly reserved: Reservations | undefined;
 }
 
-export interface GroupTrialOptions {
+export interface DraftPlacementOptions {
   readonly cache: ClusterCache;
   readonly reservePlugins: readonly ReservePlugin[];
   readonly clock: Clock;
@@ -19,11 +19,11 @@ export interface GroupTrialOptions {
 }
 
 /** Pods of a group that have nodes in the cache only, until it is clear whether all of them get theirs. */
-export class GroupTrial {
-  readonly #options: GroupTrialOptions;
+export class DraftPlacement {
+  readonly #options: DraftPlacementOptions;
   readonly #placed: PlacedPod[] = [];
 
-  constructor(options: GroupTrialOptions) {
+  constructor(options: DraftPlacementOptions) {
     this.#options = options;
   }
 

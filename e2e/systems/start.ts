@@ -1,5 +1,5 @@
 /**
- * `npm run machines`: tests the main flow as an ordinary user of several releases of Debian, with a mount below
+ * `npm run systems`: tests the main flow as an ordinary user of several releases of Debian, with a mount below
  * /var/lib. Each release runs first in namespaces of this machine, with crun, with runc and with each Node.js. Then it
  * boots in an emulator, with systemd and cgroup v2, again after a power cut, and once more for a system unit. That
  * takes ten to thirty times as long; `--accel kvm` is faster, and `--no-emulator` leaves it out.
@@ -12,8 +12,8 @@ import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
 import { patientTimeouts } from '../testing/machine-session.ts';
 import { findPeer } from '../../testing/peers.ts';
-import { Machine } from './machine.ts';
-import { onOtherMachine } from './other-machine.ts';
+import { Emulator } from './emulator.ts';
+import { onOtherSystem } from './other-system.ts';
 
 const { values } = parseArgs({
   options: {
@@ -39,11 +39,11 @@ interface Step {
   readonly minutes?: number;
 }
 
-async function play(machine: Machine, steps: readonly Step[], release: string): Promise<void> {
+async function play(emulator: Emulator, steps: readonly Step[], release: string): Promise<void> {
   for (const { command, wants, minutes = 5 } of steps) {
     print(`$ ${command}`);
     const began = performance.now();
-    const { output, exitCode } = await machine.run(command, minutes * minuteMs);
+    const { output, exitCode } = await emulator.run(command, minutes * minuteMs);
     print(output);
     print(`  (${Math.round((performance.now() - began) / 1000)} s)`);
     if (exitCode !== 0 || wants?.test(output) === false)
@@ -127,12 +127,12 @@ const sessions = [
 async function inNamespaces(release: string, system: string): Promise<void> {
   const nodes = values.node.flatMap((name) => {
     const path = name.includes('/') ? name : findPeer(name);
-    if (path === undefined) print(`not tried: ${name} is not installed; run \`npm run peers -- machines\``);
+    if (path === undefined) print(`not tried: ${name} is not installed; run \`npm run peers -- systems\``);
     return path === undefined ? [] : [`node=${path}`];
   });
   for (const difference of ['without=runc', 'without=crun', ...nodes]) {
     print(`--- ${release}, ${difference}`);
-    const { isRight, output } = await onOtherMachine([`system=${system}`, 'docker', difference]);
+    const { isRight, output } = await onOtherSystem([`system=${system}`, 'docker', difference]);
     print(isRight ? (output.trim().split('\n').at(-1) ?? '') : output);
     if (!isRight) failures.push(`${release}: ${difference}`);
   }
@@ -143,14 +143,14 @@ async function inEmulator(release: string, system: string): Promise<void> {
   if (!values['keep-disk']) runScript('build-disk.sh', system, folder, process.cwd());
   for (const { title, user, steps } of sessions) {
     print(`--- ${release} ${title}`);
-    const machine = new Machine(folder, values.accel);
+    const emulator = new Emulator(folder, values.accel);
     try {
-      await machine.logIn(user, 10 * minuteMs);
+      await emulator.logIn(user, 10 * minuteMs);
       // the disk image rounds the times of files, so the command would build again, which takes very long there
-      await machine.run('export KUORUM_NO_BUILD=1', minuteMs);
-      await play(machine, steps, release);
+      await emulator.run('export KUORUM_NO_BUILD=1', minuteMs);
+      await play(emulator, steps, release);
     } finally {
-      await machine.kill();
+      await emulator.kill();
     }
   }
 }

@@ -10,7 +10,7 @@ export interface CommandResult {
 const prompt = 'laptop login: ';
 
 /** An emulated computer without a network card. The test types on its serial console and reads the output. */
-export class Machine {
+export class Emulator {
   readonly #process: ChildProcessWithoutNullStreams;
   readonly #ended: Promise<void>;
   #printed = '';
