@@ -53,7 +53,8 @@ void t.test('planFaults keeps the order of a list, and ends with it', async (t) 
 
 void t.test('planLines refuses a run that is too short for one of the faults', async (t) => {
   const scenario = parseScenario('order: random\nfaults:\n- {fault: kill, duration: 10s}', 'my.yaml', '.');
-  const lines = (durationMs: number) => planLines({ scenario, replicas: 3, seed: 1, durationMs });
+  const lines = (durationMs: number) => planLines({ scenario, replicas: 3, seed: 1, durationMs, clients: {} });
   t.throws(() => lines(12_000), /my.yaml:3: kill would never happen\nThe run ends after 12 s/);
   t.equal(lines(14_000).length, 1);
+  t.equal(planLines({ scenario, replicas: 3, seed: 1, durationMs: 12_000 }).length, 1, 'a command has no warm-up');
 });

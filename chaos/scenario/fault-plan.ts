@@ -58,15 +58,23 @@ const shownMax = 100;
  * Describes the faults that would fit into a run if the cluster recovered at once.
  * Throws a UserError if required ones would not.
  */
-export function planLines(run: { scenario: Scenario; replicas: number; seed: number; durationMs: number }): string[] {
+export function planLines(run: {
+  scenario: Scenario;
+  replicas: number;
+  seed: number;
+  durationMs: number;
+  clients?: object;
+}): string[] {
   const lines: string[] = [];
   const unplanned = new Set(requiredFaults(run.scenario));
-  const untilMs = run.durationMs - warmUpMs - (run.scenario.isRandom ? coolDownMs : 0);
+  // only our own clients need time before and after the faults
+  const startMs = run.clients === undefined ? 0 : warmUpMs;
+  const untilMs = run.durationMs - startMs - (startMs > 0 && run.scenario.isRandom ? coolDownMs : 0);
   let endMs = 0;
   for (const planned of planFaults(run.scenario, run.replicas, seededRandom(run.seed))) {
     const { number, fault, entry, gapMs, durationMs, overlaps, prefersLeader } = planned;
     endMs = (entry.atMs ?? endMs + gapMs) + (overlaps ? 0 : durationMs);
-    if (endMs > untilMs + (entry.atMs === undefined ? 0 : warmUpMs)) break;
+    if (endMs > untilMs + (entry.atMs === undefined ? 0 : startMs)) break;
     unplanned.delete(entry);
     if (run.scenario.isRandom && number > shownMax) return [...lines, '   …'];
     const { hits } = faultKindOf(fault);

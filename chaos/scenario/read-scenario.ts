@@ -30,12 +30,6 @@ function rangeOf(value: YamlValue): TimeRange {
   return low <= high && parts.length <= 2 ? [low, high] : value.refuse('must be a time, or a range such as 1s-4s');
 }
 
-function numberOf(value: YamlValue, min: number, max: number): number {
-  const number = /^\d+$/.test(value.text()) ? Number(value.text()) : NaN;
-  if (number >= min && number <= max) return number;
-  return value.refuse(`must be a whole number from ${min} to ${max}, not "${value.text()}"`);
-}
-
 function chanceOf(value: YamlValue): number {
   const percent = Number(/^(\d+(?:\.\d+)?) ?%$/.exec(value.text())?.[1]);
   return percent <= 100 ? percent / 100 : value.refuse(`must be from 0% to 100%, not "${value.text()}"`);
@@ -89,10 +83,10 @@ function faultOf(item: YamlValue, isRandom: boolean): FaultEntry {
     place: item.place,
     target: target && targetOf(fault, target),
     namespace: namespace?.text(),
-    count: count && (count.text().toLowerCase() === 'all' ? 'all' : numberOf(count, 1, 1000)),
+    count: count && (count.text().toLowerCase() === 'all' ? 'all' : count.wholeNumber(1, 1000)),
     atMs: optional(at, timeOf),
     durationMs: optional(duration, rangeOf),
-    weight: weight ? numberOf(weight, 1, 1000) : 1,
+    weight: weight ? weight.wholeNumber(1, 1000) : 1,
     isExtra: extra?.oneOf(['true', 'false']) === 'true',
   };
 }
@@ -128,7 +122,7 @@ function expectationOf(item: YamlValue): Expectation {
     const isWorkload = !ready.isMap && workloadPattern.test(ready.text());
     const pods = isWorkload ? ready.text().toLowerCase() : selectorOf(ready, 'deployment/web or app=web');
     if (!isWorkload && !atLeast) ready.refuse('with labels needs a number of pods, as in "atLeast: 2"');
-    const count = atLeast && numberOf(atLeast, 1, 100_000);
+    const count = atLeast && atLeast.wholeNumber(1, 100_000);
     return { place, ready: pods, namespace: namespace?.text() ?? 'default', atLeast: count, withinMs: withinMs ?? 0 };
   }
   refuseAll([atLeast, namespace], 'without "ready"');
@@ -150,7 +144,7 @@ export function parseScenario(text: string, name: string, folder: string): Scena
     name,
     folder,
     replicas: fields.replicas && Number(fields.replicas.oneOf(['1', '3', '5'])),
-    nodes: fields.nodes && numberOf(fields.nodes, 0, 10),
+    nodes: fields.nodes && fields.nodes.wholeNumber(0, 10),
     runtime: fields.runtime?.oneOf(['simulated', 'oci']),
     durationMs: optional(fields.duration, timeOf),
     isRandom,

@@ -50,11 +50,11 @@ export interface Scenario {
   readonly expect: readonly Expectation[];
 }
 
-/** What a cluster offers to faults. */
+/** The features of a cluster that faults may need. */
 export interface Offer {
   readonly replicas: readonly string[];
   readonly nodes: readonly string[];
-  /** the needs that it does not meet, each with a text that continues "needs" */
+  /** the needs that it does not meet, each with a phrase that continues "needs" */
   readonly lacks: Readonly<Partial<Record<Need, string>>>;
 }
 

@@ -82,6 +82,12 @@ export class YamlValue {
     return word ?? this.refuse(`"${text}" is unknown${didYouMean(text, known)}. Choose one of ${known.join(', ')}`);
   }
 
+  wholeNumber(min: number, max: number): number {
+    const number = /^\d+$/.test(this.text()) ? Number(this.text()) : NaN;
+    if (number >= min && number <= max) return number;
+    return this.refuse(`must be a whole number from ${min} to ${max}, not "${this.text()}"`);
+  }
+
   /** `itemName` says what each item is. */
   list(itemName: string): YamlValue[] {
     if (!isSeq(this.#node)) return this.refuse('must be a list: begin each item with "- "');

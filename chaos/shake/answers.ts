@@ -35,11 +35,6 @@ function globOf(value: YamlValue | undefined): RegExp {
   return new RegExp(`^${escaped.replace(/\*+/g, '.*')}$`);
 }
 
-function numberOf(value: YamlValue, min: number, max: number): number {
-  const number = /^\d+$/.test(value.text()) ? Number(value.text()) : NaN;
-  return number >= min && number <= max ? number : value.refuse(`must be a number from ${min} to ${max}`);
-}
-
 const outputOf = (value: YamlValue | undefined): string => (value === undefined ? '' : `${value.text()}\n`);
 
 function execAnswerOf(item: YamlValue, fromStep: number): ExecAnswer {
@@ -50,7 +45,7 @@ function execAnswerOf(item: YamlValue, fromStep: number): ExecAnswer {
     command: command?.text() ?? '',
     stdout: outputOf(stdout),
     stderr: outputOf(stderr),
-    exitCode: exitCode === undefined ? 0 : numberOf(exitCode, 0, 255),
+    exitCode: exitCode === undefined ? 0 : exitCode.wholeNumber(0, 255),
   };
 }
 
@@ -60,10 +55,10 @@ function portAnswerOf(item: YamlValue, fromStep: number): PortAnswer {
   return {
     fromStep,
     pod: globOf(pod),
-    port: numberOf(port ?? item.refuse('needs a port'), 1, 65_535),
+    port: (port ?? item.refuse('needs a port')).wholeNumber(1, 65_535),
     method: method?.oneOf(methods),
     path: globOf(path),
-    status: status === undefined ? 200 : numberOf(status, 200, 599),
+    status: status === undefined ? 200 : status.wholeNumber(200, 599),
     body: body?.text() ?? '',
   };
 }

@@ -93,7 +93,7 @@ void t.test('a mistake in answers is refused with file and line', async (t) => {
   const mistakes = {
     'exec:\n- {stdot: x}': /answers\.yaml:2: .*"stdot" is unknown/,
     'ports:\n- {path: /}': /answers\.yaml:2: an answer needs a port/,
-    'ports:\n- port: 80\n  status: ok': /answers\.yaml:3: status must be a number/,
+    'ports:\n- port: 80\n  status: ok': /answers\.yaml:3: status must be a whole number/,
     'ports:\n- {port: 80, path: /a?b}': /answers\.yaml:2: path must begin with/,
   };
   for (const [text, error] of Object.entries(mistakes))

@@ -41,9 +41,9 @@ export class TestbedPool {
   async add(wrapper: readonly string[] = []): Promise<void> {
     if (this.#isClosed) return;
     const { file, flags } = ownProgram();
-    const [program, ...args] = [...wrapper, process.execPath, ...flags, file, 'shake-rig'];
+    const words = [...wrapper, process.execPath, ...flags, file, 'shake-rig'];
     // Ctrl-C is for this process, whose end the testbed notices
-    const testbed = spawn(program, args, {
+    const testbed = spawn(words[0]!, words.slice(1), {
       detached: true,
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

@@ -1,7 +1,7 @@
 import { isObject } from '../../../api/meta/clone.ts';
 import type { KubeObject } from '../../../client/types.ts';
 
-/** An object as JSON texts by path, such as `spec.ports[http].port` → `80`. */
+/** An object as JSON strings by path, such as `spec.ports[http].port` → `80`. */
 export type Fields = ReadonlyMap<string, string>;
 
 /** Fields that depend on the way to a state, or that the cluster chooses freely. */

@@ -12,7 +12,7 @@ export interface Plan {
   readonly fault: Fault;
   /** its chance to find a bug, among the plans of its type: the lower, the sooner it runs */
   readonly rank: number;
-  /** what the fault is aimed at, such as `Secret shop`. Plans with one subject tend to meet the same code */
+  /** the fault's target, such as `Secret shop`. Plans with one subject tend to reach the same code */
   readonly subject: string;
 }
 

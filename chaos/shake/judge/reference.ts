@@ -105,7 +105,7 @@ function fieldDifferences(
       ? `${id} is deleted, but never goes away`
       : `${id} has ${path} ${shown(id, path, is)} instead of ${shown(id, path, should)}`;
     const rank = isStuck ? 1 : path.startsWith('status') ? 5 : path.startsWith('metadata') ? 4 : 2;
-    // a condition's texts only explain its status
+    // a condition's messages only explain its status
     return [
       { symptom: `${id} ${path}`, text, isFinal: false, rank: rank + (/\.(message|reason)$/.test(path) ? 0.25 : 0) },
     ];
